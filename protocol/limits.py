@@ -82,6 +82,10 @@ CLOCK_SAID_MS_MIN: Final = 1_000_000  # a smaller number in a ping is a counter,
 # 1 minute, the precision of shown times: if a log is less far ahead, bodies get no time
 CLOCK_CARRIED_MS: Final = 60_000
 
+# The order of an exhibit's handovers (SPEC.md 11.4). Beyond these, a program says that the order is open.
+CUSTODY_TRIALS_MAX: Final = 20_000  # steps that are tried in the search for all orders: about 0.1 s
+CUSTODY_RECEIPTS_MAX: Final = 256  # of one place, with which a handover is compared if the search finds no order
+
 # Frames and messages: what one peer may make another hold before anything is checked.
 FRAME_ENTRIES_MAX: Final = 4096  # entries in one frame: bounds the work of one transaction
 FRAME_RUNS_MAX: Final = 1024  # logs in one frame: each run costs one signature check

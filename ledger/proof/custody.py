@@ -1,27 +1,26 @@
-"""The chain of custody in the proof of an exhibit (SPEC.md 16).
+"""Describes the chain of custody in the proof of an exhibit (SPEC.md 16).
 
-A proof has only the certificates of its signers, so it shows who signed each handover, but not whether the signer was
-its addressee (SPEC.md 11.4). Every answer to a handover is therefore listed, and no holder is named.
+Nothing is decided here. `trace_custody` decides, as it does for the lists, and `signers.py` says where a proof lacks
+what that needs.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
+from itertools import pairwise
 from typing import Final
 
-from ledger.records.conditions import (
-    CONDITION_FIELDS,
-    ConditionHistory,
-    CorrectedCondition,
-    GiveComparison,
-    came_before,
-)
+from ledger.proof.signers import ProofSigners
+from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement
 from ledger.records.document import Operation
-from ledger.records.exhibits import ANSWER_STEPS, RECALL, Handover, compare_handover, compare_with_last, custody
+from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_handover, compare_with_last
 from ledger.records.view import plain
+from ledger.search.exhibit_state import ExhibitState, trace_custody
 from protocol.codec import Value
 from protocol.entry import EntryId
 
 Row = dict[str, Value]
 _STATED_FIELDS: Final = (*CONDITION_FIELDS, "to", "for_unit", "reason", "remark")
+_FINDINGS: Final = ("differences", "alternatives", "doubt", "is_order_open", "has_no_effect")  # other steps decide them
+_MINUTE_MS: Final = 60_000  # the precision of shown times
 
 
 def describe_custody(
@@ -29,104 +28,141 @@ def describe_custody(
     steps: Sequence[Operation],
     attested_ids: Collection[EntryId],
     describe_key: Callable[[bytes], Row],
+    signers: ProofSigners,
+    state: ExhibitState,
 ) -> list[Value]:
     """Return the rows of the chain that the attested steps make, and then those that are "apart".
 
-    No row of the first kind depends on a step that is not attested.
+    `state` is that of all steps. A row of the first kind has only the findings that hold with and without the steps
+    that are not attested. It is repeated apart with the others, so that each finding is in one row.
     """
+    attested_hex = {entry_id.hex() for entry_id in (creation.id, *attested_ids)}
     attested = [step for step in steps if step.id in attested_ids]
-    attested_hex = {entry_id.hex() for entry_id in attested_ids}
-    whole_chain = [*_Chain(creation, steps, describe_key).list_rows()]
-    answered_ids = {row["give"] for row in whole_chain if row["step"] == "take"}
-    rows = [row | {"is_apart": False} for row in _Chain(creation, attested, describe_key).list_rows()]
-    # An attested answer is repeated under a handover that is not attested, because only there can they be compared.
-    rows += [
-        row | {"is_apart": True}
-        for row in whole_chain[1:]
-        if row["id"] not in attested_hex or (row["give"] is not None and row["give"] not in attested_hex)
+    attested_state = state if len(attested) == len(steps) else trace_custody(creation, attested, signers)
+    rows = {row["id"]: row for row in _Chain(creation, attested, attested_state, signers, describe_key).list_rows()}
+    apart_rows = []
+    for whole in _Chain(creation, steps, state, signers, describe_key).list_rows():
+        row = rows.get(whole["id"])
+        if row is None:
+            apart_rows.append(whole)
+            continue
+        row["has_any_take"] = whole.get("is_taken", False)
+        findings = (name for name in _FINDINGS if row.get(name) or whole.get(name))
+        unsettled = [name for name in findings if row.get(name) != whole.get(name)]
+        for name in unsettled:
+            row.pop(name, None)
+        row["depends_on_unattested"] = bool(unsettled)
+        # An attested answer is repeated under a handover that is not attested, to which it belongs.
+        if unsettled or (whole["give"] is not None and whole["give"] not in attested_hex):
+            apart_rows.append({name: whole[name] for name in whole if name not in _FINDINGS or name in unsettled})
+    return [
+        row | {"is_apart": is_apart, "is_attested": bytes.fromhex(str(row["id"])) in attested_ids}
+        for is_apart, part in ((False, [*rows.values()]), (True, apart_rows))
+        for row in part
     ]
-    return [row | {"is_attested": row["id"] in attested_hex, "has_any_take": row["id"] in answered_ids} for row in rows]
 
 
 class _Chain:
-    """The chain of custody that some steps make."""
+    """The rows of the chain of custody that some steps make."""
 
-    def __init__(self, creation: Operation, steps: Sequence[Operation], describe_key: Callable[[bytes], Row]) -> None:
-        self._creation, self._steps, self._describe_key = creation, steps, describe_key
-        self._handovers = custody(steps)
-        self._history = ConditionHistory(creation, steps)
+    def __init__(
+        self,
+        creation: Operation,
+        steps: Sequence[Operation],
+        state: ExhibitState,
+        signers: ProofSigners,
+        describe_key: Callable[[bytes], Row],
+    ) -> None:
+        self._creation, self._steps, self._state = creation, steps, state
+        self._signers, self._describe_key = signers, describe_key
         self._ids = {creation.id, *(step.id for step in steps)}
         self._places = {(step.author, step.seq) for step in steps}
+        self._last_ids = {receipt.id for receipt in state.last_receipts}
+        self._early_ids = self._find_early_steps()
 
     def list_rows(self) -> Iterator[Row]:
-        """Yield the registration, and each `give` with its answers. A correction precedes the first that saw it."""
+        """Yield the registration, the steps in their order, and then the answers to handovers that are not here."""
+        rows = {row["id"]: row for row in self._describe_steps()}
         yield self._make_row(self._creation)
-        comparisons = self._history.compare_gives(self._handovers, self._make_agency_finder())
-        corrections = self._history.corrections
-        for handover in self._handovers:
-            earlier = [correction for correction in corrections if came_before(correction.step, handover.give)]
-            corrections = [correction for correction in corrections if not came_before(correction.step, handover.give)]
-            yield from map(self._describe_correction, earlier)
-            yield from self._describe_handover(handover, comparisons.get(handover.give.id))
-        yield from map(self._describe_correction, corrections)
-        give_ids = {handover.give.id.hex() for handover in self._handovers}
-        answers = (step for step in self._steps if step.step in ANSWER_STEPS)
-        for step in sorted(answers, key=lambda step: (step.time_ms, step.id)):
-            if str(step.fields.get("give")) not in give_ids:
+        yield from (rows[step.id.hex()] for step in self._state.list_steps())
+        for step in sorted(self._steps, key=lambda step: (step.author, step.seq)):
+            if step.step in ANSWER_STEPS and step.id.hex() not in rows:
                 yield self._make_row(step) | {"lacks_give": True}
 
-    def _make_agency_finder(self) -> Callable[[Operation], str]:
-        """Return a function that says with which agency's record a step belongs, since a proof establishes no units.
+    def _describe_steps(self) -> Iterator[Row]:
+        for correction in self._state.corrections:
+            yield self._make_row(correction.step) | {
+                "replaced": {name: plain(values) for name, values in correction.before.items()},
+                "corrected": {name: plain(value) for name, value in correction.after.items()},
+            }
+        for handover in self._state.handovers:
+            yield self._describe_give(handover)
+            yield from (self._describe_answer(handover, answer) for answer in handover.answers)
 
-        A giver of an agency that never received the exhibit, as in a joint team, follows the last who did.
-        """
-        takes = sorted(filter(None, (handover.take for handover in self._handovers)), key=lambda take: take.time_ms)
-        agencies = {receipt.agency for receipt in (self._creation, *takes)}
-
-        def find_agency(step: Operation) -> str:
-            if step.agency in agencies:
-                return step.agency
-            earlier = (take for take in reversed(takes) if take.time_ms <= step.time_ms)
-            return next(earlier, self._creation).agency
-
-        return find_agency
-
-    def _describe_handover(self, handover: Handover, comparison: GiveComparison | None) -> Iterator[Row]:
-        give = handover.give
-        row = self._make_row(give) | {"is_pending": handover.take is None}
-        if comparison is not None:
-            row["before"] = self._describe_comparison(give, comparison)
-        yield row
-        answers = (*filter(None, [handover.take]), *handover.other_takes, *handover.objections, *handover.reclaims)
-        for answer in sorted(answers, key=lambda step: (step.time_ms, step.id)):
-            row = self._make_row(answer) | {"give": give.id.hex()}
-            if answer.step == "take":
-                difference_g, seal_differs = compare_handover(give.fields, answer.fields)
-                row |= {"difference_g": f"{difference_g:+f}" if difference_g else None, "seal_differs": seal_differs}
-                row["overrides"] = bool(handover.called_off) and answer.author != give.author
-            elif answer.step == RECALL:
-                row["is_by_other"] = answer.author != give.author
-            yield row
-
-    def _describe_comparison(self, give: Operation, comparison: GiveComparison) -> Row:
-        """Describe what had been recorded before a `give`, by whom, and whether the giver saw more than is here."""
-        difference_g, seal_differs = compare_with_last(comparison.last_recorded, give.fields)
+    def _describe_give(self, handover: Handover) -> Row:
+        give, state = handover.give, self._state
+        row = self._make_row(give) | {
+            "gap": self._signers.find_gap(give, give),
+            "doubt": state.possession.doubts.get(give.id, ""),
+            "is_order_open": give.id in state.open_ids,
+            "is_taken": handover.take is not None,
+            "is_called_off": handover.take is None and bool(handover.called_off),
+            "has_other_takes": bool(handover.other_takes),
+        }
+        if (comparison := state.comparisons.get(give.id)) is None:
+            return row
         is_complete = self._ids.issuperset(give.refs) and self._places.issuperset((give.saw or {}).items())
-        return self._make_row(comparison.source) | {
-            **comparison.last_recorded,
-            "difference_g": f"{difference_g:+f}" if difference_g else None,
-            "seal_differs": seal_differs,
-            "alternatives": {name: [*values] for name, values in comparison.alternatives.items()},
+        uncertain: Row = {
+            name: [*values] for name, values in comparison.alternatives.items() if name not in comparison.stated_by
+        }
+        return row | {
+            "differences": [self._describe_difference(name, said, give) for name, said in comparison.stated_by.items()],
+            "alternatives": uncertain,
             "lacks_steps": comparison.source is self._creation and not is_complete,
         }
 
-    def _describe_correction(self, correction: CorrectedCondition) -> Row:
-        return self._make_row(correction.step) | {
-            "replaced": {name: plain(values) for name, values in correction.before.items()},
-            "corrected": {name: plain(value) for name, value in correction.after.items()},
+    def _describe_answer(self, handover: Handover, answer: Operation) -> Row:
+        give = handover.give
+        effective = (handover.take, self._state.possession.reclaimed.get(give.id), *handover.called_off)
+        row = self._make_row(answer) | {
+            "give": give.id.hex(),
+            "gap": self._signers.find_gap(answer, give),
+            "has_no_effect": not any(step is answer for step in effective),
         }
+        if answer is not handover.take:
+            return row
+        grams, seal_differs = compare_handover(give.fields, answer.fields)
+        differences: list[Value] = [
+            self._describe_difference(name, [read_statement(give, name)], answer)
+            for name, differs in (("seal_no", seal_differs), ("net_mass_g", grams))
+            if differs
+        ]
+        return row | {"differences": differences, "overrides": bool(handover.called_off)}
+
+    def _describe_difference(self, name: str, earlier: Sequence[Statement], later: Operation) -> Row:
+        """Describe how a step differs from each statement that may be the last before it. "grams" is set if certain."""
+        amounts = {compare_with_last({name: said.text}, later.fields)[0] for said in earlier}
+        grams = amounts.pop() if len(amounts) == 1 else None
+        return {
+            "field": name,
+            "grams": None if grams is None else f"{grams:f}",
+            "earlier": [self._describe_signature(said.step) | {"value": said.text} for said in earlier],
+        }
+
+    def _find_early_steps(self) -> set[EntryId]:
+        """Return the steps that are dated before one that they certainly follow."""
+        state = self._state
+        pairs = [(move.give, move.take) for move in state.handovers if move.take is not None]
+        if not (state.open_ids or state.possession.doubts):
+            taken = (step for pair in pairs for step in pair)
+            pending = (move.give for move in state.handovers if move.is_pending)
+            pairs = [*pairwise([self._creation, *taken, *pending])]
+        return {later.id for step, later in pairs if later.time_ms // _MINUTE_MS < step.time_ms // _MINUTE_MS}
+
+    def _describe_signature(self, op: Operation) -> Row:
+        return self._describe_key(op.author) | {"step": op.step, "id": op.id.hex(), "time_ms": op.time_ms}
 
     def _make_row(self, op: Operation) -> Row:
         stated = {name: plain(op.fields.get(name)) for name in _STATED_FIELDS}
-        signed: Row = {"step": op.step, "id": op.id.hex(), "time_ms": op.time_ms, "give": None}
-        return self._describe_key(op.author) | stated | signed
+        findings: Row = {"give": None, "is_last": op.id in self._last_ids, "is_dated_early": op.id in self._early_ids}
+        return self._describe_signature(op) | stated | findings

@@ -1,10 +1,10 @@
 """Converts a verified proof to plain maps of text and numbers, for its HTML page and for `hamkor verify`.
 
-`proof_view` knows only the proof and the charter. `with_units` adds what only a ledger can say.
+`proof_view` knows only the proof and the charter. `with_units` and `describe_omitted` add what only a ledger can say.
 """
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -13,9 +13,12 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.proof.acts import ProofActs
 from ledger.proof.custody import describe_custody
+from ledger.proof.selection import OmittedStep
+from ledger.proof.signers import ProofSigners
 from ledger.proof.verdict import Proved, Verdict, Witness
-from ledger.records.document import FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
-from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary
+from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
+from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary, writer_view
+from ledger.search.exhibit_state import trace_custody
 from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
 from protocol.codec import Value
@@ -45,25 +48,17 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     attested_ids = {proved.entry.id for proved in verdict.entries if verdict.is_attested(proved)}
     attested_steps = [op for op in steps if op.id in attested_ids]
     document, with_unattested = fold(creation, attested_steps), fold(creation, steps)
-    agencies = {proved.entry.id: proved.agencies for proved in verdict.entries}
     signed_entries = [proved.entry for proved in verdict.entries] + [witness.entry for witness in verdict.witnesses]
     council: list[Value] = [
         {"change": change_sentence(change), "agencies": list(voters)} for change, voters in acts.changes
     ]
-    step_rows = [
-        _describe_step(acts, document, op, replaced, list(agencies[op.id]))
-        for op, replaced in replacing(creation, attested_steps)
-    ]
-    step_rows += [
-        _describe_step(acts, with_unattested, op, replaced, list(agencies[op.id]))
-        for op, replaced in replacing(creation, steps)
-        if op.id not in attested_ids
-    ]
-    step_rows += [
-        _describe_entry(acts, proved.entry) | {"state": state, "agencies": list(proved.agencies)}
-        for proved, state in bodiless_steps
-    ]
-    describe_key = partial(_describe_key, acts)
+    step_rows = _describe_steps(acts, verdict, creation, steps, bodiless_steps)
+    custody_rows: list[Value] = []
+    if record.type == "evidence":
+        signers = ProofSigners(acts, verdict.entries)
+        chain = trace_custody(creation, steps, signers)
+        custody_rows = describe_custody(creation, steps, attested_ids, partial(_describe_key, acts), signers, chain)
+        step_rows = chain.reorder(step_rows, lambda row: str(row["id"]))
     handlings = (said for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values())
     return {
         "verdict": verdict.verdict,
@@ -76,6 +71,8 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "members": _describe_members(acts),
         "summary": summary(document.fields()),
         "retracted": document.retracted,
+        "retracted_with_unattested": with_unattested.retracted,
+        "has_end": bool(with_unattested.members(ENDED)),
         "created": _describe_entry(acts, first.entry) | {"agencies": list(first.agencies)},
         "sealed": _describe_readers(acts, verdict),
         "fields": _describe_fields(acts, document),
@@ -89,7 +86,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         ],
         "handlings": [plain(said.value) for said in handlings],  # a mark protects before it is attested
         "steps": [row | {"is_attested": bytes.fromhex(str(row["id"])) in attested_ids} for row in step_rows],
-        "custody": describe_custody(creation, steps, attested_ids, describe_key) if record.type == "evidence" else [],
+        "custody": custody_rows,
         "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": [
@@ -134,10 +131,28 @@ def with_units(view: Mapping[str, Any], ledger: Ledger) -> dict[str, Any]:
     def add_unit(row: Mapping[str, Any]) -> dict[str, Any]:
         entry = ledger.entry(EntryId(bytes.fromhex(row["id"])))
         certificate = None if entry is None else ledger.postings.at(entry.key, entry.seq)
-        return {**row, "unit": ledger.authority.unit_under(certificate)}
+        differences = [
+            {**difference, "earlier": [*map(add_unit, difference["earlier"])]}
+            for difference in row.get("differences", ())
+        ]
+        return {**row, "unit": ledger.authority.unit_under(certificate), "differences": differences}
 
     lists = {name: [add_unit(row) for row in view[name]] for name in ("steps", "custody", "erased")}
     return {**view, **lists, "created": add_unit(view["created"])}
+
+
+def describe_omitted(omitted: Iterable[OmittedStep], ledger: Ledger) -> list[Value]:
+    """Return the rows that a proof's page has for its omitted steps.
+
+    The page goes to others, so it is silent about a step that some reader of the record may not know of.
+    """
+    return [
+        plain_map(writer_view(ledger, step.entry.key, step.entry.id))
+        | {"id": step.entry.id.hex(), "time_ms": step.time_ms, "step": step.step}
+        | {"reason": step.reason, "counts": ledger.status(step.entry) == "ok"}
+        for step in omitted
+        if step.is_known_to_all
+    ]
 
 
 def _make_operation(
@@ -163,6 +178,34 @@ def _parse_steps(verdict: Verdict) -> tuple[list[Operation], list[tuple[Proved, 
         apart = proved.sealed != verdict.entries[0].sealed
         steps.append(replace(_make_operation(proved, step.step, step.fields, refs, apart=apart), saw=step.saw))
     return steps, bodiless_steps
+
+
+def _describe_steps(
+    acts: ProofActs,
+    verdict: Verdict,
+    creation: Operation,
+    steps: Sequence[Operation],
+    bodiless_steps: Sequence[tuple[Proved, str]],
+) -> list[dict[str, Value]]:
+    """Return the rows of the attested steps, then of the others, and then of those without a body."""
+    document = Document.created(creation)
+    agencies = {proved.entry.id: proved.agencies for proved in verdict.entries}
+    attested_ids = {proved.entry.id for proved in verdict.entries if verdict.is_attested(proved)}
+    attested_steps = [op for op in steps if op.id in attested_ids]
+    step_rows = [
+        _describe_step(acts, document, op, replaced, list(agencies[op.id]))
+        for op, replaced in replacing(creation, attested_steps)
+    ]
+    step_rows += [
+        _describe_step(acts, document, op, replaced, list(agencies[op.id]))
+        for op, replaced in replacing(creation, steps)
+        if op.id not in attested_ids
+    ]
+    step_rows += [
+        _describe_entry(acts, proved.entry) | {"state": state, "agencies": list(proved.agencies)}
+        for proved, state in bodiless_steps
+    ]
+    return step_rows
 
 
 def _describe_erasures(acts: ProofActs, verdict: Verdict) -> list[Value]:

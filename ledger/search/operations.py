@@ -67,6 +67,19 @@ def step_operations(ledger: Ledger, ids: Iterable[EntryId]) -> list[Operation]:
     return operations
 
 
+def list_uncounted(ledger: Ledger, ids: Iterable[EntryId]) -> list[tuple[Operation, str]]:
+    """Return those of the steps that can be read and do not count, each with its `Ledger.status`."""
+    uncounted = []
+    for entry in filter(None, (entry_at(ledger, entry_id) for entry_id in ids)):
+        if (status := ledger.status(entry)) == "ok":
+            continue
+        try:
+            uncounted.append((operation(ledger, entry), status))
+        except FormatError:
+            continue  # `show` reports it as malformed
+    return uncounted
+
+
 def entry_at(ledger: Ledger, entry_id: bytes) -> Entry | None:
     """Return the entry with this id, or None if it is missing or damaged, so that the index can go on without it."""
     try:

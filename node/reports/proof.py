@@ -1,10 +1,12 @@
 """Renders the readable page of a proof, for the screen or for print (SPEC.md 16).
 
-Everything on it but the authors' units comes from the proof itself, as it was checked when the page was made. Nobody
-signs the page, and it says so: only the verifier's output counts. The payload goes between BEGIN and END, at the end.
+Everything on it but the authors' units and the omitted steps comes from the proof itself, as it was checked when the
+page was made. Nobody signs the page, and it says so: only the verifier's output counts. The payload goes between BEGIN
+and END, at the end.
 """
 
 from collections.abc import Callable, Mapping, Sequence
+from shlex import quote
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
@@ -14,19 +16,33 @@ from node.reports.custody import (
     CUSTODY_LIMIT,
     CUSTODY_TITLE,
     NOT_ATTESTED,
-    describe_custody_step,
-    summarise_differences,
+    list_findings,
+    list_statements,
 )
-from node.reports.html import escaped, marked_words, section, table, when_of, whole_page, zone_of
+from node.reports.html import escaped, marked_words, section, table, when_of, whole_page
+from node.reports.proof_answers import (
+    ANSWERS_STYLE,
+    BY_BOTH,
+    BY_HAMKOR,
+    BY_NEITHER,
+    ProofAnswer,
+    Sentence,
+    answer_custody,
+    answer_omissions,
+    answer_standing,
+    answer_times,
+    answer_units,
+    render_answers,
+)
+from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import change_lines
 from node.text.i18n import noted
-from node.text.labels import gist, label, page_lines, relation_label, type_label, value_text
+from node.text.labels import gist, label, page_lines, relation_label, step_label, type_label, value_text
+from protocol.body import CORRECTING_STEPS
 from protocol.proof import BEGIN, END
 from protocol.schema import type_names, type_schema
 from protocol.sentences import GROUND_DESCRIPTIONS
 
-Translate = Callable[[str], str]
-_SHORT_ID_CHARS: Final = 12  # where the full id is not needed
 _UNPROVEN: Final = (
     noted(
         "That nothing was left out: a revocation, a later step or another version of a log may exist. An audit of a "
@@ -47,8 +63,9 @@ APART_MEANING: Final = noted(
     "These steps are not proven, and are no part of what the record says above. Too few agencies attest them: they may "
     "be void, or may never have left their author's computer."
 )
+_EXHIBIT_FIELDS: Final = ("exhibit_no", "object", "seal_no", "net_mass_g")
 _DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
-_STEPS: Final = {  # other steps are shown by their codes
+_STEPS: Final = {  # in other words than elsewhere
     "amend": noted("correction"),
     "recall": noted("handover withdrawn"),
     "reject": noted("handover declined"),
@@ -68,7 +85,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
     """
     _ = translate
     kind = _("erased text") if view["erased"] else type_label(view["type"])
-    title = _("Proof: {type} {id}").format(type=kind, id=view["record"][:_SHORT_ID_CHARS])
+    title = _("Proof: {type} {id}").format(type=kind, id=view["record"][:SHORT_ID_CHARS])
     parts = [
         _head(view, title, _),
         *(f'<p class="note">{escaped(line)}</p>' for line in sealed_lines(view, _)),
@@ -87,7 +104,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("What was signed"), _ids_table(view, _)),
         (BEGIN + END).decode(),
     ]
-    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"], translate=_)
+    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"], ANSWERS_STYLE, _)
 
 
 def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
@@ -96,37 +113,35 @@ def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
 
 
 def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
-    """Return the title, and a summary to read aloud: who wrote what and when, and who attests it."""
-    created = view["created"]
-    sentences = [
-        _("On {time}, {who} wrote this record into the ledger of the network {network}.").format(
-            time=when_of(created["time_ms"]), who=who(created, _), network=view["network"]
-        )
+    """Return the title, and the answers for a reader who stops at the first page."""
+    is_proven = view["verdict"] == "proven"
+    proven = [Sentence(attested_by(view, _) if is_proven else shortfall(view, _), is_alarm=not is_proven)]
+    proven += [Sentence(line, is_alarm=True) for line in unattested_lines(view, _)]
+    extract = Sentence(_("An extract from a ledger that several agencies keep together, with its digital signatures."))
+    confirmed = [
+        ProofAnswer(_("What is this?"), [extract, Sentence(_introduce(view, _))]),
+        ProofAnswer(_("Is it attested?"), proven),
     ]
+    if not view["erased"]:
+        confirmed.append(answer_standing(view, _))
+    custody = answer_custody(view, _)
+    (custody or confirmed).append(answer_times(view, _))
+    groups = {BY_BOTH: confirmed, BY_HAMKOR: custody, BY_NEITHER: [*answer_omissions(view, _), *answer_units(view, _)]}
+    return f"<h1>{escaped(title)}</h1>\n{render_answers(groups, _)}"
+
+
+def _introduce(view: Mapping[str, Any], _: Translate) -> str:
+    """Return a summary to read aloud: who wrote what, and when."""
+    created = view["created"]
+    facts = {"time": when_of(created["time_ms"]), "who": who(created, _), "network": view["network"]}
     if view["erased"]:
-        sentences = [
-            _("On {time}, {who} signed an entry in the ledger of the network {network}. {erased}").format(
-                time=when_of(created["time_ms"]),
-                who=who(created, _),
-                network=view["network"],
-                erased=erased_by(view, _),
-            )
-        ]
-    elif steps := list_steps(view, attested=True):  # they may have changed it
-        sentences.append(
-            _("Including later additions ({count}), it says: {what}.").format(count=len(steps), what=_gist(view))
-        )
-    else:
-        sentences.append(_("It says: {what}.").format(what=_gist(view)))
-    if view["verdict"] == "proven":
-        sentences.append(attested_by(view, _))
-    lines = [f"<h1>{escaped(title)}</h1>", f"<p><bdi>{escaped(' '.join(sentences))}</bdi></p>"]
-    if view["retracted"] is not None:
-        lines.append(_warning(_("The record was retracted: {reason}").format(reason=view["retracted"])))
-    if view["verdict"] != "proven":
-        lines.append(_warning(shortfall(view, _)))
-    lines += map(_warning, (*summarise_differences(view, _), *unattested_lines(view, _)))
-    return "\n".join(lines)
+        text = _("On {time}, {who} signed an entry in the ledger of the network {network}. {erased}")
+        return text.format(erased=erased_by(view, _), **facts)
+    written = _("On {time}, {who} wrote this record into the ledger of the network {network}.").format(**facts)
+    steps = list_steps(view, attested=True)
+    count = sum(step.get("step") in CORRECTING_STEPS and not step["state"] for step in steps)
+    says = _("After {count} corrections, it says: {what}.") if count else _("It says: {what}.")
+    return f"{written} {says.format(count=count, what=_gist(view))}"
 
 
 def list_steps(view: Mapping[str, Any], *, attested: bool) -> list[Mapping[str, Any]]:
@@ -149,7 +164,11 @@ def erased_by(view: Mapping[str, Any], _: Translate) -> str:
 
 def _gist(view: Mapping[str, Any]) -> str:
     """Return a one-line summary of the record's current fields."""
-    return gist(_list_agreed_fields(view)) or str(view["summary"] or type_label(view["type"]))
+    fields = _list_agreed_fields(view)
+    if view["type"] == "evidence":  # a court knows an exhibit by its number
+        stated = "; ".join(f"{label(name)}: {value_text(fields[name])}" for name in _EXHIBIT_FIELDS if fields.get(name))
+        return stated or type_label("evidence")
+    return gist(fields) or str(view["summary"] or type_label(view["type"]))
 
 
 def _list_agreed_fields(view: Mapping[str, Any]) -> dict[str, Any]:
@@ -213,34 +232,26 @@ def attested_by(view: Mapping[str, Any], _: Translate) -> str:
     return message.format(count=len(agencies), names=", ".join(agencies), needed=needed)
 
 
-def who(item: Mapping[str, Any], _: Translate) -> str:
-    """Return the author of an entry as "name (agency, unit)". A root key is named by its first digits."""
-    name = item["name"] or _("root key {key}").format(key=item["key"][:_SHORT_ID_CHARS])
-    return f"{name} ({', '.join(filter(None, (item['agency'], item.get('unit'))))})"
-
-
 def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
     """Return HTML that explains how to verify the proof in `file`."""
     introduction = _(
         "Get the network's charter from a source that you trust, and compare its network id. Then run hamkor, or the "
         "single file verify_proof.py (needs Python and PyNaCl). No connection is needed:"
     )
-    quoted = _quote_for_shell(file)
-    command_lines = (f"hamkor verify {quoted} --charter CHARTER", f"python verify_proof.py {quoted} CHARTER")
+    command_lines = (
+        f"hamkor verify {quote(file)} --charter CHARTER > {quote(file + '.hamkor.txt')}",
+        f"python verify_proof.py --text {quote(file)} CHARTER > {quote(file + '.txt')}",
+    )
     commands = "".join(f"<li><code>{escaped(command)}</code></li>" for command in command_lines)
     message = _(
-        'Both commands print "proven", or the reason why not, and the text that was signed. Nobody signs this page, '
-        "and an edited page can pass the check. Compare the page with that output; where they differ, the output holds."
+        "Each command writes a text file with the verdict, the signers and all that they signed. Nobody signs this "
+        "page, and an edited page can pass the check. Compare it with that file; where they differ, the file holds."
     )
     if sealed:
         message += " " + _("hamkor 0.1 cannot check proofs of sealed texts: use a newer version.")
     if erased:
         message += " " + _("hamkor 0.1 cannot check proofs of erased texts: use a newer version.")
     return f"<p>{escaped(introduction)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
-
-
-def _quote_for_shell(file: str) -> str:
-    return file if file.replace("-", "").replace("_", "").replace(".", "").isalnum() else f"'{file}'"
 
 
 def value_authors(field: Mapping[str, Any], version: Mapping[str, Any], _: Translate) -> str:
@@ -328,10 +339,11 @@ def _custody_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
 
 
 def _custody_table(chain: Sequence[Mapping[str, Any]], _: Translate) -> str:
-    rows = [
-        (when_of(row["time_ms"]), escaped(who(row, _)), escaped("\n".join(describe_custody_step(row, _))))
-        for row in chain
-    ]
+    rows = []
+    for row in chain:
+        lines = [*map(escaped, list_statements(row, _))]
+        lines += [f"<strong>{escaped(finding)}</strong>" for finding in list_findings(row, _)]
+        rows.append((when_of(row["time_ms"]), escaped(who(row, _)), "\n".join(lines)))
     return table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
 
 
@@ -367,7 +379,9 @@ def _steps_table(steps: Sequence[Mapping[str, Any]], _: Translate, created: Mapp
 def step_name(step: Mapping[str, Any], _: Translate) -> str:
     """Return a step's translated name."""
     name = step.get("step")
-    return _(_STEPS.get(name, name)) if name else ""
+    if name in _STEPS:
+        return _(_STEPS[name])
+    return step_label(name) if name else ""
 
 
 def step_text(step: Mapping[str, Any], _: Translate) -> str:
@@ -445,10 +459,9 @@ def _attestations(view: Mapping[str, Any], _: Translate) -> str:
         span = first if first == last else f"{first} – {last}"
         rows.append((escaped(", ".join(who(checkpoint, _) for checkpoint in checkpoints)), span, covers))
     verdict = shortfall(view, _) if view["verdict"] != "proven" else attested_by(view, _)
-    zone = _("Times are in the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
     clocks = _("Each time comes from that node's clock.")
     table_html = table((_("node"), _("when"), _("covers")), rows, ("w", "", "s")) if rows else ""
-    return f'<p>{escaped(verdict)}</p>{table_html}<p class="note">{escaped(clocks)} {escaped(zone)}</p>'
+    return f'<p>{escaped(verdict)}</p>{table_html}<p class="note">{escaped(clocks)}</p>'
 
 
 def _unproven(view: Mapping[str, Any], _: Translate) -> str:
@@ -465,10 +478,6 @@ def _unproven(view: Mapping[str, Any], _: Translate) -> str:
         )
         lines.insert(
             0, message.format(count=len(unattested), total=1 + len(view["steps"]), threshold=view["threshold"])
-        )
-    if any(entry.get("unit") for entry in (view["created"], *view["steps"], *view["erased"])):
-        lines.append(
-            _("The unit in which each entry was written: it comes from the ledger, and an audit of that checks it.")
         )
     if view["sealed"]:
         lines.append(_("That the other readers could decrypt the text: an audit with a reader's key checks this."))

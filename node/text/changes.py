@@ -34,6 +34,7 @@ _CAVEATS: Final = {
     "given_twice": noted("GIVEN TWICE: this unit handed it over more often than it received it"),
     "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),
     "reclaimed": noted("UNDONE: the unit for which it was given says that it still has it"),
+    "order_open": noted("ORDER UNKNOWN: the signed steps do not settle which handover this one followed"),
     "no_effect": noted("HAS NO EFFECT"),
     "taken_anyway": noted("TAKEN ALL THE SAME: the handover counts"),
 }

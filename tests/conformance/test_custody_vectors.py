@@ -28,6 +28,7 @@ def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
         ),
         "changed": sorted(give for give, move in moves.items() if move["last_recorded"]),
         "unordered": sorted(give for give, move in moves.items() if move["maybe_recorded"]),
+        "open": sorted(give for give, move in moves.items() if move["is_order_open"]),
         "called_off": sorted(step["id"] for move in rows for step in move["called_off"]),
     }
     assert found == {name: case[name] for name in found}

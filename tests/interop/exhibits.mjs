@@ -114,16 +114,61 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
     return [...(standing.length ? standing : [null]), ...unordered.map(({ fields }) => fields.set[name])];
   }
 
+  const gives = handovers.map(({ give }) => give);
+  const moves = [...gives, ...handovers.flatMap(({ take }) => take ?? [])];
+  const registration = { author: registrar };
+  const receiptsOf = (place, some) => [registration, ...some].filter((one) => one.step !== "give" && placeOf(one.author) === place);
+  const counts = (give) => givenBy(giverOf(give)).some((one) => one.give === give);
+
+  const chain = steps.filter(({ step, fields }) => step === "give" ||
+    (["take", "reclaim", "recall", "reject"].includes(step) && gives.some(({ id }) => id === fields.give)));
+  const directlyFollows = (later, one) => (one.author.key === later.author.key && one.seq < later.seq) ||
+    later.saw.includes(one.id) || one.id === (later.step === "give" ? later.fields.after : later.fields.give);
+  const follows = (later, one) => chain.includes(later) &&
+    (one === registration || chain.some((other) => directlyFollows(later, other) && (other === one || follows(other, one))));
+
+  /** Whether its giver has the exhibit for a `give`, after the steps `done`. */
+  function hasIt(give, done) {
+    const place = giverOf(give);
+    const [all, received] = [moves, done].map((some) => receiptsOf(place, some).length);
+    if (givenBy(place).length > all) return all === 0 || received > 0;
+    return all === 0 || received > givenBy(place).filter((one) => done.includes(counts(give) ? one.give : one.take)).length;
+  }
+
+  function ordersAfter(done) {
+    const rest = moves.filter((one) => !done.includes(one));
+    const next = rest.filter((one) => !rest.some((other) => follows(one, other)) && (one.step !== "give" || hasIt(one, done)));
+    return rest.length ? next.flatMap((one) => ordersAfter([...done, one])) : [done];
+  }
+  const orders = ordersAfter([]);
+  const before = (order, give) => order.slice(0, order.indexOf(give));
+
+  /** The receipts that may be the last of its giver before a `give`. */
+  function sourcesOf(give) {
+    const place = giverOf(give);
+    if (orders.length) return [...new Set(orders.flatMap((order) => receiptsOf(place, before(order, give)).slice(-1)))];
+    const receipts = receiptsOf(place, moves).filter((one) => !follows(one, give));
+    return receipts.filter((one) => !receipts.some((other) => follows(give, other) && follows(other, one)));
+  }
+
+  function isOpen(give) {
+    const isRival = (one) => one?.step === "give" && one !== give && giverOf(one) === giverOf(give) && counts(one) === counts(give);
+    const hasRival = (order) => orders.some((other) => isRival(other[order.indexOf(give)]) &&
+      before(order, give).every((one, position) => other[position] === one));
+    return orders.length === 0 || sourcesOf(give).length > 1 || orders.some(hasRival);
+  }
+
   /** For the seal and for the mass: whether a `give` differs from each value that its giver may have recorded. */
-  function differences({ give, take: own }) {
-    const receipts = [{ author: registrar, written: 0 }, ...takes.filter((one) => handovers.some(({ take }) => take === one))]
-      .filter(({ author }) => placeOf(author) === giverOf(give));
-    const last = receipts.findLast((one) => one.written <= give.written && one !== own) ?? receipts[0];
-    const valuesOf = (name) => [...new Set(last.fields ? [last.fields[name]] : registeredBefore(give, name))];
-    return last === undefined ? [] : [
-      valuesOf("seal_no").map((seal) => Boolean(seal) && sealOf({ seal_no: seal }) !== sealOf(give.fields)),
-      valuesOf("net_mass_g").map((mass) => massesDiffer({ net_mass_g: mass }, give.fields)),
-    ];
+  function differences({ give }) {
+    const sources = sourcesOf(give);
+    const hasSameSources = (one) => sourcesOf(one).length === sources.length && sourcesOf(one).every((source) => sources.includes(source));
+    const previous = gives.filter((one) => follows(give, one) && hasSameSources(one)).reduce((a, b) => (a && follows(a, b) ? a : b), null);
+    const compare = (one, name, values) => [...new Set(values)].map((value) => (name === "seal_no"
+      ? Boolean(value) && sealOf({ seal_no: value }) !== sealOf(one.fields) : massesDiffer({ net_mass_g: value }, one.fields)));
+    const withReceipts = (one, name) => compare(one, name, sources.flatMap(({ fields }) => (fields ? [fields[name]] : registeredBefore(one, name))));
+    const repeatsChange = (name) => previous !== null && [previous, give].every((one) => withReceipts(one, name).every(Boolean));
+    return sources.length === 0 ? [] : ["seal_no", "net_mass_g"]
+      .map((name) => (repeatsChange(name) ? compare(give, name, [previous.fields[name]]) : withReceipts(give, name)));
   }
 
   const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
@@ -138,6 +183,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
       take && (sealOf(give.fields) !== sealOf(take.fields) || massesDiffer(give.fields, take.fields)))),
     changed: idsOf(handovers.filter((one) => differences(one).some((field) => field.every(Boolean)))),
     unordered: idsOf(handovers.filter((one) => differences(one).some((field) => field.length > 1 && field.some(Boolean)))),
+    open: idsOf(handovers.filter(({ give }) => isOpen(give))),
     called_off: handovers.flatMap(({ give }) => callingOff(give)).map(({ id }) => id).sort(),
   };
 }

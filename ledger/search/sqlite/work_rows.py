@@ -264,6 +264,7 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
         or any(move.difference_g or move.seal_differs or move.other_takes for move in handovers)
         or any(move.take and move.called_off for move in handovers)
         or state.comparisons
+        or state.open_ids
         or state.corrections
     )
     return _Outline(WAITING if pending else NOTABLE if went_wrong else QUIET, [*holders, *takers])

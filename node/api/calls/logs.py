@@ -19,6 +19,8 @@ class LogRow(EntryView):
 class LogAnswer(SealedCoverage):
     entries: list[LogRow]
     cursor: int  # pass this to get the next page
+    # Only for a key, and only if it may have signed entries that its log here does not have: "revoked" or "forked"
+    incomplete: NotRequired[list[str]]
     # Only for a period:
     total: NotRequired[int]
     keys: NotRequired[list[str]]  # whose entries these are: a person may have had several keys

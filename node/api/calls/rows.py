@@ -127,6 +127,16 @@ class SummaryRow(RecordRow):
     summary: str
 
 
+class UncountedStep(TypedDict):
+    """A step that this node holds, and that counts for nothing."""
+
+    short: str
+    time_ms: int
+    step: str
+    author: Author
+    status: str  # "void", "disputed" or "uncertified"; of a proof, also a reason of `ledger/proof/selection.py`
+
+
 class StepCaveat(TypedDict):
     """Why a step must not be taken at face value. Only the steps that are listed with their record say so."""
 
@@ -136,6 +146,7 @@ class StepCaveat(TypedDict):
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     # "reclaimed": it gave an exhibit for another unit, which has undone that.
+    # "order_open": it gives an exhibit, and its position among the handovers is not certain.
     # "no_effect": it ends an alert, or reclaims an exhibit or calls off its handover, but its writer had no right to.
     # "taken_anyway": it withdraws or declines a handover that was completed all the same.
     caveat: NotRequired[str]

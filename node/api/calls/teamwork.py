@@ -4,7 +4,16 @@ from collections.abc import Sequence
 from typing import Annotated, NotRequired, TypedDict, final
 
 from node.api.arguments import AnyText
-from node.api.calls.rows import Author, Fields, FieldValue, OverlappingOperation, SealedCoverage, SilentNode, SummaryRow
+from node.api.calls.rows import (
+    Author,
+    Fields,
+    FieldValue,
+    OverlappingOperation,
+    SealedCoverage,
+    SilentNode,
+    SummaryRow,
+    UncountedStep,
+)
 from node.api.request import NodeRequest
 from protocol.codec import Value
 
@@ -15,6 +24,7 @@ class BoardRow(SummaryRow):
     to: list[str]
     for_us: bool  # it is addressed to this node's unit
     conflicts: int | None  # how many fields have several values
+    uncounted: NotRequired[list[UncountedStep]]  # only if there are any; those that answer a handover are in its move
 
 
 class BoardAnswer(SealedCoverage):
@@ -164,6 +174,7 @@ class ConditionCorrection(TypedDict):
     author: Author
     before: Fields  # for each field that it changes, a list of the values that it replaced
     after: Fields
+    precedes: NotRequired[str]  # the id of the first `give` that it came before, if there is one
 
 
 class CustodyMove(TypedDict):
@@ -180,6 +191,10 @@ class CustodyMove(TypedDict):
     doubt: NotRequired[str]  # "given_twice", "not_held", "reclaimed" or "": see `StepCaveat`
     last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees
     maybe_recorded: NotRequired[dict[str, list[str]]]  # by field, its values if it is unknown which came before "give"
+    recorded_by: NotRequired[dict[str, list[Author]]]  # for each field of "last_recorded" that differs, who stated it
+    is_order_open: NotRequired[bool | None]  # its position among the handovers is not certain
+    uncounted: NotRequired[list[UncountedStep]]  # the steps that name it and count for nothing; only if there are any
+    has_uncounted_receipt: NotRequired[bool]  # with "doubt": the giver's unit has signed a `take` that does not count
     called_off: NotRequired[list[CustodyStep]]  # the steps that withdraw or decline it; a "take" overrides them
     for_dissolved: NotRequired[str]  # the dissolved unit for which the giver's agency handed the exhibit on
     may_reclaim: NotRequired[bool | None]  # with that: the key `by` of the request may undo the handover
@@ -199,7 +214,7 @@ class ExhibitRow(BoardRow):
     object: FieldValue
     seal_no: FieldValue
     net_mass_g: FieldValue
-    moves: list[CustodyMove]
+    moves: list[CustodyMove]  # in their order, which no clock decides
     corrections: NotRequired[list[ConditionCorrection]]  # of its seal and mass, oldest first
 
 

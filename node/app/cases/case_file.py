@@ -23,7 +23,7 @@ from node.app.reading.linked import load_linked
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import move_doubts
+from node.app.teamwork.exhibits import has_uncounted_take, move_doubts
 from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
@@ -156,6 +156,11 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
         if take is None and move.get("called_off"):
             text, differences = _("{giver} offered {exhibit} to {taker}").format(**names), list[str]()
+        elif take is None and has_uncounted_take(move):
+            text, differences = (
+                _("{giver} gave {exhibit} to {taker}, whose signature does not count").format(**names),
+                [],
+            )
         elif take is None:
             text, differences = _("{giver} gave {exhibit} to {taker}, who has not accepted it yet").format(**names), []
         else:
@@ -209,10 +214,10 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
             differences += describe_condition_changes(move.get("last_recorded"), give)
             differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
         if is_pending(move):
-            text = _("{exhibit} has not been accepted by {taker} yet").format(
-                exhibit=exhibit["exhibit_no"], taker=give.get("to")
-            )
-            yield CaseTask(text, exhibit["id"])
+            text = _("{exhibit} has not been accepted by {taker} yet")
+            if has_uncounted_take(move):
+                text = _("{taker} must sign for {exhibit} again: the first signature does not count")
+            yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=give.get("to")), exhibit["id"])
         elif take is not None and not (take.get("remark") or take["id"] in commented_ids):
             differences += describe_handover_differences(give, take)
         if differences:

@@ -1,9 +1,9 @@
 """Builds the proof of a record, waits for other nodes to attest it, and writes it as a page."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from keys.errors import FormatError, LocalError, UsageError
 from keys.files import replace_file
@@ -11,25 +11,29 @@ from keys.translatable import translatable
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
 from ledger.proof.build import build_erased, build_proof
-from ledger.proof.summary import proof_view, with_units
+from ledger.proof.selection import OmittedStep, StepSelection, select_steps
+from ledger.proof.summary import describe_omitted, proof_view, with_units
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
+from ledger.records.view import short_id
 from ledger.search.marked_records import record_marks
+from node.api.calls.rows import UncountedStep
 from node.app.core.files import check_own, check_target
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.app.proving.await_proof import await_proof
-from node.app.proving.sealed_proof import Shown, confirm_disclosure, shown_by_key
+from node.app.proving.sealed_proof import Shown, confirm_disclosure, find_sealed_steps, shown_by_key
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
 from node.client.offline import up_to_date
 from node.reports.proof import render_proof
+from node.requests.views.rows import writer_row
 from node.system.suggested_commands import suggesting_with
 from node.text.i18n import _, language
 from protocol.body import parse_step
 from protocol.charter import Charter
 from protocol.entry import EntryId
-from protocol.proof import Proof, write_proof
+from protocol.proof import Proof, Seal, write_proof
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +44,18 @@ class ProofResult:
     view: dict[str, Any]  # as `proof_view` gives it
     seal_count: int  # of the sealed texts that anybody with the file can read
     size_bytes: int = 0  # 0 if nothing was written: too few agencies attest the record, or the person declined
+    left_out: Sequence[UncountedStep] = ()  # the steps that its maker knows and it lacks; "status" says why
+    added_ids: Sequence[EntryId] = ()  # the retractions, and steps that undo them, that it has without being asked
+
+
+class _Built(NamedTuple):
+    """A proof without its page."""
+
+    proof: Proof
+    charter: Charter
+    verdict: Verdict
+    mark: str  # the record's handling mark
+    selection: StepSelection
 
 
 def write_proof_file(
@@ -54,8 +70,9 @@ def write_proof_file(
 ) -> ProofResult:
     """Write the proof of a record, after waiting up to `wait_s` for attestations. Raises HamkorError.
 
-    `steps` lists the id prefixes of the steps to include, or is "none"; by default all are. With `partial`, the proof
-    is written even if too few agencies attest the record. With `force`, it may replace a file.
+    `steps` lists the id prefixes of the steps to include, or is "none"; by default all are. A retraction that stands
+    is always included. With `partial`, the proof is written even if too few agencies attest the record. With `force`,
+    it may replace a file.
     """
     check_own(home := session.home)
     if output.exists() and not force:
@@ -68,19 +85,22 @@ def write_proof_file(
     # `shown_by_key` asks the node, which needs the store for itself where it is not running
     disclosure = shown_by_key(session, record_id) if is_sealed and not erased else Shown(record_id, {})
 
-    def build() -> tuple[Proof, Charter, str, Verdict]:
+    sealed_steps = {} if is_sealed or erased else find_sealed_steps(session, record_id)
+
+    def build() -> _Built:
         with open_reader(home) as ledger:
             if erased:
                 _select_steps(steps, ())
-                proof, charter, mark = build_erased(ledger, record_id), ledger.charter, ""
+                proof, mark, selection = build_erased(ledger, record_id), "", StepSelection()
             else:
-                proof, charter, mark = _build(session, ledger, disclosure, steps=steps)
-        return proof, charter, mark, _require_valid(verify_proof(proof, charter))
+                proof, mark, selection = _build(session, ledger, disclosure, sealed_steps, steps=steps)
+            charter = ledger.charter
+        return _Built(proof, charter, _require_valid(verify_proof(proof, charter)), mark, selection)
 
-    proof, charter, mark, verdict = build()
+    proof, charter, verdict, mark, selection = build()
     if verdict.list_unattested() and wait_s > 0:
-        await_proof(session, verdict, lambda: build()[-1], wait_s)
-        proof, charter, mark, verdict = build()
+        await_proof(session, verdict, lambda: build().verdict, wait_s)
+        proof, charter, verdict, mark, selection = build()
     result = ProofResult(verdict, proof_view(verdict, charter), sum(item.seal is not None for item in proof.entries))
     if verdict.verdict != PROVEN and not partial:
         return result
@@ -88,24 +108,48 @@ def write_proof_file(
         return result
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
-    raw = write_proof(_render_page(session, result.view, output.name), proof)
+    with open_reader(home) as ledger:
+        raw = write_proof(_render_page(ledger, result.view, selection, output.name), proof)
+        left_out = [_describe_left_out(ledger, step) for step in selection.omitted]
     _require_valid(verify_file(raw, charter))
     _write(output, raw)
-    return replace(result, size_bytes=len(raw))
+    return replace(result, size_bytes=len(raw), left_out=left_out, added_ids=selection.added_ids)
 
 
-def _render_page(session: Session, view: dict[str, Any], file_name: str) -> str:
+def _render_page(ledger: Ledger, view: dict[str, Any], selection: StepSelection, file_name: str) -> str:
     """Return the proof's page. It is read on other computers, so its commands do not name this node's folder."""
-    with open_reader(session.home) as ledger, suggesting_with("hamkor {}".format):
-        return render_proof(with_units(view, ledger), file_name, _, language())
+    view = with_units(view, ledger) | {"omitted": describe_omitted(selection.omitted, ledger)}
+    with suggesting_with("hamkor {}".format):
+        return render_proof(view, file_name, _, language())
 
 
-def _build(session: Session, ledger: Ledger, disclosure: Shown, *, steps: str | None) -> tuple[Proof, Charter, str]:
-    """Return the proof without its page, the charter, and the record's handling mark."""
+def _describe_left_out(ledger: Ledger, step: OmittedStep) -> UncountedStep:
+    return {
+        "short": short_id(ledger, step.entry.id),
+        "time_ms": step.time_ms,
+        "step": step.step,
+        "author": writer_row(ledger, step.entry.key, step.entry.id),
+        "status": step.reason,
+    }
+
+
+def _build(
+    session: Session, ledger: Ledger, disclosure: Shown, sealed_steps: Mapping[EntryId, Seal], *, steps: str | None
+) -> tuple[Proof, str, StepSelection]:
+    """Return the proof without its page, the record's handling mark, and which steps it has.
+
+    `sealed_steps` are on a plain record. They are only named to the officer, and never disclosed.
+    """
     search, record = up_to_date(session.home, ledger), disclosure.record
-    chosen = _select_steps(steps, {*search.steps_of(record), *disclosure.seals} - {record})
-    seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in chosen or entry_id == record}
-    return build_proof(ledger, record, chosen, seals), ledger.charter, record_marks(ledger, search, [record])[record]
+    chosen_ids = set(_select_steps(steps, {*search.steps_of(record), *disclosure.seals} - {record}))
+    known_seals = {**disclosure.seals, **sealed_steps}
+    selection = select_steps(
+        ledger, record, {*search.all_steps_of(record), *known_seals} - {record}, chosen_ids, known_seals
+    )
+    shown_ids = {record, *selection.included_ids}
+    seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in shown_ids}
+    proof = build_proof(ledger, record, selection.included_ids, seals)
+    return proof, record_marks(ledger, search, [record])[record], selection
 
 
 def _find_record(ledger: Ledger, prefix: str) -> tuple[EntryId, bool]:

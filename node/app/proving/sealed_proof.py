@@ -8,9 +8,10 @@ from ledger.compartments.proof_keys import seal_of
 from ledger.records.sharing_limits import limits_sharing
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
-from node.app.reading.purpose import prompt_for_purpose
+from node.app.reading.purpose import prompt_for_purpose, reader
 from node.app.reading.sealed import cannot_decrypt_error, decrypt_thread, note_reading
 from node.client.sealed_access import DecryptedView, fetch
+from node.client.sealed_threads import complete_threads, fetch_threads
 from node.requests.views.rows import writer_row
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -46,6 +47,21 @@ def shown_by_key(session: Session, known: EntryId) -> Shown:
     return Shown(
         record, {entry.id: seal_of(sealed.held, reader_view.ring, entry) for entry in record_entries}, reader_view
     )
+
+
+def find_sealed_steps(session: Session, record: EntryId) -> dict[EntryId, Seal]:
+    """Return the keys of the sealed steps on a plain record that the officer can read. No passphrase is asked for."""
+    if (key := reader(session)) is None:
+        return {}
+    with session.node() as node:
+        nearby = fetch_threads(session.home, node, key.public, [record])
+        if not nearby.held.epochs:
+            return {}
+        session.guard_memory()
+        reader_view = complete_threads(node, nearby.open(key), [record])
+    opened, sealed = reader_view.opened.ledger, reader_view.sealed
+    steps = [item.entry for item in sealed.entries if _record_of(opened.entry(item.entry.id)) == record]
+    return {step.id: seal_of(sealed.held, reader_view.ring, step) for step in steps}
 
 
 def confirm_disclosure(session: Session, shown: Shown) -> bool:

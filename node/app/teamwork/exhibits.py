@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from node.api.calls.rows import Author
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.api.row_duties import holders, is_pending
@@ -46,6 +47,7 @@ from node.text.changes import (
 from node.text.formatting import obstacle_text, when, who_of
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.uncounted import describe_uncounted
 from protocol.codec import Value
 
 
@@ -213,8 +215,11 @@ def list_gives_to_call_off(exhibit: ExhibitRow, step: str) -> list[CustodyStep]:
     return [move["give"] for move in exhibit.get("moves") or () if is_pending(move) and may_call_off(move, step)]
 
 
-def describe_corrections(exhibit: ExhibitRow) -> list[str]:
-    """Return a line for each correction of an exhibit's seal or mass, with its author."""
+def describe_corrections(exhibit: ExhibitRow, precedes: str | None = None) -> list[str]:
+    """Return a line for each correction of an exhibit's seal or mass, with its author.
+
+    With `precedes`, only for those that belong before the `give` with this id; with "", after all handovers.
+    """
     return [
         _("CORRECTED by {who} on {time}: {changes}").format(
             who=who_of(correction),
@@ -222,29 +227,74 @@ def describe_corrections(exhibit: ExhibitRow) -> list[str]:
             changes="; ".join(describe_condition_correction(correction["before"], correction["after"])),
         )
         for correction in exhibit.get("corrections") or ()
+        if precedes in (None, correction.get("precedes", ""))
     ]
 
 
+def closing_warnings(exhibit: ExhibitRow) -> list[str]:
+    """Return the lines that follow an exhibit's handovers: later corrections, and other steps that do not count."""
+    return describe_corrections(exhibit, "") + describe_uncounted(exhibit.get("uncounted"))
+
+
 def move_warnings(move: CustodyMove) -> list[str]:
-    """Say what is wrong with a handover: it is pending or in doubt, its sides differ, or others have signed for it."""
-    take = move["take"]
-    differences = [] if take is None else describe_handover_differences(move["give"], take)
-    return ([_("pending: not taken yet")] if is_pending(move) else differences) + move_doubts(move)
+    """Say all that is wrong with a handover."""
+    return give_warnings(move) + answer_warnings(move)
+
+
+def give_warnings(move: CustodyMove) -> list[str]:
+    """Say why the giver's side of a handover is in doubt or unusual, and what had changed before it."""
+    give, doubts = move["give"], []
+    if move.get("has_uncounted_receipt"):
+        doubts.append(_("GIVEN WITHOUT A RECEIPT THAT COUNTS: a signature of this unit for it is void or disputed"))
+    elif doubt := move.get("doubt"):
+        doubts.append(caveat_text(doubt))
+    if move.get("is_order_open"):
+        doubts.append(caveat_text("order_open"))
+    if unit := move.get("for_dissolved"):
+        doubts.append(_("handed on for the dissolved unit {unit}").format(unit=unit))
+    for name, value in move.get("last_recorded", {}).items():
+        doubts += describe_condition_changes({name: value}, give)
+        if earlier := move.get("recorded_by", {}).get(name):
+            doubts.append(_name_signers(earlier, give))
+    return doubts + describe_uncertain_condition(move.get("maybe_recorded"), give)
+
+
+def _name_signers(earlier: Sequence[Author], give: CustodyStep) -> str:
+    """Say between whom a difference arose. There are several earlier signers if their order is unknown."""
+    names = " / ".join(dict.fromkeys(who_of({"author": author}) for author in earlier))
+    if names == who_of(give):
+        return _("both stated by {who}").format(who=names)
+    return _("stated first by {earlier}, then by {later}").format(earlier=names, later=who_of(give))
+
+
+def answer_warnings(move: CustodyMove) -> list[str]:
+    """Say what is wrong on the receiver's side: the handover is pending, its sides differ, or others have signed."""
+    if move["take"] is not None:
+        return describe_handover_differences(move["give"], move["take"]) + _list_answer_doubts(move)
+    return ([pending_text(move)] if is_pending(move) else []) + _list_answer_doubts(move)
+
+
+def pending_text(move: CustodyMove) -> str:
+    """Say that a handover is pending, without denying a signature that does not count."""
+    return _("pending: no signature that counts") if has_uncounted_take(move) else _("pending: not taken yet")
+
+
+def has_uncounted_take(move: CustodyMove) -> bool:
+    return any(step["step"] == "take" for step in move.get("uncounted", ()))
 
 
 def move_doubts(move: CustodyMove) -> list[str]:
     """Say why a handover is in doubt or unusual, what changed before it, and who else signed for it."""
-    doubts = [caveat_text(doubt)] if (doubt := move.get("doubt")) else []
-    if unit := move.get("for_dissolved"):
-        doubts.append(_("handed on for the dissolved unit {unit}").format(unit=unit))
-    if obstacle := obstacle_text(move):
-        doubts.append(f"{move['give'].get('to')}: {obstacle}")
-    doubts += describe_condition_changes(move.get("last_recorded"), move["give"])
-    doubts += describe_uncertain_condition(move.get("maybe_recorded"), move["give"])
+    return give_warnings(move) + _list_answer_doubts(move)
+
+
+def _list_answer_doubts(move: CustodyMove) -> list[str]:
+    doubts = [f"{move['give'].get('to')}: {obstacle}"] if (obstacle := obstacle_text(move)) else []
     doubts += describe_calling_off(move)
     if move["take"] is not None and move.get("called_off"):
         doubts.append(caveat_text("taken_anyway"))
-    return doubts + [
+    doubts += [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
         for step in move.get("others", ())
     ]
+    return doubts + describe_uncounted(move.get("uncounted"))

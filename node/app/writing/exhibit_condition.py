@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from operator import itemgetter
 
 from node.api.calls.teamwork import CustodyMove
 from node.text.i18n import _
@@ -30,7 +29,7 @@ def last_condition(registered: Mapping[str, object], moves: Sequence[CustodyMove
     """
     takes = [take for move in moves if (take := move["take"]) is not None and move.get("taker_holds", True)]
     own_takes = [take for take in takes if unit == (take["author"]["unit"] or take["author"]["agency"])]
-    return condition_in(max(own_takes or takes, key=itemgetter("time_ms")) if takes else registered)
+    return condition_in((own_takes or takes)[-1] if takes else registered)
 
 
 def condition_in(fields: Mapping[str, object]) -> ExhibitCondition:

@@ -1,8 +1,10 @@
 """Answers requests about entries as they stand in their logs."""
 
+from collections.abc import Sequence
+
 from keys.errors import UsageError
 from keys.signing import PublicKey
-from ledger.entries.ledger import Arrived
+from ledger.entries.ledger import Arrived, Ledger
 from node.api.calls.logs import ForkRow, ForksRequest, LogAnswer, LogRequest, LogRow
 from node.api.calls.rows import EntryView
 from node.requests.handlers.record import marked_views
@@ -20,17 +22,19 @@ def log(sources: Sources, request: LogRequest) -> LogAnswer:
     ledger, limit = sources.ledger, request.limit
     if request.since or request.until:
         return _log_of_period(sources, request)
-    if request.key:
-        page = ledger.log_entries(one_standing(ledger.authority, request.key).key, request.cursor, limit)
+    keys = [one_standing(ledger.authority, request.key).key] if request.key else []
+    if keys:
+        page = ledger.log_entries(keys[0], request.cursor, limit)
         next_cursor = request.cursor + len(page)
     else:
         first = max(0, ledger.arrival() - limit) if request.newest else request.cursor
         page, next_cursor = ledger.arrived(first, limit)
     views = marked_views(sources, (arrived.entry for arrived in page))
-    return {
+    answer: LogAnswer = {
         "entries": [_make_row(view, arrived) for view, arrived in zip(views, page, strict=True)],
         "cursor": next_cursor,
     }
+    return _with_gaps(answer, ledger, keys)
 
 
 def _log_of_period(sources: Sources, request: LogRequest) -> LogAnswer:
@@ -49,12 +53,23 @@ def _log_of_period(sources: Sources, request: LogRequest) -> LogAnswer:
     places = sorted(written)[request.cursor : request.cursor + request.limit]
     page = [arrived for _time_ms, key, seq in places for arrived in ledger.log_entries(key, seq, 1)]
     views = marked_views(sources, (arrived.entry for arrived in page))
-    return {
+    answer: LogAnswer = {
         "entries": [_make_row(view, arrived) for view, arrived in zip(views, page, strict=True)],
         "cursor": request.cursor + len(page),
         "total": len(written),
         "keys": [key.hex() for key in keys],
     }
+    return _with_gaps(answer, ledger, keys)
+
+
+def _with_gaps(answer: LogAnswer, ledger: Ledger, keys: Sequence[PublicKey]) -> LogAnswer:
+    """Add why these keys may have signed more than their logs here have, if there is a reason."""
+    reasons = []
+    if any(ledger.authority.cutoff(key) is not None for key in keys):
+        reasons.append("revoked")
+    if keys and any(key in keys for key, _seq, _proof in ledger.forks()):
+        reasons.append("forked")
+    return {**answer, "incomplete": reasons} if reasons else answer
 
 
 def _make_row(view: EntryView, arrived: Arrived) -> LogRow:

@@ -16,7 +16,7 @@ from ledger.search.merges import pack_proposal_merges
 from ledger.search.operations import operation, step_operations
 from node.requests.views.alert_chain import chain_members, validity, validity_of
 from node.requests.views.boards import amendment_ids
-from node.requests.views.caveats import add_caveats, add_replaced
+from node.requests.views.caveats import add_caveats, add_replaced, order_steps
 from node.requests.views.erasures import check_there, erasure_view, gone_view
 from node.requests.views.named_step import describe_named_step
 from node.requests.views.rows import author_row, document_state, entry_row, history_rows, writer_row
@@ -49,6 +49,7 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
             answer["linked_from"] = list_back_links(sources, entry.id)
     else:
         row, document = entry_row(ledger, entry), stored[1]
+        steps = order_steps(ledger, sources.index, row["type"], document, steps)
         state = sources.current_states(marked=bool(request.why)).of_document(row["type"], document)
         answer = {
             **row,
@@ -212,6 +213,7 @@ def _history_of(sources: Sources, entry: Entry) -> list[records.HistoryRow]:
         rows[0]["state"] = status
     for type_name, _entry, document in list(sources.index.documents(ledger, [entry.id])):
         add_caveats(ledger, sources.index, type_name, document, rows)
+        rows = order_steps(ledger, sources.index, type_name, document, rows)
     counted_ids = {step.id for step in steps}
     for step_id in step_ids:
         if step_id not in counted_ids and (uncounted := ledger.entry(step_id)) is not None:

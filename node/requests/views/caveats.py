@@ -6,7 +6,8 @@ The rules are in `ledger/records/amendments.py` and `ledger/records/exhibits.py`
 """
 
 from collections.abc import Iterable, Mapping
-from typing import cast
+from operator import itemgetter
+from typing import TypeVar, cast
 
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
@@ -22,6 +23,8 @@ from ledger.search.merges import replaced_by_proposals
 from ledger.search.operations import step_operations
 from node.api.calls.rows import Fields, ProposedChange, StepCaveat
 from protocol.ids import EntryId
+
+_Row = TypeVar("_Row", bound=StepCaveat)
 
 
 def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
@@ -64,6 +67,15 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
             row["caveat"] = by_hex_id[row["id"]]
 
 
+def order_steps(ledger: Ledger, index: Index, type_name: str, document: Document, rows: list[_Row]) -> list[_Row]:
+    """Return the rows of a record's steps, with the handovers of an exhibit in the order that its list has."""
+    if type_name != "evidence" or not rows:
+        return rows
+    steps = step_operations(ledger, index.workflow_steps_of(document.record))
+    receivers = Receivers(ledger, index.voices(ledger), fold)
+    return compute_exhibit_state(document.record, document.author, steps, receivers).reorder(rows, itemgetter("id"))
+
+
 def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
     caveats = {take.id: "completes_nothing" for handover in state.handovers for take in handover.other_takes}
     for handover in state.handovers:
@@ -73,7 +85,7 @@ def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
         caveats |= {step.id: "no_effect" for step in handover.objections if step.id not in valid_ids}
         if handover.take is not None:
             caveats |= dict.fromkeys(valid_ids, "taken_anyway")
-    return {**caveats, **state.possession.doubts}
+    return {**caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
 
 
 def _is_attachment(row: Mapping[str, object]) -> bool:

@@ -9,9 +9,10 @@ them too, without a purpose.
 from collections.abc import Iterator
 
 from ledger.records.document import Document, Operation, SlotValue
-from ledger.records.exhibits import Handover, Receivers, compute_possession, custody
+from ledger.records.exhibits import Handover, Receivers
 from ledger.records.view import short_id
 from ledger.search.alert_ends import list_ends
+from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.operations import step_operations
 from node.api.calls.teamwork import StandInRow
 from node.requests.views.rows import writer_row
@@ -27,9 +28,10 @@ def list_stand_ins(sources: Sources, unit: str, agency: str) -> list[StandInRow]
             steps = [("end", end.op, end.author) for end in _list_foreign_ends(sources, record, agency)[:1]]
         else:
             receivers = sources.boards.receivers()
-            handovers = custody(step_operations(ledger, sources.index.workflow_steps_of(record.record)), receivers)
-            losses = [*_list_losses(record, handovers, unit or agency, receivers)][:1]
-            outcomes = _list_outcomes(handovers, unit, agency, receivers)
+            operations = step_operations(ledger, sources.index.workflow_steps_of(record.record))
+            state = compute_exhibit_state(record.record, record.author, operations, receivers)
+            losses = [*_list_losses(state, unit or agency, receivers)][:1]
+            outcomes = _list_outcomes(state.handovers, unit, agency, receivers)
             steps = [(step.step, step.id, step.author) for step in (*losses, *outcomes)]
         rows += [
             {
@@ -50,9 +52,9 @@ def _list_foreign_ends(sources: Sources, alert: Document, agency: str) -> list[S
     return [] if any(end.agency == agency for end in ends) else ends
 
 
-def _list_losses(exhibit: Document, handovers: list[Handover], unit: str, receivers: Receivers) -> Iterator[Operation]:
+def _list_losses(state: ExhibitState, unit: str, receivers: Receivers) -> Iterator[Operation]:
     """Yield the steps by which others have given an exhibit for `unit`, or have reclaimed it from there."""
-    possession = compute_possession(receivers.author(exhibit.author, exhibit.record), handovers, receivers)
+    handovers, possession = state.handovers, state.possession
     takers = {receivers.workplace(receivers.signer(handover.take)) for handover in handovers if handover.take}
     yield from (handover.give for handover in handovers if possession.dissolved.get(handover.give.id) == unit)
     if unit in takers - possession.holders:

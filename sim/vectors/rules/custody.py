@@ -78,6 +78,7 @@ class _CustodyStory(RecordStory):
         changed: Sequence[EntryId] = (),
         unordered: Sequence[EntryId] = (),
         called_off: Sequence[EntryId] = (),
+        open_order: Sequence[EntryId] = (),
     ) -> Case:
         """Return a case of all that was signed so far."""
         return self.bundle(name) | {
@@ -88,6 +89,7 @@ class _CustodyStory(RecordStory):
             "differing": sorted(map(bytes.hex, differing)),
             "changed": sorted(map(bytes.hex, changed)),
             "unordered": sorted(map(bytes.hex, unordered)),
+            "open": sorted(map(bytes.hex, open_order)),
             "called_off": sorted(map(bytes.hex, called_off)),
         }
 
@@ -207,6 +209,45 @@ def _make_condition_cases() -> Iterator[Case]:
     story.take(_CUSTOMS, unsealed)
     name = "a give without the recorded seal differs, and so does a take that states one again"
     yield story.expect(name, "scc-hq", differing=[unsealed], changed=[unsealed])
+
+
+def _make_order_cases() -> Iterator[Case]:
+    """Yield cases about the order of handovers."""
+    story = _CustodyStory()
+    story.hours = 20
+    story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
+    back = story.give(_CUSTOMS, "mia-hq", net_mass_g="70")
+    story.take(story.add_officer("A. Late", "mia", "mia-hq"), back, net_mass_g="70")
+    story.hours = 2
+    story.take(
+        _CENTRE, story.give(story.add_officer("B. Early", "mia", "mia-hq"), "ncdc-hq", net_mass_g="70"), net_mass_g="70"
+    )
+    yield story.expect("a round trip comes first, whatever the clocks say", "ncdc-hq", changed=[back])
+
+    for name, second_giver in (("a log orders two round trips", _POLICE), ("or else their order is open", "B. Second")):
+        story = _CustodyStory()
+        for officer in ("A. First", "B. Second", "C. Third"):
+            story.add_officer(officer, "mia", "mia-hq")
+        first = story.give(_POLICE, "scc-hq")
+        story.take(_CUSTOMS, first)
+        story.take("A. First", story.give(_CUSTOMS, "mia-hq"))
+        second = story.give(second_giver, "ncdc-hq")
+        story.take(_CENTRE, second)
+        story.take("C. Third", lighter := story.give(_CENTRE, "mia-hq"), net_mass_g="70")
+        open_order = [] if second_giver == _POLICE else [first, second]
+        yield story.expect(name, "mia-hq", differing=[lighter], unordered=open_order[:1], open_order=open_order)
+
+    story = _CustodyStory()
+    story.take(_CENTRE, story.give(_POLICE, "ncdc-hq"))
+    story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
+    story.take(_POLICE, story.give(_CUSTOMS, "mia-hq"))
+    yield story.expect("if no order is possible, all are open", "ncdc-hq", open_order=[*story.takes])
+
+    story = _CustodyStory()
+    first = story.give(_POLICE, "ncdc-hq", net_mass_g="70")
+    recall = story.call_off(_POLICE, first, "recall")
+    story.give(_POLICE, "scc-hq", net_mass_g="70")
+    yield story.expect("a loss is shown once", "mia-hq", changed=[first], called_off=[recall])
 
 
 def _make_correction_cases() -> Iterator[Case]:
@@ -378,9 +419,10 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
         "SPEC.md 11.4. Bundles of the network in charter.json, each with the exhibit `record`. `handovers`: for each"
         " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
         " `take` states another seal or mass; `changed`: those that state another than their unit had recorded;"
-        " `unordered`: those for which it is unknown what that was; `called_off`: the steps that validly withdraw or"
-        " decline. Or `erased`: how the exhibit is listed without its text, by the bundle or by one `order`."
+        " `unordered`: those for which it is unknown what that was; `open`: those whose position is open;"
+        " `called_off`: the steps that validly withdraw or decline."
+        " Or `erased`: how the exhibit is listed without its text, by the bundle or by one `order`."
     )
     cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
-    cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases()]
+    cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases(), *_make_order_cases()]
     return about, [*cases, *make_erased_exhibit_cases()], []

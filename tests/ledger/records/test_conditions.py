@@ -74,6 +74,16 @@ def test_handover_whose_own_receipt_is_the_first_of_its_place_is_not_compared_wi
     assert compare(exhibit) == {}
 
 
+@pytest.mark.parametrize(("again", "expected"), [("90", None), ("100", None), ("80", "90")])
+def test_loss_in_a_withdrawn_handover_is_not_shown_again_in_the_next(exhibit, again, expected):
+    first = exhibit.step(GIVER, "give", **condition(mass="90"))
+    exhibit.step(GIVER, "recall", give=first.id.hex())
+    second = exhibit.step(COLLEAGUE, "give", **condition(mass=again))
+    earlier = {give: comparison.stated_by for give, comparison in compare(exhibit).items()}
+    assert earlier.pop(first.id) == {"net_mass_g": [("100", exhibit.creation)]}
+    assert earlier == ({second.id: {"net_mass_g": [(expected, first)]}} if expected else {})
+
+
 @pytest.mark.parametrize("known_by", ["own log", "name", "position"])
 def test_correction_that_the_giver_knew_is_what_the_handover_is_compared_with(exhibit, known_by):
     correction = exhibit.step(GIVER if known_by == "own log" else COLLEAGUE, "amend", set={"net_mass_g": "90"})

@@ -4,16 +4,23 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from ledger.proof.selection import NOT_SELECTED
 from ledger.proof.verdict import PROVEN
+from node.api.request import as_value
 from node.app.core.interaction import can_ask
 from node.app.proving.await_proof import WAIT_S
-from node.app.proving.prove import write_proof_file
+from node.app.proving.prove import ProofResult, write_proof_file
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.session import TerminalSession
-from node.reports.proof import attested_by, erased_by, shortfall, step_name, unattested_lines, who
+from node.reports.proof import attested_by, erased_by, shortfall, step_name, unattested_lines
+from node.reports.proof_answers import list_ends
+from node.reports.signers import who
+from node.text.cut_list import cut_list
 from node.text.formatting import when
 from node.text.i18n import _
+from node.text.uncounted import describe_left_out
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -70,19 +77,35 @@ def prove(
         return 1
     if session.json:
         unattested_ids = [proved.entry.id.hex() for proved in verdict.list_unattested()]
-        print_json(
-            {"file": str(output), "bytes": result.size_bytes, "not_attested": unattested_ids, **verdict.to_json()}
-        )
+        written = {"file": str(output), "bytes": result.size_bytes, "not_attested": unattested_ids}
+        selection = {"left_out": as_value(result.left_out), "added": [step_id.hex() for step_id in result.added_ids]}
+        print_json({**written, **selection, **verdict.to_json()})
         return 0
     size = _("{count} bytes").format(count=result.size_bytes)
     say(_("{file}: {count} entries, {size}").format(file=output, count=len(verdict.entries), size=size))
     say(attested_by(view, _) if proven else shortfall(view, _))
     _print_unattested(view)
+    _print_selection(result)
     if view["erased"]:
         say(erased_by(view, _))
     _print_disclosure(view, result.seal_count)
     say(_("check it with: {command}").format(command=f"hamkor verify {output} --charter CHARTER"))
     return 0
+
+
+def _print_selection(result: ProofResult) -> None:
+    """Say whether the record stands, and name the steps that were added to the proof or left out of it."""
+    for line in list_ends(result.view, _):
+        say(" ".join(line.split()))
+    if result.added_ids:
+        text = _("also included, because they say whether the record is retracted: {ids}")
+        say(text.format(ids=", ".join(step_id.hex()[:7] for step_id in result.added_ids)))
+    if result.left_out:
+        say(_("Steps that are left out of this proof: {count}").format(count=len(result.left_out)))
+    not_selected_last = sorted(result.left_out, key=lambda step: step["status"] == NOT_SELECTED)
+    shown = cut_list(not_selected_last, list_limits.DETAIL_ROWS, "--json")
+    for line in (*map(describe_left_out, shown.rows), *shown.lines()):
+        say(f"  {line}")
 
 
 def _print_disclosure(view: Mapping[str, Any], seals: int) -> None:

@@ -11,14 +11,7 @@ from node.app.auditing.given_files import read_charter, read_proof_file
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.cli.terminal.session import TerminalSession
-from node.reports.custody import (
-    CUSTODY_APART_TITLE,
-    CUSTODY_LIMIT,
-    CUSTODY_TITLE,
-    NOT_ATTESTED,
-    describe_custody_step,
-    summarise_differences,
-)
+from node.reports.custody import CUSTODY_APART_TITLE, CUSTODY_LIMIT, CUSTODY_TITLE, NOT_ATTESTED, describe_custody_step
 from node.reports.proof import (
     APART_MEANING,
     APART_TITLE,
@@ -32,8 +25,9 @@ from node.reports.proof import (
     text_line,
     unattested_lines,
     value_authors,
-    who,
 )
+from node.reports.proof_answers import answer_custody, answer_times, list_ends
+from node.reports.signers import who
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
 from node.text.labels import label, page_lines, type_label
@@ -131,10 +125,15 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
     say(_("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds."))
     say()
+    for question, sentences in (*answer_custody(view, _), answer_times(view, _)):
+        say(question)
+        for text, is_alarm in sentences:
+            say(f"  {red(text) if is_alarm else text}")
+    say()
     say(outcome)  # repeated, because the first line has scrolled away
     say(attested_by(view, _) if proven else shortfall(view, _))
-    for line in (*summarise_differences(view, _), *unattested_lines(view, _)):
-        say(red(line))
+    for line in (*list_ends(view, _), *unattested_lines(view, _)):
+        say(red(" ".join(line.split())))
 
 
 def _print_record(view: Mapping[str, Any]) -> None:
@@ -147,8 +146,8 @@ def _print_record(view: Mapping[str, Any]) -> None:
     say("  " + written.format(who=who(created, _), time=when(created["time_ms"]), network=view["network"]))
     for line in sealed_lines(view, _):
         say(f"  {line}")
-    if view["retracted"] is not None:
-        say("  " + red(_("The record was retracted: {reason}").format(reason=view["retracted"])))
+    for line in list_ends(view, _):
+        say("  " + red(" ".join(line.split())))
     for field in view["fields"]:
         for version in field["values"]:
             authors = value_authors(field, version, _)

@@ -5,7 +5,7 @@ from argparse import Action, ArgumentParser, Namespace
 from keys.errors import UsageError
 from node.api import request
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.logs import FollowLogRequest, LogRequest, LogRow
+from node.api.calls.logs import FollowLogRequest, LogAnswer, LogRequest, LogRow
 from node.api.incomplete import Claim
 from node.app.auditing.questions import TimeLimits, ask_what_key_did
 from node.app.reading.reader import open_reading
@@ -87,6 +87,7 @@ def log(
             for entry in entries:
                 _print_entry(session, entry)
             count_masked(entries)
+            _print_gaps(answer)
             if len(entries) == limit and not follow and newest:
                 print_cut_notice(cut_by_option(entries, answer["cursor"], LIMIT_MAX))
             elif len(entries) == limit and not follow and _has_entries(node, key, answer["cursor"]):
@@ -96,6 +97,15 @@ def log(
             for entry in request.follow(node, stream):
                 _print_entry(session, entry)
     return 0 if entries else 1
+
+
+def _print_gaps(answer: LogAnswer) -> None:
+    """Say why a key may have signed entries that are not listed."""
+    if "revoked" in answer.get("incomplete", ()):
+        text = _("This key is revoked. Its void entries are not passed on, so it may have signed more than is here.")
+        note(text)
+    if "forked" in answer.get("incomplete", ()):
+        note(_("This key's log has two versions, and only one of them is listed here. See: hamkor forks"))
 
 
 def _has_entries(node: Node, key: str | None, cursor: int) -> bool:
@@ -116,6 +126,7 @@ def _print_period(session: TerminalSession, key: str, period: TimeLimits, limit:
             entry_line(entry)
         count_masked(answer["entries"])
         print_page_notice(answer["entries"], answer["total"], answer["cursor"])
+        _print_gaps(answer)
         say(_("readings of marked records: {count}").format(count=reading_count))
         print_readings(readings)
         print_cut_notice(cut_by_option(readings["rows"], readings["total"], LIMIT_MAX))

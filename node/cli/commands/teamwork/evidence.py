@@ -9,12 +9,15 @@ from node.api.row_duties import holder, pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.teamwork.exhibits import (
+    answer_warnings,
     begin_calling_off,
     begin_taking,
     call_off_handover,
+    closing_warnings,
     describe_corrections,
     find_held_exhibit,
     give_exhibit,
+    give_warnings,
     move_warnings,
     take_exhibit,
 )
@@ -230,16 +233,17 @@ def _print_exhibits(board: CustodyAnswer) -> None:
         if not any(move["take"] for move in exhibit["moves"]):  # otherwise the last taker is named below
             say_row(f"    {label('holder_unit')}: {holder(exhibit)}")
         for move in exhibit["moves"]:
+            say_lines(warning_lines(describe_corrections(exhibit, move["give"]["id"]), 4))
             _print_move(move)
-        say_lines(warning_lines(describe_corrections(exhibit), 4))
+        say_lines(warning_lines(closing_warnings(exhibit), 4))
 
 
 def _print_move(move: CustodyMove) -> None:
-    """Print both sides of a handover, and in red what is wrong with it."""
+    """Print both sides of a handover, and under each in red what is wrong there."""
     give, take = move["give"], move["take"]
-    for side, verb in ((give, _("given")), (take, _("taken"))):
+    for side, verb, warnings in ((give, _("given"), give_warnings(move)), (take, _("taken"), answer_warnings(move))):
         if side is not None:
             action = _("given to {unit}").format(unit=side["to"]) if "to" in side else verb
             condition = condition_in(side).text
             say_row(f"    {side['short']}  {when(side['time_ms'])}  {action}  {who_of(side)}  {condition}")
-    say_lines(warning_lines(move_warnings(move), 8))
+        say_lines(warning_lines(warnings, 8))

@@ -22,7 +22,7 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
     printed = town.run("verify proof.html --charter charter")[1].partition("Chain of custody")[2]
     page = Path("proof.html").read_text().partition("Chain of custody")[2].partition("History of the record")[0]
     expected = ["Karimov (mia", "registered it", "gave it to scc-hq", "Tosheva (scc", "signed for it"]
-    expected += ["THE SEAL DIFFERS", "by -0.5 g", "b", "lab", "NOBODY ELSE has signed"]
+    expected += ["THE SEAL DIFFERS", "by -0.5 g", "b", "lab", "no signature in this proof"]
     assert ("Karimov (mia, mia-hq)" in page, "Tosheva (scc, scc-hq)" in page, "--home" in page) == (True, True, False)
     for text in (printed, page):
         rest = text
@@ -63,14 +63,14 @@ def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixtu
     assert (take[:7] in said, fix[:7] in said, said.count("not attested by mia, scc")) == (True, True, 2)
 
     printed, page = town.ok("verify proof.html --charter charter"), Path("proof.html").read_text()
-    proven_parts = [text.partition("Further steps in the chain")[0] for text in (printed, page)]
+    first_page, _title, page_rest = page.partition("How to check this")
+    assert [first_page.count(loss) for loss in ("3350 g LESS", "1 g LESS", "rests on a step that is not")] == [1, 1, 2]
+    proven_parts = [text.partition("Further steps in the chain")[0] for text in (printed, page_rest)]
     for text, proven in zip((printed, page), proven_parts, strict=True):
         flags = ["WITHDREW", "the wrong unit", "SEAL DIFFERS: it was A1", "by -3350 g", "NO ATTESTED STEP", "CORRECTED"]
         assert sorted(flags, key=proven.partition("Chain of custody")[2].index) == flags
         assert [word in proven for word in ("героин", "Saidov", "flour", "Tosheva", "20999")] == [1, 1, 0, 0, 0]
-        assert all(
-            word in text for word in ("flour", "SIGNED, BUT NOT ATTESTED", "by -1 g", "Compare", "mass differs: 1.")
-        )
+        assert all(word in text for word in ("flour", "SIGNED, BUT NOT ATTESTED", "by -1 g", "Compare"))
 
     assert verify_proof.main(["proof.html", "charter"]) == 0
     line = capsys.readouterr().out
@@ -85,6 +85,41 @@ def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixtu
     assert town.json(f"prove {exhibit} --force -o proof.html")["not_attested"] == []
     printed = town.ok("verify proof.html --charter charter")
     assert ("object: flour" in printed, "not attested" in printed.lower()) == (True, False)
+
+
+def test_void_signature_is_named_wherever_it_is_left_out(town: Town) -> None:  # noqa: F811
+    exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=100 --yes", "Karimov")["ids"][0]
+    town.ok(f"evidence give {exhibit} --to scc-hq --seal A1 --mass 70", "Karimov")
+    alert = town.json("alert send --to scc-hq --target 01A444BC Stop", "Karimov")["ids"][0]
+    honest = town.json("add case title=Earlier --yes", "Tosheva")["ids"][0]
+    take = town.json(f"evidence take {exhibit} --seal A1 --mass 70", "Tosheva")["ids"][0]
+    ack = town.json(f"alert ack {alert}", "Tosheva")["ids"][0]
+    town.ok(f"revoke Tosheva --last {honest} --reason left --yes", "scc")
+
+    listed = " ".join(town.ok("evidence list").split())
+    in_order = ["now 70 g both stated by mia/mia-hq Karimov", "no signature that counts", take[:7], "Tosheva: VOID"]
+    assert (sorted(in_order, key=listed.index), "not taken yet" in listed) == (in_order, False)
+    assert [ack[:7] in line for line in town.ok("alert list").splitlines() if "Tosheva: VOID" in line] == [True]
+    assert town.json("log --key Tosheva")["incomplete"] == ["revoked"]
+    assert "incomplete" not in town.json("log --key Karimov")
+
+    (left_out,) = town.json(f"prove {exhibit} --partial -o proof.html")["left_out"]
+    assert (take.startswith(left_out["short"]), left_out["step"], left_out["status"]) == (True, "take", "void")
+    checked, _heading, unchecked = Path("proof.html").read_text().partition("Stated by the maker of this page")
+    assert ("Tosheva" in checked, "30 g LESS" in checked, take[:12] in unchecked) == (False, True, True)
+    assert "Tosheva" not in town.run("verify proof.html --charter charter")[1]
+
+
+def test_page_is_silent_about_omitted_steps_that_only_some_readers_know(town: Town) -> None:  # noqa: F811
+    case = town.json("add case title=Open --yes", "Karimov")["ids"][0]
+    plain = town.json(f"comment {case} first", "Karimov")["ids"][0]
+    sealed = town.json(f"comment {case} second --to mia --yes", "Karimov")["ids"][0]
+    retraction = town.json(f"retract {case} false", "Karimov")["ids"][0]
+    result = town.json(f"prove {case} --steps none --partial -o proof.html", "Karimov")
+    reasons = {step["short"][:7]: step["status"] for step in result["left_out"]}
+    assert (reasons, result["added"]) == ({plain[:7]: "not_selected", sealed[:7]: "sealed_apart"}, [retraction])
+    page = Path("proof.html").read_text()
+    assert (plain[:12] in page, sealed[:7] in page, "A retraction of the record is signed" in page) == (1, 0, 1)
 
 
 def test_prove_waits_until_every_entry_is_attested(monkeypatch: pytest.MonkeyPatch) -> None:

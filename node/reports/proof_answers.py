@@ -1,0 +1,139 @@
+"""Words what a judge asks first of a proof: what it is, whether it stands, and what happened to an exhibit.
+
+Each answer says which program confirms it. `hamkor verify` prints the same sentences.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, Final, NamedTuple
+
+from node.reports.custody import summarise_differences, summarise_doubts, summarise_last_signers
+from node.reports.html import escaped, when_of, zone_of
+from node.reports.signers import SHORT_ID_CHARS, Translate, who
+from node.text.cut_list import cut_list
+from node.text.i18n import noted
+from node.text.labels import step_label
+from node.text.uncounted import reason_text
+from protocol import list_limits
+
+_View = Mapping[str, Any]
+BY_BOTH: Final = noted("Confirmed by verify_proof.py and by hamkor verify")
+BY_HAMKOR: Final = noted("Worked out from the signed steps: confirmed by hamkor verify, but not by verify_proof.py")
+BY_NEITHER: Final = noted("Stated by the maker of this page: no part of the proof's data, and checked by no program")
+ANSWERS_STYLE: Final = """
+table.answers { font-size: 1em; margin-top: .7rem; } table.answers td { white-space: normal; }
+table.answers th[scope=row] { width: 22%; border-bottom: 1px solid #ccc; }
+table.answers th[colspan] { background: #eee; font-size: .86em; font-weight: 400; font-style: italic; }
+table.answers p { margin: 0 0 .25rem; }
+table.answers p.alarm { font-weight: 700; border-left: 5px solid #a33; padding-left: .45rem; }
+"""
+
+
+class Sentence(NamedTuple):
+    text: str
+    is_alarm: bool = False
+
+
+class ProofAnswer(NamedTuple):
+    question: str
+    sentences: Sequence[Sentence]
+
+
+def _alarms(lines: Iterable[str]) -> list[Sentence]:
+    return [Sentence(line, is_alarm=True) for line in lines]
+
+
+def list_ends(view: _View, _: Translate) -> list[str]:
+    """Return a sentence for each sign in the proof that its record no longer stands."""
+    attested, signed = view["retracted"], view["retracted_with_unattested"]
+    lines = []
+    if attested is not None:
+        lines.append(_("The record was retracted: {reason}").format(reason=attested))
+    if attested is not None and signed is None:
+        lines.append(_("A step that undoes this retraction is signed, but not attested."))
+    if attested is None and signed is not None:
+        lines.append(_("A retraction of the record is signed, but not attested: {reason}").format(reason=signed))
+    if view["has_end"]:
+        lines.append(_("This proof has a step that ends the alert."))
+    return lines
+
+
+def answer_standing(view: _View, _: Translate) -> ProofAnswer:
+    stands = Sentence(_("Yes, as far as this proof shows: no retraction in it is in effect."))
+    return ProofAnswer(_("Does it still stand?"), _alarms(list_ends(view, _)) or [stands])
+
+
+def answer_custody(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Return the answers about an exhibit's chain of custody; none for another record."""
+    if not view["custody"]:
+        return []
+    agreeing = Sentence(_("No difference was found between the statements that this proof can compare."))
+    answers = [
+        ProofAnswer(_("Who signed for it last in this proof?"), [*map(Sentence, summarise_last_signers(view, _))]),
+        ProofAnswer(_("Did its seal or mass change?"), _alarms(summarise_differences(view, _)) or [agreeing]),
+        ProofAnswer(_("What is in doubt?"), _alarms(summarise_doubts(view, _))),
+    ]
+    return [answer for answer in answers if answer.sentences]
+
+
+def answer_times(view: _View, _: Translate) -> ProofAnswer:
+    zone = _("Times are in the zone {zone}.").format(zone=zone_of(view["created"]["time_ms"]))
+    sentences = [Sentence(f"{zone} " + _("Each comes from its signer's own clock. verify_proof.py prints UTC."))]
+    if any(row["is_dated_early"] for row in view["custody"]):
+        text = _(
+            "The times contradict the order of the handovers, so a clock was wrong. That order depends on no clock."
+        )
+        sentences.append(Sentence(text))
+    return ProofAnswer(_("Which time is shown?"), sentences)
+
+
+def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Return what the page's maker says about steps that the proof does not have, without their content."""
+    steps = sorted(view.get("omitted", ()), key=lambda step: step["counts"])
+    shown = cut_list([step for step in steps if not step["counts"]], list_limits.STATUS_ROWS)
+    text = _("The step {id} ({step}) of {time}, signed by {who}, is {reason}.")
+    sentences = _alarms(
+        text.format(
+            id=step["id"][:SHORT_ID_CHARS],
+            step=_name_step(step, _),
+            time=when_of(step["time_ms"]),
+            who=who(step, _),
+            reason=reason_text(step["reason"]),
+        )
+        for step in shown.rows
+    )
+    sentences += _alarms(shown.lines())
+    for reason in dict.fromkeys(step["reason"] for step in steps if step["counts"]):
+        listed = cut_list([step for step in steps if step["reason"] == reason], list_limits.DETAIL_ROWS)
+        names = [f"{step['id'][:SHORT_ID_CHARS]} ({_name_step(step, _)})" for step in listed.rows]
+        line = _("Valid steps that are left out ({reason}): {steps}.")
+        sentences += _alarms([line.format(reason=reason_text(reason), steps=", ".join([*names, *listed.lines()]))])
+    return [ProofAnswer(_("What was left out?"), sentences)] if sentences else []
+
+
+def answer_units(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Say where the units come from, if the page names any. A proof does not establish them."""
+    if not any(entry.get("unit") for entry in (view["created"], *view["steps"], *view["erased"])):
+        return []
+    text = _("The programs confirm each name and agency. The unit beside them is taken from the maker's ledger.")
+    return [ProofAnswer(_("Who served where?"), [Sentence(text)])]
+
+
+def _name_step(step: _View, _: Translate) -> str:
+    return step_label(step["step"]) if step["step"] else _("step")
+
+
+def render_answers(groups: Mapping[str, Sequence[ProofAnswer]], _: Translate) -> str:
+    """Return a table of answers. `groups` has them under the sentence that says who confirms them."""
+    rows = []
+    for heading, answers in groups.items():
+        if answers:
+            rows.append(f'<tr><th colspan="2">{escaped(_(heading))}</th></tr>')
+        for question, sentences in answers:
+            paragraphs = "".join(map(_render_sentence, sentences))
+            rows.append(f'<tr><th scope="row">{escaped(question)}</th><td>{paragraphs}</td></tr>')
+    return '<table class="answers">\n' + "\n".join(rows) + "\n</table>"
+
+
+def _render_sentence(sentence: Sentence) -> str:
+    start_tag = '<p class="alarm">' if sentence.is_alarm else "<p>"
+    return f"{start_tag}<bdi>{escaped(sentence.text)}</bdi></p>"

@@ -1,0 +1,43 @@
+"""A proof always says whether its record is retracted, and its maker learns what it leaves out (SPEC.md 16)."""
+
+import pytest
+
+from ledger.proof.selection import select_steps
+from tests.support.ledgers import World
+
+
+@pytest.fixture
+def world():
+    return World()
+
+
+@pytest.fixture
+def officer(world):
+    return world.certify(world.key("mia"), "officer", "mia")
+
+
+@pytest.mark.parametrize(
+    ("count", "chosen", "included"),
+    [(1, [], [0]), (2, [], []), (2, [0], [0, 1]), (3, [], [2]), (3, [1], [1, 2]), (4, [0], [0, 1, 2, 3])],
+)
+def test_retraction_that_stands_is_included_and_an_included_one_brings_its_undo(
+    world, officer, count, chosen, included
+):
+    record = world.record(officer)
+    steps = [world.step(officer, record, "retract", **fields) for fields in [{"reason": "false"}, {"undo": True}] * 2]
+    selection = select_steps(world.ledger, record, steps[:count], [steps[number] for number in chosen], {})
+    assert selection.included_ids == {steps[number] for number in included}
+    assert set(selection.added_ids) == {steps[number] for number in included if number not in chosen}
+    assert len(selection.omitted) == count - len(included)
+
+
+def test_void_undo_and_another_agencys_retraction_decide_nothing_and_are_named(world, officer):
+    thief, stranger = (world.certify(world.key(agency), "officer", agency, 2) for agency in ("mia", "scc"))
+    record = world.record(officer)
+    retraction = world.step(officer, record, "retract", reason="false")
+    undo = world.step(thief, record, "retract", [retraction], undo=True)
+    proposal = world.step(stranger, record, "retract", reason="doubtful")
+    world.revoke(world.key("mia"), thief.public, None)
+    selection = select_steps(world.ledger, record, [retraction, undo, proposal], [undo], {})
+    assert selection.included_ids == {retraction}
+    assert {step.entry.id: step.reason for step in selection.omitted} == {undo: "void", proposal: "not_selected"}
