@@ -85,6 +85,9 @@ _NEAR_YEAR: Final = re.compile(
     rf"(?<![a-z])(?:(?:{kinds.THIS}|(?P<last>{kinds.LAST})) (?:year|god[au]?|g|yil(?:ning|da|gi)?)|[ts]\. ?g|j\. ?y)"
     r"(?![a-z])\.?"
 )
+_NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
+    r"v noch (?:so? \d\d?(?: [a-z]+)? )?na |(?:\d\d?[ -]?[a-z]*dan )?(?P<day>\d\d?[ -][a-z]+?)ga otar (?:kechasi|tunda)"
+)
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
 _NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
@@ -194,9 +197,12 @@ def date_parts(text: str) -> list[DateParts]:
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)
+    words, is_night_before = _NIGHT_BEFORE.subn(r" \g<day> ", words)
     clocks, rest = _split_clock(" ".join(_NOON.sub("12:00", words).split()))
     if clocks is None:
-        return _read_without_clock(rest, years_ahead) if not is_about else []
+        return [] if is_about or is_night_before else _read_without_clock(rest, years_ahead)
+    if is_night_before:  # an hour before midnight would be on a day that is not named
+        clocks = [clock for clock in clocks if clock[0] in _HOURS_OF["night"] and clock[0] < 12]
     readings = [
         parts._replace(clock=clock) for parts in _read_day(rest, years_ahead, has_clock=True) for clock in clocks
     ]

@@ -105,7 +105,7 @@ COUNT_WORDS: Final = {
     for count, words in enumerate(
         (
             "a an one один одна одну одни одном одной bir bitta",
-            "two два две двое двух ikki ikkita",
+            "two два две двое двух двумя ikki ikkita",
             "three три трое трех трёх uch uchta",
             "four четыре четверо четырех четырёх to‘rt to‘rtta",
             "five пять пятеро пяти besh beshta",

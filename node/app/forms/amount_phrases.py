@@ -13,6 +13,7 @@ from node.app.forms.amounts import PIECES, read_unit
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
+_MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
@@ -21,6 +22,10 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? {kinds.CONTAINER}",
     "each": r"po|kajd[a-z]+|each|apiece|per|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
+    "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
+    "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
+    "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
+    "mass, then gross": f"{_MASS} (?:{kinds.GROSS})",
     "adjective ending": "lik",  # "980 grammlik"
 }
 _TOTAL_MARKS: Final = frozenset(("(", "vsego", "itogo", "obshim", "jami", "total", "s", "with", "containing"))
@@ -59,7 +64,7 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     """
     if len(text) > _CHARS_MAX:
         return QualifiedText(text)
-    text = _UZBEK_SUFFIX.sub(_detach_suffix, text)
+    text = _without_gross_beside_net(_UZBEK_SUFFIX.sub(_detach_suffix, _with_digits(text)))
     text, qualifiers = _split_qualifiers(text, ("suspected", "approximate", "gross"))
     text = _cut(text, _find("material", text))
     packages = _find("packages", text)
@@ -73,6 +78,25 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
 def is_per_package(text: str) -> bool:
     """Return whether a text may give the amount in each package, as «по 5 г» does."""
     return bool(_find("each", text))
+
+
+def _with_digits(text: str) -> str:
+    """Write the number in «два килограмма» in digits, unless the text has another."""
+    numbers = [] if any(map(str.isdigit, text)) else _find("number word", text)
+    if len(numbers) != 1 or not read_unit(tuple(numbers[0].after[:2])).value.code:
+        return text
+    return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
+
+
+def _without_gross_beside_net(text: str) -> str:
+    """Return a text that gives both masses, as «нетто 5 г, брутто 7 г» does, with only the net one."""
+    net_labels, gross_labels = _find("net label", text), _find("gross", text)
+    if not net_labels or len(gross_labels) != 1:
+        return text
+    first_label = min(net_labels[0], gross_labels[0])
+    labels_follow = any(word[0].isdigit() for word in first_label.before[-2:])
+    rest = _cut(text, _find("mass, then gross" if labels_follow else "gross, then its mass", text))
+    return rest if any(map(str.isdigit, rest)) and _find("net label", rest) else text
 
 
 def _detach_suffix(match: re.Match[str]) -> str:

@@ -43,6 +43,8 @@ def agreeing(question: str, options: Sequence[str]) -> int:
     ("героин ок. 5 г", "heroin 5 g (approximate)"), ("tramadol 100 taga yaqin", "tramadol 100 tablet (approximate)"),
     ("a bag of heroin weighing 40 g gross", "heroin 40 g (gross)"), ("героин 5 г с упаковкой", "heroin 5 g (gross)"),
     ("approx. 2 kg of white powder suspected to be cocaine", "cocaine 2 kg powder (suspected, approximate)"),
+    ("два килограмма опия", "opium 2 kg"), ("опий нетто 5 г, брутто 7 г", "opium 5 g"),
+    ("опий 7 г брутто 5 г нетто", "opium 5 g"), ("opiy brutto vazni 1 kg 70 g, sof vazni 990 g", "opium 990 g"),
     ("вещество с запахом конопли 5 г", "cannabis 5 g (suspected)"),
     ("героин около 5 г, 2 пакета опия 3 г", "heroin 5 g (approximate), opium 3 g"),
 ])  # fmt: skip
@@ -73,6 +75,7 @@ def test_a_name_that_may_be_several_drugs_is_asked_about(name: str) -> None:
 @pytest.mark.parametrize("line", [
     "3 пакета по 5 г героина", "3 bags of 5 g heroin", "героин 3 пакета 5 г", "geroin 5 grammdan 3 ta paket",
     "2 ta 5 grammlik paket geroin", "2 пачки трамадола 20 таблеток", "героин 0,5 г х 10 пакетов", "героин по 5 г",
+    "двадцать два грамма героина", "o‘n ikki gramm geroin",
     "героин не около 5 г", "вещество, не похожее на героин, 5 г", "героин 5 г тыс.", "героин 3 шт", "белый порошок 5 г",
 ])  # fmt: skip
 def test_an_amount_or_a_drug_in_doubt_cannot_be_confirmed(line: str) -> None:
@@ -91,6 +94,8 @@ def test_the_parts_of_an_item_keep_their_qualifiers_in_their_own_words() -> None
     ("14.03.2025 в 11:30 вечера", "2025-03-14 23:30"), ("14.03.2025 в 12:30 ночи", "2025-03-14 00:30"),
     ("14.03.2025 12:30 дня", "2025-03-14 12:30"), ("kecha kechasi soat 11 da", "2026-12-17 23:00"),
     ("14/03/2025 в 22:15 часов", "2025-03-14 22:15"), ("mart oyining 14-kuni soat 9:05da", "2026-03-14 09:05"),
+    ("в ночь с 14 на 15 марта в 2 часа", "2026-03-15 02:00"),
+    ("14-martdan 15-martga o‘tar kechasi soat 01:30 da", "2026-03-15 01:30"),
     ("14 March last year at about 9 in the evening", "2025-03-14 21:00 (approximate)"),
     ("2025-03-14 около 22:15", "2025-03-14 22:15 (approximate)"), ("2025-03-14 вечером", "2025-03-14 00:00"),
 ])  # fmt: skip
@@ -100,6 +105,7 @@ def test_a_time_is_read_with_its_part_of_the_day(text: str, time: str) -> None:
 
 @pytest.mark.parametrize("text", [
     "14.03.2025 22:15 утра", "14.03.2025 в 12 ночи", "сегодня в 3 часа", "вчера ночью в 2:00", "вчера, 16 декабря",
+    "в ночь на 15 марта", "в ночь на 15 марта в 23:30",
     "понедельник, 17 декабря", "03/04/2025 в 22:15 часов", "около 14 марта", "14 марта 2025 прошлого года",
 ])  # fmt: skip
 def test_a_time_with_two_meanings_or_none_is_not_signed_by_a_script(text: str) -> None:

@@ -128,7 +128,7 @@ def test_ditto_is_the_cell_above_and_no_plate_is_none(
     ("geroin moddasi", "heroin"), ("маковая соломка измельченная", "poppy_straw"), ("Tramadol HCl", "tramadol"),
     ("ацетилфентанил", "asetilfentanil"), ("3-methyl fentanyl", "drug_3_methyl_fentanyl"),
     ("geroin_moddasi", "geroin_moddasi"), ("героин/опий", None), ("смесь героина и опия", None), ("героин 3", None),
-    ("не героин", None), ("героинсодержащее вещество", None), ("пакет марихуаны", None),
+    ("не героин", None), ("героинсодержащее вещество", None), ("пакет марихуаны", "cannabis"),
     ("ацетилфентанил (фентанил)", "asetilfentanil_fentanil"),
 ])  # fmt: skip
 def test_listed_drug_with_more_words_is_that_drug_or_a_question(name: str, code: str | None) -> None:
