@@ -20,6 +20,7 @@ UNSENT_ENTRIES = 8  # the oldest
 VOID_RECORDS = 100  # the latest
 
 # At a terminal.
+FIND_ROWS = 20  # unless --limit is given. A program gets as many partial matches
 BOARD_ROWS = 10
 BOARD_CANDIDATES = 30  # open rows from which those are chosen
 MENU_ROWS = 12

@@ -17,20 +17,24 @@ their weight. Nobody must read "not on record" because one word of a wanted pers
 alerts that possibly name the person of a query come first even if other records have all the words.
 """
 
+from __future__ import annotations
+
 import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations, pairwise
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.index import Hit
 from ledger.search.language.folding import fold, other_keyboard, words_of
 from ledger.search.language.fragments import fragment_terms, name_tokens
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.selectors import phone_written, plates
 from ledger.search.query import Query, all_of, any_of, find_name_words, parse_query, split_query
 from protocol.ids import EntryId
+
+if TYPE_CHECKING:
+    from ledger.search.index import Hit
 
 _NUMBER_WEIGHT, _INITIAL_WEIGHT, _WORD_WEIGHT, _CONTEXT_WEIGHT = 5, 3, 2, 1
 _CLUES_MAX: Final = 7  # counting those that occur in some record; their combinations cost at most 127 searches
@@ -142,6 +146,12 @@ def _find_doubtful_alerts(
         if hit.id not in seen_ids:
             seen_ids.add(hit.id)
             yield PartialMatch(replace(hit, alike=False), words, 2 * _WORD_WEIGHT, weak=False, is_near_alert=True)
+
+
+def list_telling_words(text: str) -> list[str]:
+    """Return the words of a query of which each alone makes a record a partial match, if nothing matches better."""
+    clues = _find_clues([word for word, phrase in split_query(text)[0] if not phrase])
+    return [clue.text for clue in clues if clue.term and clue.weight > _CONTEXT_WEIGHT and len(clue.places) == 1]
 
 
 def _find_near_alerts(

@@ -83,7 +83,9 @@ class Program:
                 bodies = [("record", encode_record(*record)) for record in records[first : first + _RUN_ENTRIES]]
                 run = sign_run(ledger.network_id, officer, Cluster.place(ledger, officer), bodies, now_s * 1000)
                 admit(ledger, [run])
-        seized = Counter((fields["suspects"][0], fields["vehicles"][0]) for _type, fields in records if "items" in fields)
+        seized = Counter(
+            (fields["suspects"][0], fields["vehicles"][0]) for _type, fields in records if "items" in fields
+        )
         ranked = [pair for pair, _count in seized.most_common()]
         (name, plate), (busy_name, busy_plate) = ranked[len(ranked) // 4], ranked[0]
         return {
@@ -115,7 +117,9 @@ class Program:
             command.append("--json")
         before_s = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
         screen, output = pty.openpty() if front_end == "terminal" else os.pipe()
-        with subprocess.Popen(command, env=self._env, stdin=subprocess.DEVNULL, stdout=output, stderr=output) as process:
+        with subprocess.Popen(
+            command, env=self._env, stdin=subprocess.DEVNULL, stdout=output, stderr=output
+        ) as process:
             os.close(output)
             with suppress(OSError):  # Linux ends the output of a terminal with EIO
                 while os.read(screen, 1 << 16):

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import chain
 from typing import Final, NamedTuple
 
@@ -10,8 +10,10 @@ from ledger.search.language.folding import fold, words_of
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
+from node.app.analysis.connections import Connections
+from node.app.analysis.lookup import MatchList, look_up
 from node.app.core.session import Session
-from node.app.reading.all_matches import require_all
+from node.app.reading.all_matches import AllMatches, require_all
 from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
@@ -28,7 +30,7 @@ from node.app.subjects.identity import (
     read_subject,
 )
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
-from node.app.subjects.other_names import AllMatches, FollowedNames, follow_query
+from node.app.subjects.other_names import FollowedNames
 from node.client import Node
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
@@ -55,7 +57,11 @@ class StatedValue(NamedTuple):
 class SubjectEvent:
     row: SearchMatch
     likeness: Likeness
-    lead: SubjectLead | None = None  # if the record has another name of the person
+    followed: LinkedRecord[SearchMatch] | None = None  # if the record has another name of the person
+
+    @property
+    def lead(self) -> SubjectLead | None:
+        return self.followed.lead if self.followed else None
 
     @cached_property
     def event(self) -> RecordEvent:
@@ -65,9 +71,7 @@ class SubjectEvent:
     @property
     def caveat(self) -> str:
         """Which other name leads to the record, and why it may be about something else; "" if neither applies."""
-        if self.lead is None:
-            return describe_likeness(self.likeness)
-        return LinkedRecord(self.row, self.lead, self.likeness).label
+        return self.followed.label if self.followed else describe_likeness(self.likeness)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +87,18 @@ class Dossier:
     associates: Sequence[Associate]
     namesakes: Sequence[Subject]  # people of this name who have another year of birth, or any if it has none
     followed: FollowedNames  # a person's other names; the undisputed records under them are among the events too
+    led_alerts: Sequence[LinkedRecord[SearchMatch]]  # under other names and on associates
+
+    @property
+    def further_alerts(self) -> list[LinkedRecord[SearchMatch]]:
+        """Those of `led_alerts` that its own lack."""
+        own_ids = {alert.row["id"] for alert in self.alerts}
+        return [alert for alert in self.led_alerts if alert.row["id"] not in own_ids]
+
+    @property
+    def sure_events(self) -> list[SubjectEvent]:
+        """The events that have more than a similar name or number."""
+        return [event for event in self.events if event.likeness > Likeness.SIMILAR]
 
     @property
     def certain(self) -> list[SearchMatch]:
@@ -103,29 +119,32 @@ class Dossier:
         return {id_ for id_, lead in leads.items() if lead and lead.name and lead.name.member.is_protected}
 
 
-def load_dossier(session: Session, node: Node, words: str, followed: FollowedNames | None = None) -> Dossier | None:
+def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     """Return the dossier that a search asks for, or None if its words are no plate, phone or recorded person.
 
-    It is built from all matching records. Raises UsageError if there are more than a search returns. `followed` is the
-    result of `follow_query`, if the caller has it.
+    It is built from all matching records. Raises UsageError if there are more than a search returns.
     """
     subject = read_subject(words)
     if subject is None:
         return None
-    search_result = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
-    require_all(search_result.answer)
-    if followed is None:
-        found = AllMatches(subject.query, search_result.matches)
-        followed = follow_query(session, node, words, found=found) if subject.kind == "Person" else FollowedNames()
-    dossier = _build_dossier(words, subject, search_result, followed)
+    lookup = look_up(session, node, words, partial(_list_matches, subject))
+    search_result = lookup.listing
+    dossier = _build_dossier(words, subject, search_result, lookup.connections or Connections(FollowedNames(), ()))
     if dossier is None or dossier.subject.kind != "Person":
         return dossier
-    if any(event.likeness > Likeness.SIMILAR for event in dossier.events):
+    if dossier.sure_events:
         return dossier
     # The screen will say that the person is not on record, although a namesake is.
     near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
     alerts = {row["id"]: SubjectEvent(row, Likeness.SIMILAR) for row in near if is_alert_in_force(row)}
     return replace(dossier, alerts=[*alerts.values()])
+
+
+def _list_matches(subject: Subject, session: Session, node: Node, _words: str) -> MatchList[SearchResult]:
+    """Return all matches of the subject's own query. Which of them are shown is decided later."""
+    found = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
+    require_all(found.answer)
+    return MatchList(listing=found, rows=(), all_matches=AllMatches(subject.query, found.matches))
 
 
 def names_person(words: str, records: Iterable[EntryView]) -> bool:
@@ -136,9 +155,9 @@ def names_person(words: str, records: Iterable[EntryView]) -> bool:
 
 
 def _build_dossier(
-    words: str, subject: Subject, search_result: SearchResult, followed: FollowedNames
+    words: str, subject: Subject, search_result: SearchResult, connections: Connections
 ) -> Dossier | None:
-    matches = search_result.matches
+    matches, followed = search_result.matches, connections.followed
     mentions = {match["id"]: [*mentions_in(match["fields"])] for match in matches}  # names are slow to read
     if subject.kind == "Person" and not followed.group.names and not _is_recorded_name(words, subject, mentions):
         return None
@@ -169,6 +188,7 @@ def _build_dossier(
         ],
         namesakes=[other for other in namesakes if other not in own_names],
         followed=followed,
+        led_alerts=connections.alerts,
     )
 
 
@@ -176,9 +196,9 @@ def _add_followed_events(own_events: Sequence[SubjectEvent], followed: FollowedN
     """Return the events with those under undisputed other names. A record that has both keeps its surer match."""
     events = {event.row["id"]: event for event in own_events}
     for record in (record for record in followed.records if not record.lead.is_disputed):
-        id_, likeness = record.row["id"], min(record.likeness, record.lead.likeness)
+        id_, likeness = record.row["id"], Likeness.DOUBTFUL if record.is_namesake else record.weakest
         if id_ not in events or events[id_].likeness < likeness:
-            events[id_] = SubjectEvent(record.row, likeness, record.lead)
+            events[id_] = SubjectEvent(record.row, likeness, record)
     return [*events.values()]
 
 

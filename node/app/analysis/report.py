@@ -27,6 +27,7 @@ from node.app.reading.all_matches import find_all
 from node.app.reading.reader import agency_titles, open_reading
 from node.app.records.find import read_search
 from node.app.records.stats import fetch_stats
+from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.client import Node
 from node.reports.content import EarlierTotals, ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
 from node.system.clock import wall_ms
@@ -115,7 +116,9 @@ def gather_report(
                 request = FindRequest(words=f"type:seizure {earlier_words}", **scope)
                 quoted += _counted_matches(find_all(node, request)["hits"], set())
         readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
+        name_notices = warn_of_unfollowed_names(session, node, words)
     session.coverage.claims(Claim.ALL)
+    doubts = [*explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES), *name_notices]
     doubtful_pairs = [*stats["possibly"], *stats.get("alike", ())]
     doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
     disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*covered, *quoted, *conflicts, *rfis]
@@ -163,7 +166,7 @@ def gather_report(
         "requests": [_rfi_row(row) for row in rfis],
         "not_heard": status.get("not_heard") or session.coverage.not_heard,
         "not_searched": max(answer.get("not_searched") or 0 for answer in answers),
-        "doubts": [notice.text for notice in explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES)],
+        "doubts": [notice.text for notice in doubts],
         "marked_left_out": max(answer.get("marked_left_out") or 0 for answer in answers),
         "masked": [match for match in matches if match.get("masked")],
         "marked": _strictest_mark([row["marked"] for row in disclosed if row["marked"]]),

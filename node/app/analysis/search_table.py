@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from keys.errors import UsageError
 from ledger.search.query import join_query, split_query
@@ -12,17 +12,20 @@ from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, Sort
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
+from node.app.analysis.lookup import MatchList
 from node.app.core.session import Session
+from node.app.reading.all_matches import AllMatches
 from node.app.reading.linked import load_linked
 from node.app.reading.local_cleanup import note_subjects
-from node.app.records.find import SearchResult, read_search, search, search_alerts
+from node.app.records.find import SearchResult, search, search_alerts
 from node.client import Node
 from node.client.searches import find_either, find_phrase_query
+from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import label
 from node.text.notices import Notice
-from node.text.queries import describe_values
+from node.text.queries import describe_query, describe_values
 from node.text.record_state import is_alert_in_force
 from protocol import list_limits
 
@@ -56,24 +59,51 @@ class SearchTable:
         return bool(matches) and all(match.get("only_in") == "earlier" for match in matches)
 
 
-def choose_reading(session: Session, node: Node, words: str) -> tuple[str, list[Notice]]:
-    """Return the one query whose table is shown for typed words, and a notice if it leaves out some of their matches.
+class QueryReading(NamedTuple):
+    """The one query whose table is shown for some words."""
 
-    A period or a list of names is read as such, unless only the words as text match anything.
+    query: str
+    phrase_query: str = ""  # the words with their period and lists as filters, whether that is `query` or not
+    notices: Sequence[Notice] = ()  # about the reading that was not chosen
+
+
+def list_table(
+    session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int
+) -> MatchList[tuple[QueryReading, SearchTable]]:
+    """Return the list of a look-up as one page of a table."""
+    reading = choose_reading(session, node, query)
+    table = load_table(session, node, reading.query, order=order, ascending=ascending, page=page)
+    rows = cast("Sequence[SearchMatch]", table.rows)
+    return MatchList(
+        listing=(reading, table),
+        rows=rows,
+        all_matches=AllMatches(reading.query, rows) if len(rows) == table.total else None,
+        search=table.search,
+        phrase_query=reading.phrase_query,
+        empty_query="" if rows else reading.query,
+        rows_max=list_limits.PAGE_SEARCH_ROWS,
+    )
+
+
+def choose_reading(session: Session, node: Node, query: str) -> QueryReading:
+    """Read a period or a list of names as such, unless only the words as text match anything.
+
+    Typed words must have gone through `read_search`.
     """
-    query, purpose = read_search(session, node, words), session.purpose()
+    purpose = session.purpose()
     phrase_query = find_phrase_query(node, query, purpose)
     if not phrase_query:
-        return query, []
+        return QueryReading(query)
     request = FindRequest(words=query, limit=1, total=True, **purpose)
     total = find_either(node, request, phrase_query).get("total", 0)
     phrase_total = send(node, FindRequest(words=phrase_query, limit=1, total=True, **purpose)).get("total", 0)
     if total == phrase_total:
-        return phrase_query, []
+        return QueryReading(phrase_query, phrase_query)
     if not phrase_total:
-        return query, []
+        text = _("Nothing was found for: {query}. The records below match only the words as text.")
+        return QueryReading(query, phrase_query, [Notice(text.format(query=describe_query(phrase_query, wall_ms())))])
     text = _("Other records that have these words as text: {count}. To list them, put the words in quotation marks.")
-    return phrase_query, [Notice(text.format(count=total - phrase_total))]
+    return QueryReading(phrase_query, phrase_query, [Notice(text.format(count=total - phrase_total))])
 
 
 def load_table(session: Session, node: Node, query: str, *, order: str, ascending: bool, page: int) -> SearchTable:

@@ -176,7 +176,7 @@ def _load_records(search: DiscreetSearch, choice: ChartChoice) -> TieChart:
         if loader.is_full:
             break
     loader.is_full |= len(choice.followed) > list_limits.CHART_FOLLOWED
-    groups = load_groups(search, choice.followed[: list_limits.CHART_FOLLOWED])
+    groups = load_groups(search, choice.followed[: list_limits.CHART_FOLLOWED], with_similar=False)
     further = {
         subject: follow_group(search, group) for subject, group in groups.items() if _is_one_person(subject, group)
     }
@@ -204,7 +204,8 @@ def _join_other_names(search: DiscreetSearch, chart: TieChart, groups: Mapping[S
     """Make one point of all the names of each person. `groups` are those that are loaded already."""
     secret_ids = chart.secret | {id_ for id_, record in chart.records.items() if search.is_secret(record)}
     secret = {point for point, records in chart.points.items() if secret_ids >= records.keys()}
-    all_groups = {**groups, **load_groups(search, (point for point in chart.points if point not in groups), secret)}
+    others = (point for point in chart.points if point not in groups)
+    all_groups = {**groups, **load_groups(search, others, secret, with_similar=False)}
     for subject, group in all_groups.items():
         point = chart.point_of(subject)
         if point is None or not _is_one_person(subject, group):
@@ -337,7 +338,7 @@ class _ChartLoader:
         listed = followed.cut(limit)
         for record in listed.rows:
             row, name = record.row, record.lead.name
-            if name is None or name.member.is_disputed:
+            if name is None or record.is_disputed:
                 continue
             if row["id"] not in self._records:
                 self._guarded |= {row["id"]} if name.member.is_protected else set()

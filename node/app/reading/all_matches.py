@@ -1,9 +1,20 @@
 """Searches whose matches are counted or checked, so that they need every one."""
 
+from collections.abc import Sequence
+from typing import NamedTuple
+
 from keys.errors import UsageError
 from node.api.arguments import MATCHES_MAX
-from node.api.calls.search import FindAnswer, FindRequest
+from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.calls.states import StateRow
 from node.api.request import RequestTarget, send
+
+
+class AllMatches(NamedTuple):
+    """Every match of a query."""
+
+    query: str
+    rows: Sequence[SearchMatch | StateRow]
 
 
 def find_all(node: RequestTarget, request: FindRequest) -> FindAnswer:

@@ -1,11 +1,15 @@
 """Decides whether the answers that a session has got may be taken as whole. Each front end says so in its own way."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from copy import deepcopy
 from typing import TYPE_CHECKING, Final
 
 from node.api.incomplete import FAULTS, Coverage
 
 if TYPE_CHECKING:
     from node.app.core.session import Session
+    from node.client import Node
 
 _PASSING_FAULTS: Final = frozenset({"behind", "coming"})
 
@@ -24,3 +28,13 @@ def must_be_repeated(session: "Session", *, has_succeeded: bool) -> bool:
     """Return whether a finished action has relied on an index that lags. One that has written must not run again."""
     has_written = has_succeeded and session.memory.has_signed and not session.only_reads
     return session.coverage.is_lagging and not has_written
+
+
+@contextmanager
+def keeping_coverage(node: "Node") -> Iterator[None]:
+    """Keep the doubts about other queries out of what the command says about its own answer."""
+    before = deepcopy(vars(node.coverage))
+    try:
+        yield
+    finally:
+        vars(node.coverage).update(before)

@@ -5,8 +5,6 @@ the marked records in it become part of the command's logged reading.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import contextmanager
-from copy import deepcopy
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -17,6 +15,7 @@ from node.api.calls.search import FindRequest
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.doubts import keeping_coverage
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
@@ -34,9 +33,19 @@ class _QueryPart(NamedTuple):
 
 
 def explain_empty_search(
-    session: Session, node: Node, query: str, *, limit: int, earlier: bool = True, plain: bool = False
+    session: Session,
+    node: Node,
+    query: str,
+    *,
+    limit: int,
+    earlier: bool = True,
+    plain: bool = False,
+    absent_words: Collection[str] = (),
 ) -> list[Notice]:
-    """Say which part of a query leaves a search without matches. `limit` is how many the command would list."""
+    """Say which part of a query leaves a search without matches.
+
+    `limit` is how many the command would list. `absent_words` are known to be in no record.
+    """
     words, _filters = split_query(query)
     text, purpose = " ".join(word for word, _is_phrase in words), session.purpose()
     is_one_number = len(words) > 1 and bool(read_plate(text) or phone_written(text))
@@ -44,10 +53,12 @@ def explain_empty_search(
     def count(words: str) -> int:
         if not words:  # that everything matches nothing at all says nothing
             return 0
+        if any(word in absent_words for word in words.split()):
+            return 0
         request = FindRequest(words=words, limit=limit if purpose else 1, total=True, earlier=earlier, **purpose)
         return send(node, FindRequest.parse({**request.fields(), "plain": plain})).get("total", 0)
 
-    with _keeping_coverage(node):
+    with keeping_coverage(node):
         return _explain(_split_parts(query, joins_words=is_one_number), count)
 
 
@@ -58,7 +69,7 @@ def explain_empty_figures(session: Session, node: Node, query: str, *, plain: bo
         request = StatsRequest(words=words, by="month", plain=plain, **session.purpose())
         return sum(row["count"] for row in send(node, request)["rows"])
 
-    with _keeping_coverage(node):
+    with keeping_coverage(node):
         return _explain(_split_parts(query), count)
 
 
@@ -86,7 +97,7 @@ def _describe(omitted: Sequence[_QueryPart], count: int) -> Notice:
         part = ", ".join("«" + " ".join(word for word, _is_phrase in part.words) + "»" for part in omitted)
     else:
         part = f"«{describe_query(_join(omitted), wall_ms())}»"
-    return Notice(_("records that match without {part}: {count}").format(part=part, count=count))
+    return Notice(_("records that match without {part}: {count}").format(part=part, count=count), kind="empty")
 
 
 def _split_parts(query: str, *, joins_words: bool = False) -> list[_QueryPart]:
@@ -104,13 +115,3 @@ def _split_parts(query: str, *, joins_words: bool = False) -> list[_QueryPart]:
 def _join(parts: Sequence[_QueryPart], omitted: Collection[_QueryPart] = ()) -> str:
     kept = [part for part in parts if part not in omitted]
     return join_query((word for part in kept for word in part.words), (pair for part in kept for pair in part.filters))
-
-
-@contextmanager
-def _keeping_coverage(node: Node) -> Iterator[None]:
-    """Keep the doubts about other queries out of what the command says about its own answer."""
-    before = deepcopy(vars(node.coverage))
-    try:
-        yield
-    finally:
-        vars(node.coverage).update(before)

@@ -87,14 +87,13 @@ def search(
     limit: int,
     total: bool = True,
     partly: bool = True,
-    with_older_alerts: bool = True,
     links: bool = False,
     phrase_query: str = "",
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
     `total` also counts the matches beyond the limit. `partly` adds partial matches.
-    With `with_older_alerts`, a full list costs a second request. `links` adds the links of each match.
+    A full list costs a second request, for the alerts that it cuts off. `links` adds the links of each match.
     The records that match `phrase_query`, the words' other reading, are listed too.
     Raises UsageError if the query is malformed. Typed words must have gone through `read_search`.
     """
@@ -105,7 +104,7 @@ def search(
     add_awaited(session, node, answer)
     node.coverage.keys_awaited = answer.get("keys_awaited")
     node.coverage.claims(Claim.MATCHES if matches else Claim.ALL)
-    may_hide_alerts = with_older_alerts and len(matches) + answer["unreadable"] >= limit and "type:" not in query
+    may_hide_alerts = len(matches) + answer["unreadable"] >= limit and "type:" not in query
     older_alerts: list[SearchMatch] = []
     for words in filter(None, (query, phrase_query)) if may_hide_alerts else ():
         older_alerts += _find_older_alerts(session, node, words, [*matches, *older_alerts])

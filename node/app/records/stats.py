@@ -8,6 +8,7 @@ from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.records.find import read_search
+from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.client import Node
 from node.text.cut_list import cut_list
 from node.text.double_counting import credited_lines, uncounted_notices
@@ -24,7 +25,7 @@ class StatsResult:
 
     query: str  # as it was read
     answer: StatsAnswer
-    gap_notices: Sequence[Notice]  # erased records that the figures lack
+    gap_notices: Sequence[Notice]  # what the figures lack: erased records, and a person's other names
     double_count_notices: Sequence[Notice]
 
     @property
@@ -43,6 +44,7 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by
     if count := answer.get("erased"):
         text = _("records since erased, which may have been counted before: {count}")
         gap_notices.append(Notice(text.format(count=count)))
+    gap_notices += warn_of_unfollowed_names(session, node, query)
     return StatsResult(query, answer, gap_notices, double_count_notices(answer))
 
 

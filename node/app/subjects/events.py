@@ -10,6 +10,7 @@ from node.text.i18n import _
 from node.text.labels import code_label, describe_item, label, time_text, type_label, value_text
 from node.text.record_state import is_alert_in_force, sender_name
 from node.text.summaries import people_text, row_text
+from protocol.field_meanings import texts_holding
 from protocol.schema import happened
 from protocol.zone import written
 
@@ -40,6 +41,7 @@ def describe_event(record: EntryView) -> RecordEvent:
     """Return the event of a record. A masked one has only its type, author and time of writing."""
     fields = record["fields"]
     text = _describe_content(record["type"], fields) or row_text(record)
+    text = _add_place(text, fields)
     named = [name for _field, kind, _tie, name in entities_in(fields) if kind != "Location"]
     details = [sender_name(record), record["author"]["name"], *_list_details(fields), people_text(named, text)]
     return RecordEvent(
@@ -55,6 +57,13 @@ def event_time_ms(record: EntryView) -> int:
     """Return when a record's event happened, or else when it was written."""
     at_ms = time_ms(happened(record["fields"]))
     return record["time_ms"] if at_ms is None else at_ms
+
+
+def _add_place(text: str, fields: Fields) -> str:
+    """Begin a text with the record's place, or else its region, unless it names that. A long text is cut at its end."""
+    places = [place for _field, place in texts_holding(fields, "place")]
+    places = places or [code_label("region", region) for _field, region in texts_holding(fields, "region")]
+    return " — ".join(filter(None, (", ".join(place for place in places if value_text(place) not in text), text)))
 
 
 def _describe_content(type_name: str, fields: Fields) -> str:

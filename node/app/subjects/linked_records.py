@@ -14,8 +14,11 @@ from node.app.reading.discreet_search import DiscreetSearch
 from node.app.reading.linked import RecordLookup
 from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
 from node.app.subjects.person_groups import OtherName
+from node.app.subjects.person_ties import PersonTie
 from node.text.i18n import _
-from node.text.record_state import is_alert_in_force, is_current_match
+from node.text.notices import Notice, NoticeKind
+from node.text.record_state import is_alert_in_force, is_current_match, sender_name
+from node.text.summaries import row_text
 
 _BATCH_TARGETS: Final = 100  # whose records one search finds
 _EXAMINED_MAX: Final = 2000  # matches of one search. Anybody can enter a common word as a person's name
@@ -29,7 +32,7 @@ class SubjectLead:
     """A plate, phone or person to which the subject of a look-up leads."""
 
     target: Subject
-    likeness: Likeness  # NAME_ONLY if it may be a namesake of the subject that leads there
+    likeness: Likeness  # NAME_ONLY if it may be a namesake that leads there, and less if only a similar name does
     is_secret: bool = False  # the node must not learn it
     name: OtherName | None = None  # if the target is another name of a person
     associate: Subject | None = None  # the plate, phone or person that records name together with the subject
@@ -41,6 +44,15 @@ class SubjectLead:
     @property
     def is_disputed(self) -> bool:
         return self.name is not None and self.name.member.is_disputed
+
+    @property
+    def is_own(self) -> bool:
+        """Whether the target is the subject itself."""
+        return self.name is None and self.associate is None
+
+    @property
+    def gives_only_alerts(self) -> bool:
+        return self.is_disputed or self.likeness <= Likeness.SIMILAR
 
     @property
     def label(self) -> str:
@@ -57,21 +69,45 @@ class LinkedRecord(Generic[_Row_co]):
     row: _Row_co
     lead: SubjectLead
     likeness: Likeness  # of the record and the target
+    denials: tuple[PersonTie, ...] = ()  # an owner says that this record, their `far`, is not one of the person's
+    is_namesake: bool = False  # it has such denials, and nothing but the name leads to it
+
+    @property
+    def weakest(self) -> Likeness:
+        """How surely the record is about the subject of the look-up."""
+        return min(self.likeness, self.lead.likeness)
 
     @property
     def is_certain(self) -> bool:
-        return min(self.likeness, self.lead.likeness) == Likeness.SAME
+        return self.weakest == Likeness.SAME
+
+    @property
+    def is_uncertain(self) -> bool:
+        """Whether the way to the record rests on a name that is only similar."""
+        return self.weakest <= Likeness.SIMILAR
+
+    @property
+    def is_disputed(self) -> bool:
+        return self.lead.is_disputed or self.is_namesake
+
+    @property
+    def leads_further(self) -> bool:
+        """Whether the record's cases, vehicles and phones are taken for the person's."""
+        return self.weakest >= Likeness.NAME_ONLY and not self.is_disputed
 
     @property
     def caveat(self) -> str:
         """Why the record may be about something else; "" if the lead and the match are both certain."""
-        if self.is_certain:
-            return ""
-        weakest = min(self.likeness, self.lead.likeness)
-        if self.lead.name is None:
-            return describe_likeness(weakest)
+        return "; ".join(filter(None, (*(tie.sentence for tie in self.denials), self._describe_likeness())))
+
+    def _describe_likeness(self) -> str:
+        reason = describe_likeness(self.weakest)
+        if self.is_uncertain:
+            return _("UNCERTAIN: {reason}").format(reason=reason)
+        if self.is_certain or self.lead.name is None:
+            return reason
         namesakes = _("they may be namesakes: a year of birth is missing")
-        return namesakes if weakest == Likeness.NAME_ONLY else f"{describe_likeness(weakest)}; {namesakes}"
+        return namesakes if self.weakest == Likeness.NAME_ONLY else f"{reason}; {namesakes}"
 
     @property
     def label(self) -> str:
@@ -80,17 +116,32 @@ class LinkedRecord(Generic[_Row_co]):
 
     @property
     def title(self) -> str:
-        """The heading of an alert."""
-        if self.lead.is_disputed:
+        """The heading of the record. It names nobody."""
+        if self.row["type"] != "alert":
+            return _("Under another name")
+        if self.is_disputed:
             return _("Alert in force under a disputed name")
         if self.lead.associate is None:
-            return _("Alert in force under another name")
+            return _("Alert in force under another name") if self.lead.name else _("Alert in force")
         titles = {
             "Vehicle": _("Alert in force on a linked vehicle"),
             "Phone": _("Alert in force on a linked phone"),
             "Person": _("Alert in force on a linked person"),
         }
         return titles[self.lead.target.kind]
+
+    def warn(self, subject_text: str) -> Notice:
+        """Return the notice of an alert, for a reader who does not get the list of records."""
+        row = self.row
+        text = f"{subject_text}: {self.title}: {self.label}: {row['short']} {sender_name(row)}: {row_text(row)}"
+        return Notice(text, is_alarm=True, kind=self._choose_kind(), records=(row["id"],))
+
+    def _choose_kind(self) -> NoticeKind:
+        if self.lead.associate is not None:
+            return "linked"
+        if self.is_disputed:
+            return "known"
+        return "possibly_wanted" if self.is_uncertain else "wanted"
 
 
 def find_linked_records(
@@ -113,9 +164,9 @@ def find_linked_records(
 def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Row_co]]:
     """Return each record once, with its best lead, in the order of `find_linked_records`."""
 
-    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, int, str, int]:
-        row = record.row
-        return record.lead.is_disputed, not record.is_certain, -row["time_ms"], row["id"], -record.likeness
+    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, bool, int, str, int]:
+        doubts = record.is_disputed, record.is_uncertain, not record.is_certain
+        return *doubts, -record.row["time_ms"], record.row["id"], -record.likeness
 
     by_id: dict[str, LinkedRecord[_Row_co]] = {}
     for record in sorted(records, key=rank):
@@ -163,16 +214,16 @@ def _match_leads(row: SearchMatch, leads: Sequence[SubjectLead]) -> Iterator[Lin
 
 
 def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: SubjectLead) -> Likeness:
-    """Return how surely a record is about a lead's target; OTHER if that is too unsure to be shown."""
+    """Return how surely a record is about a lead's target; OTHER if the lead does not give it."""
     target = lead.target
-    if lead.name is not None and row["id"] == lead.name.member.record["id"]:
+    is_source = lead.name is not None and row["id"] == lead.name.member.record["id"]
+    if is_source and lead.likeness > Likeness.SIMILAR:
         return Likeness.SAME
-    if lead.is_disputed and row["type"] != "alert":
+    if lead.gives_only_alerts and row["type"] != "alert":
         return Likeness.OTHER
     likeness = judge_match(target, row, mentions)
-    if likeness == Likeness.SIMILAR:  # a similar number is another vehicle or phone
-        is_wanted_person = target.kind == "Person" and row["type"] == "alert"
-        return likeness if is_wanted_person else Likeness.OTHER
+    if likeness == Likeness.SIMILAR and target.kind != "Person":  # a similar number is another vehicle or phone
+        return Likeness.OTHER
     if likeness == Likeness.IN_TEXT and lead.name is not None and " " not in target.key:
         is_target = fold(target.name) in map(fold, names(row["fields"].get("targets")))
         return Likeness.NAME_ONLY if is_target else Likeness.OTHER  # a text with one such word says nothing

@@ -114,7 +114,7 @@ class _OtherNamesWatch:
 
 def _identify(record: LinkedRecord[SearchMatch]) -> tuple[str, bool]:
     """Return what makes a record news. It is news again when its tie becomes disputed, or ceases to be."""
-    return record.row["id"], record.lead.is_disputed
+    return record.row["id"], record.is_disputed
 
 
 class _TickingNode:

@@ -13,17 +13,14 @@ from node.api.calls.states import StateRow
 from node.app.core.session import Session
 from node.app.reading.case_links import load_cases_with_members
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
-from node.app.reading.linked import load_linked
 from node.app.subjects.identity import Likeness, Subject, has_name_words, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
-from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_group_among, load_groups
-from node.app.subjects.person_ties import PersonRow, PersonTie
+from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_groups
+from node.app.subjects.person_ties import PersonTie, TieLoader, is_standing_person
 from node.client import Node
 from node.text.cut_list import CutList, JsonCut, cut_by_option
 from node.text.i18n import _
-from node.text.notices import Notice, NoticeKind
-from node.text.record_state import sender_name
-from node.text.summaries import row_text
+from node.text.notices import Notice
 
 
 class NameSource(TypedDict):
@@ -37,6 +34,8 @@ class NameSource(TypedDict):
     denied_by: list[str]
     disputed: bool
     may_be_namesake: bool
+    uncertain: NotRequired[bool]  # only if true: the way rests on a name that is merely similar
+    denials: NotRequired[list["TieRow"]]  # an owner says that the record that was found is another person's
 
 
 class TieRow(TypedDict):
@@ -57,13 +56,7 @@ class FollowedAnswer(TypedDict):
     is_group_cut: bool
     gaps: list[str]
     cut: NotRequired[JsonCut]
-
-
-class AllMatches(NamedTuple):
-    """Every match of a query, with its links."""
-
-    query: str
-    rows: Sequence[PersonRow]
+    denials: NotRequired[list[TieRow]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +75,7 @@ class FollowedNames:
     @property
     def is_news(self) -> bool:
         """Whether there is anything to say beyond the matches of the name itself."""
-        return bool(self.group.names or self.group.ties or self.group.is_cut)
+        return bool(self.records or self.group.names or self.group.ties or self.group.list_notices())
 
     def without(self, ids: Container[str]) -> "FollowedNames":
         """Return the same without the records that are shown anyway."""
@@ -93,7 +86,7 @@ class FollowedNames:
         """Return all alerts, and then up to `limit` of the other records, the cases and seizures first."""
         others: list[LinkedRecord[EntryView]] = [record for record in self.records if record.row["type"] != "alert"]
         others = keep_best([*others, *self.cases])
-        others.sort(key=lambda record: (record.lead.is_disputed, record.row["type"] not in ("case", "seizure")))
+        others.sort(key=lambda record: (record.is_disputed, record.row["type"] not in ("case", "seizure")))
         return cut_by_option([*self.alerts, *others[:limit]], len(self.alerts) + len(others))
 
     def list_notices(self) -> list[Notice]:
@@ -103,13 +96,7 @@ class FollowedNames:
 
     def warn_of_alerts(self, subject_text: str) -> list[Notice]:
         """Return a notice for each alert, for a reader who does not get the list of records."""
-        notices = []
-        for alert in self.alerts:
-            row = alert.row
-            text = f"{subject_text}: {alert.title}: {alert.label}: {row['short']} {sender_name(row)}: {row_text(row)}"
-            kind: NoticeKind = "known" if alert.lead.is_disputed else "wanted"
-            notices.append(Notice(text, is_alarm=True, kind=kind, records=(row["id"],)))
-        return notices
+        return [alert.warn(subject_text) for alert in self.alerts]
 
     def describe_for_programs(self, limit: int | None) -> FollowedAnswer:
         listed = self.cut(limit)
@@ -117,74 +104,109 @@ class FollowedNames:
             "names": [_describe_source(name, name.member.likeness) for name in self.group.names],
             "ties": [*map(_describe_tie, self.group.ties)],
             "hits": [describe_hit(record) for record in listed.rows],
-            "is_group_cut": self.group.is_cut,
+            "is_group_cut": bool(self.group.list_notices()),
             "gaps": [*self.gaps],
         }
         if listed.is_cut:
             answer["cut"] = listed.json_keys()["cut"]
+        if self.group.denials:
+            answer["denials"] = [*map(_describe_tie, self.group.denials)]
         return answer
 
 
-def follow_query(
-    session: Session, node: Node, query: str, *, with_cases: bool = True, found: AllMatches | None = None
-) -> FollowedNames:
-    """Return what is on record under the other names, if the words of a query are a person's name and nothing else.
+class SubjectQuery(NamedTuple):
+    """A query whose words may be one plate, phone or name."""
 
-    The query's filters apply to those records too. `found` saves a request if it is the search for the bare name.
-    """
+    subject: Subject
+    words: str
+    filters: str
+
+
+def follow_query(session: Session, node: Node, query: str, *, with_cases: bool = True) -> FollowedNames:
+    """Return what is on record under the other names, if the words of a query are a person's name and nothing else."""
     if (name_query := read_name_query(query)) is None:
         return FollowedNames()
-    subject, words, filters = name_query
     with open_discreet_search(session, node) as search:
-        if found is not None and sorted(found.query.split()) == sorted(subject.name.split()):
-            group = load_group_among(search, subject, found.rows)
-        else:
-            group = load_groups(search, [subject]).get(subject)
-        if group is None or not _is_only_a_name(words, group):
-            return FollowedNames()
-        followed = follow_group(search, group, filters=filters)
-        cases = _find_cases(search, followed.records) if with_cases and not filters else []
-        return replace(followed, cases=cases, gaps=search.list_gaps())
+        group = load_groups(search, [name_query.subject]).get(name_query.subject)
+        return follow_name(search, name_query, group, with_cases=with_cases)
 
 
-def read_name_query(query: str) -> tuple[Subject, str, str] | None:
-    """Return the person whom a query may name, its words and its filters; None if it cannot be about one person."""
+def follow_name(
+    search: DiscreetSearch, query: SubjectQuery, group: PersonGroup | None, *, with_cases: bool = True
+) -> FollowedNames:
+    """Return what a query's group leads to. The query's filters apply to those records too."""
+    if group is None or not is_name_of_group(query.words, group):
+        return FollowedNames()
+    followed = follow_group(search, group, filters=query.filters)
+    cases = _find_cases(search, followed.records) if with_cases and not query.filters else []
+    return replace(followed, cases=cases, gaps=search.list_gaps())
+
+
+def read_subject_query(query: str) -> SubjectQuery | None:
+    """Return the plate, phone or person that a query may be about; None if it cannot be about just one."""
     parts, filters = split_query(query)
-    if any(name in ("plate", "phone", "tag") for name, _value in filters):  # the index treats these as words
+    selectors = [pair for pair in filters if pair[0] in ("plate", "phone", "tag")]  # the index treats these as words
+    if len(selectors) + bool(parts) != 1:
         return None
-    words = " ".join(word for word, _is_phrase in parts)
+    words = ":".join(selectors[0]) if selectors else " ".join(word for word, _is_phrase in parts)
     subject = read_subject(words)
-    if subject is None or subject.kind != "Person":
-        return None
-    return subject, words, join_query((), filters)
+    other_filters = join_query((), [pair for pair in filters if pair not in selectors])
+    return None if subject is None else SubjectQuery(subject, words, other_filters)
+
+
+def read_name_query(query: str) -> SubjectQuery | None:
+    """Return what `read_subject_query` does if that is a person, and otherwise None."""
+    subject_query = read_subject_query(query)
+    return subject_query if subject_query and subject_query.subject.kind == "Person" else None
 
 
 def follow_group(
     search: DiscreetSearch, group: PersonGroup, *, only_alerts: bool = False, filters: str = ""
 ) -> FollowedNames:
     """Return the records under a group's names, without their cases."""
-    leads = [SubjectLead.to_name(name) for name in group.names]
-    return FollowedNames(group, find_linked_records(search, leads, only_alerts=only_alerts, filters=filters))
+    leads = [*map(SubjectLead.to_name, group.names)]
+    records = find_linked_records(search, leads, only_alerts=only_alerts, filters=filters)
+    records = _add_denials(search, group, records)
+    if group.similar is not None:
+        similar_leads = [*map(SubjectLead.to_name, group.similar.names)]
+        records += find_linked_records(search, similar_leads, only_alerts=True, filters=filters)
+    return FollowedNames(group, keep_best(records))
 
 
-def load_followed_states(session: Session, node: Node, followed: FollowedNames) -> list[tuple[StateRow, NameSource]]:
-    """Return the state of every record under the other names, the alerts first, each with the way to it."""
-    records, states = followed.cut(None).rows, dict[str, StateRow]()
-    with open_discreet_search(session, node) as search:
-        for is_secret in (False, True):
-            if ids := [record.row["id"] for record in records if record.lead.is_secret == is_secret]:
-                states |= {row["id"]: row for row in load_linked(session, search.for_ids(is_secret=is_secret), ids)}
-    return [(states[record.row["id"]], _describe_way(record)) for record in records if record.row["id"] in states]
+def _add_denials(
+    search: DiscreetSearch, group: PersonGroup, records: Sequence[LinkedRecord[SearchMatch]]
+) -> list[LinkedRecord[SearchMatch]]:
+    """Return the records, each with its owner's word if it is a person's that was kept apart from one of the group."""
+    loader, checked = TieLoader(search), []
+    members = {member.record["id"]: member for member in group.members if not member.is_disputed}
+    for record in records:
+        row = record.row
+        if record.lead.is_disputed or not is_standing_person(row):  # a disputed name's label has the denial
+            checked.append(record)
+            continue
+        ties = (loader.judge(member.record, row, is_secret=member.is_secret) for member in members.values())
+        denials = tuple(tie for tie in ties if tie.is_denied_by_owner)
+        checked.append(replace(record, denials=denials, is_namesake=bool(denials) and row["id"] not in members))
+    return checked
 
 
 def describe_hit(record: LinkedRecord[EntryView]) -> dict[str, object]:
     """Return the row of a record under another name, with the key "via"."""
-    return {**record.row, "via": _describe_way(record)}
+    return {**record.row, "via": describe_way(record)}
 
 
-def _describe_way(record: LinkedRecord[EntryView]) -> NameSource:
-    assert record.lead.name is not None, "only other names are described to programs"
-    return _describe_source(record.lead.name, min(record.likeness, record.lead.likeness))
+def describe_way(record: LinkedRecord[EntryView]) -> NameSource:
+    """Return what a program is told of the other name that leads to a record."""
+    assert record.lead.name is not None, "only other names are described in this way"
+    source = _describe_source(record.lead.name, record.weakest)
+    if record.is_uncertain:
+        source["uncertain"] = True
+    if record.denials:
+        source["denials"] = [*map(_describe_tie, record.denials)]
+    if record.is_namesake:
+        deniers = {*source["denied_by"], *(agency for tie in record.denials for agency in tie.denied_by)}
+        source["denied_by"], source["disputed"], source["may_be_namesake"] = sorted(deniers), True, True
+    return source
 
 
 def _describe_source(name: OtherName, likeness: Likeness) -> NameSource:
@@ -210,10 +232,15 @@ def _describe_tie(tie: PersonTie) -> TieRow:
     }
 
 
-def _is_only_a_name(words: str, group: PersonGroup) -> bool:
-    """Return whether a search has no other words than a recorded name. A passport adds a patronymic to it."""
-    texts = [mention.text for member in group.members for mention in list_names(member.way[0]["fields"])]
-    return has_name_words([word for word in words_of(fold(words)) if not PATRONYMIC.fullmatch(word)], texts)
+def is_name_of_group(words: str, group: PersonGroup) -> bool:
+    """Return whether a search has no other words than a name in the records where the group's walks have begun."""
+    members = [*group.members, *(group.similar.members if group.similar else ())]
+    return is_only_a_name(words, [name.text for member in members for name in list_names(member.way[0]["fields"])])
+
+
+def is_only_a_name(words: str, recorded_names: Sequence[str]) -> bool:
+    """Return whether a search has no other words than these names. A passport adds a patronymic to them."""
+    return has_name_words([word for word in words_of(fold(words)) if not PATRONYMIC.fullmatch(word)], recorded_names)
 
 
 def _find_cases(search: DiscreetSearch, records: Sequence[LinkedRecord[SearchMatch]]) -> list[LinkedRecord[StateRow]]:
@@ -223,7 +250,7 @@ def _find_cases(search: DiscreetSearch, records: Sequence[LinkedRecord[SearchMat
         named = {
             record.row["id"]: record
             for record in records
-            if record.likeness >= Likeness.NAME_ONLY
+            if record.leads_further
             if (record.lead.is_secret or search.is_secret(record.row)) == is_secret
         }
         if not named:

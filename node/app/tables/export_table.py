@@ -26,6 +26,7 @@ from node.app.records.selection import (
     select_by_id,
     select_records,
 )
+from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.app.tables.export_formats import FORMATS, ExportOptions
 from node.app.tables.export_rows import ExportedState, export_row
 from node.app.tables.export_sources import open_source
@@ -78,6 +79,7 @@ def export_records(
             if not sealed:
                 omissions = count_sealed_omissions(session, node, words, counted=counted)
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
+        name_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
     remarks, exercise = RowRemarks(), session.home.charter().exercise or ""
 
     def make_rows(states: Iterable[ExportedState], row_remarks: RowRemarks) -> Rows:
@@ -102,6 +104,7 @@ def export_records(
     if export_format.lists_masked:
         session.coverage.masked = remarks.masked
     notices = [*table.notices, *_describe_differences(omissions, remarks.alike, has_sealed=bool(sealed_states))]
+    notices += name_notices
     if words != query_text or (words and not table.records):
         notices.insert(0, query_notice(words, wall_ms()))
     if words and not (selection.plain or selection.sealed or omissions.sealed or omissions.plain):

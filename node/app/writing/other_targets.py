@@ -52,7 +52,7 @@ def _list_offers(session: Session, alert: RecordChange, wanted: list[Subject]) -
     protector = Protector(session)
     try:
         with open_search_for_writing(session, is_secret=protector.is_change_secret(alert)) as search:
-            groups = load_groups(search, wanted)
+            groups = load_groups(search, wanted, with_similar=False)
     except HamkorError as error:  # nothing must keep an alert from being sent
         notify(Notice(_("not checked for other names: {why}").format(why=notice_of(error).text)))
         return

@@ -9,7 +9,6 @@ from node.api.calls.teamwork import ProgressRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.analysis.dossier import Dossier, load_dossier
-from node.app.analysis.linked_alerts import find_linked_alerts
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.freshness import check_freshness
 from node.app.subjects.identity import read_subject
@@ -33,7 +32,6 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         if dossier is None:
             return None
         cases = load_cases_of(call.session, node, dossier.under_own_name)
-        linked_alerts = find_linked_alerts(call.session, node, dossier)
         check_freshness(call.session, node)
     search_result = dossier.search
     groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
@@ -53,8 +51,8 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
         associates=cut_list(dossier.associates, None if shows_all else list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
-        is_wanted_otherwise=any(alert.is_certain and not alert.lead.is_disputed for alert in dossier.followed.alerts),
-        linked_alerts=cut_list(linked_alerts, None if shows_all else list_limits.PAGE_OWED),
+        is_wanted_otherwise=any(alert.is_certain and not alert.is_disputed for alert in dossier.followed.alerts),
+        linked_alerts=cut_list(dossier.further_alerts, None if shows_all else list_limits.PAGE_OWED),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in search_result.alert_notices],
         line=hit_line(call, words.partition(":")[2] or words),

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from keys.errors import StorageError, UsageError
 from node.app.reading.bundles import export_bundle
+from node.app.subjects.unfollowed_names import describe_unfollowed
 from node.app.tables.export_formats import FORMATS, format_of
 from node.app.tables.export_table import export_records
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
@@ -100,6 +101,7 @@ def export_table(
                 "is_sealed_counted": table.sealed_omissions.is_complete,
                 "unreviewed_left_out": session.coverage.unreviewed,
                 "alike": table.alike,
+                **describe_unfollowed(table.notices),
             }
         )
     else:

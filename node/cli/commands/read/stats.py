@@ -6,6 +6,7 @@ from node.api.calls.seizures import StatsRow
 from node.app.reading.gaps import nothing_notice
 from node.app.reading.reader import open_reading
 from node.app.records.stats import count_seizures
+from node.app.subjects.unfollowed_names import describe_unfollowed
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import print_json, table
 from node.cli.terminal.prompter import print_notices
@@ -36,7 +37,7 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
         outcome = count_seizures(session, node, " ".join(words), by=by)
         answer, rows = outcome.answer, outcome.answer["rows"]
         if session.json:
-            print_json({**answer, "query": outcome.query})
+            print_json({**answer, "query": outcome.query, **describe_unfollowed(outcome.gap_notices)})
             return 0 if rows else session.coverage.empty_status
         if outcome.query:
             from node.text.queries import query_notice  # imported late: it loads the search code

@@ -5,6 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
+import hamkor
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.subjects import linked_records, person_groups
@@ -37,7 +38,7 @@ def test_one_record_leads_from_each_of_its_names_to_the_others(town):
         assert found.keys().isdisjoint([on_alias, *others])
     assert [*town.followed("Karimova Aziza type:alert")] == [alert]
     assert town.run("find Karimova Aziza type:alert")[0] == 0
-    for words in ("Oqsoqol Momo", "Karimova Aziza 1990", "Kerimova Aziza", "Karimov Aziz", "Karimova Aziza heroin"):
+    for words in ("Oqsoqol Momo", "Karimova Aziza 1990", "Karimov Aziz", "Karimova Aziza heroin"):
         assert town.followed(words) == {}
     assert town.run("find Karimova Aziza --format ids")[1].split() == [record]
 
@@ -75,6 +76,95 @@ def test_terminal_also_shows_the_alerts_on_the_vehicles_of_a_joined_record(town)
     assert (screen.count(alert[:7]), screen.count(on_car[:7])) == (1, 1)
     assert "Alert in force on a linked vehicle: 30K923EN" in screen
     assert f"Alert in force on a linked person: {first} → {label}" in of_car
+
+
+def test_a_program_gets_the_alerts_on_linked_vehicles_beside_the_released_output(town):
+    (name,) = town.names(1)
+    person, alert = town.person(name, more="vehicles=40K111EN"), town.alert("40K111EN")
+    source = {"kind": "plate", "value": "40K111EN", "linked": True, "may_be_namesake": False, "uncertain": False}
+    for words in (f"{name} 1979", f"{name} 1979 type:alert"):
+        assert [(row["id"], row["via"]) for row in town.json(f"find {words}")["linked_alerts"]] == [(alert, source)]
+    assert town.run(f"find {name} type:alert")[0] == 1
+    for form in ("text", "ids"):
+        _status, out, err = town.run(f"find {name} --format {form}")
+        assert [line[:7] for line in out.splitlines()] == [person[:7]]
+        assert err == "Alert in force on a linked vehicle: 1; --json lists them\n"
+    found = hamkor.Client("mia-hq").find(f"{name} 1979")
+    assert [(row["record"]["id"], row["via"]) for row in found.linked_alerts] == [(alert, source)]
+    assert [notice.records for notice in found.notices if notice.kind == "linked"] == [(alert,)]
+    town.ok(f"retract {person} mistaken", "Karimov")
+    assert "linked_alerts" not in town.json(f"find {name}")
+
+
+def test_a_program_is_told_the_closest_records_and_why_nothing_matches(town):
+    record = town.person("Shodmonqulov Eldor")
+    found = hamkor.Client("mia-hq").find("Shodmonqulov Percival")
+    assert (found, [(row["id"], row["words"]) for row in found.partial]) == ([], [(record, ["Shodmonqulov"])])
+    reasons = ["records that match without «Percival»: 1"]
+    assert [notice for notice in found.notices if notice.kind == "empty"] == reasons
+    answer = town.json("find Shodmonqulov Percival")
+    assert (answer["hits"], [row["id"] for row in answer["partial"]], answer["why_empty"]) == ([], [record], reasons)
+
+
+def test_a_similar_spelling_gives_only_the_alerts_and_calls_them_uncertain(town):
+    (other,) = town.names(1)
+    ours, theirs = town.person("Rahmonov Shuhrat"), town.person(other, more="vehicles=40K222EN")
+    town.ok(f"same {ours} {theirs}", "Karimov")
+    alert, on_car = town.alert(f"{other} 1979"), town.alert("40K222EN")
+    town.seizure(other)
+    answer = town.json("find RAKHMONOV SHUKHRAT 1979")
+    assert [(row["id"], row["via"]["uncertain"]) for row in answer["followed"]["hits"]] == [(alert, True)]
+    assert answer["followed"]["names"] == answer["followed"]["ties"] == []
+    assert [(row["id"], row["via"]["uncertain"]) for row in answer["linked_alerts"]] == [(on_car, True)]
+    assert "(UNCERTAIN: similar spelling)" in town.ok("find RAKHMONOV SHUKHRAT 1979")
+    assert town.followed("RAKHMONOV SHUKHRAT 1980") == {}
+    fields = "seized_at=2026-03-14 region=Buxoro 'items=heroin 1 kg powder' 'suspects=RAKHMONOV SHUKHRAT 1979'"
+    notices = town.json(f"add seizure {fields} --yes", "Karimov")["notices"]
+    assert [notice["kind"] for notice in notices if alert in notice["records"]] == ["possibly_wanted"]
+    assert other not in town.ok("alert send --to scc-hq --target 'RAKHMONOV SHUKHRAT 1979' Detain", "Karimov")
+
+
+def test_a_followed_name_finds_its_other_spellings_which_lead_no_further(town):
+    first, third = town.names(2)
+    town.ok(f"same {town.person(first)} {town.person('Холматов Джамшед')}", "Karimov")
+    seizure = town.seizure("Xolmatov Jamshed 1979", more="vehicles=40K333EN")
+    twin = town.person("Xolmatov Jamshed")
+    town.ok(f"same {twin} {town.person(third)}", "Karimov")
+    beyond = [town.alert("40K333EN"), town.alert(third)]
+    found = town.followed(f"{first} 1979")
+    assert found[seizure]["uncertain"]
+    assert found[twin]["uncertain"]
+    assert [alert for alert in beyond if alert in str(town.json(f"find {first} 1979"))] == []
+
+
+def test_a_namesake_that_its_owner_has_kept_apart_is_shown_only_with_the_denial(town):
+    first, second, ours, theirs, _alert = join(town)
+    namesake, on_car = town.person(second, by="Umarov", more="vehicles=40K444EN"), town.alert("40K444EN")
+    assert [row["id"] for row in town.json(f"find {first}")["linked_alerts"]] == [on_car]
+    town.ok(f"same {namesake} {theirs} --no", "Umarov")
+    via = town.followed(first)[namesake]
+    assert (via["disputed"], via["denied_by"], via["denials"][0]["records"]) == (True, ["sss"], [theirs, namesake])
+    (line,) = [line for line in town.run(f"find {first}")[1].splitlines() if line.startswith(namesake[:7])]
+    assert "another person according to sss" in line
+    assert "linked_alerts" not in town.json(f"find {first}")
+    assert town.json(f"find {second}")["followed"]["denials"][0]["denied_by"] == ["sss"]
+    assert not town.followed(second)[ours]["disputed"]
+
+
+def test_figures_and_exports_say_that_they_leave_out_the_other_names(town):
+    first, second, ours, theirs, _alert = join(town)
+    town.seizure(first)
+    town.seizure(second)
+    warning, client = "other names are NOT included", hamkor.Client("mia-hq")
+    assert warning in town.ok(f"stats {first}")
+    assert warning in town.ok(f"export first.csv {first} --format csv")
+    town.ok(f"report {first} -o first.html")
+    assert warning in Path("first.html").read_text()
+    assert town.json(f"stats {first}")["other_names_left_out"]
+    assert town.json(f"export again.csv {first} --format csv")["other_names_left_out"]
+    assert "other_name" in [notice.kind for notice in client.stats(first).notices]
+    town.ok(f"same {ours} {theirs} --remove", "Karimov")
+    assert warning not in town.ok(f"stats {first}")
 
 
 def test_only_an_owners_denial_disputes_a_tie_and_stops_the_walk(town):

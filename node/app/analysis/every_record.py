@@ -1,0 +1,30 @@
+"""The list of a program's look-up: the state of every record that a query selects."""
+
+from node.api.calls.states import StateRow
+from node.app.analysis.lookup import MatchList
+from node.app.core.session import Session
+from node.app.reading.all_matches import AllMatches
+from node.app.records.find import search
+from node.app.records.selection import load_selected
+from node.client import Node
+from node.client.searches import find_phrase_query
+from protocol import list_limits
+
+
+def list_every_record(session: Session, node: Node, query: str) -> MatchList[list[StateRow]]:
+    """Return what `load_selected` does, with the partial matches that the terminal shows."""
+    phrase_query = find_phrase_query(node, query, session.purpose())
+    found = None
+    if " " in query.strip():  # a single word has no parts
+        found = search(session, node, query, limit=list_limits.FIND_ROWS, total=False, phrase_query=phrase_query)
+    # Only with filters can statistics, and so a selection, take a record that a search does not.
+    is_surely_empty = found is not None and not found.matches and ":" not in query + phrase_query
+    states = [] if is_surely_empty else load_selected(session, node, query, phrase_query)
+    return MatchList(
+        listing=states,
+        rows=states,
+        all_matches=AllMatches(query, states),
+        search=found,
+        phrase_query=phrase_query,
+        empty_query="" if states or (found and found.matches) else phrase_query or query,
+    )

@@ -1,0 +1,135 @@
+"""Gives the whole answer to a look-up. The terminal, the page and the library all call `look_up`, and only display.
+
+They differ in the list of matches that they need: the latest few, a sorted page, one subject's, or every record. So
+each passes a function that makes its list. What is found beyond that list is decided here, for all of them.
+"""
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final, Generic, TypeVar
+
+from node.api.arguments import MATCHES_MAX
+from node.api.calls.search import SearchMatch
+from node.api.calls.states import StateRow
+from node.app.core.session import Session
+from node.app.reading.all_matches import AllMatches
+from node.app.records.find import SearchResult, search
+from node.client import Node
+from node.client.searches import find_phrase_query
+from node.text.notices import Notice
+
+if TYPE_CHECKING:
+    from node.app.analysis.connections import Connections
+
+_Listing = TypeVar("_Listing")
+# Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
+_FILTER: Final = re.compile(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
+_MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
+_TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")
+
+
+@dataclass(frozen=True)
+class MatchList(Generic[_Listing]):
+    """The matches of a query, in the form that one front end shows."""
+
+    listing: _Listing
+    rows: Sequence[SearchMatch | StateRow]  # the matches that it shows
+    all_matches: AllMatches | None = None  # if they are at hand
+    search: SearchResult | None = None  # of the typed words, with partial matches
+    phrase_query: str = ""  # the words' other reading
+    empty_query: str = ""  # the query whose lack of matches needs explaining, if there is one
+    rows_max: int = MATCHES_MAX  # how many matches it would show
+
+
+@dataclass(frozen=True)
+class Lookup(Generic[_Listing]):
+    """All that is known about some words."""
+
+    query: str
+    phrase_query: str
+    listing: _Listing
+    partial_matches: Sequence[SearchMatch]
+    older_alerts: Sequence[SearchMatch]  # matching alerts in force that are cut off the list
+    why_empty: Sequence[Notice]
+    connections: "Connections | None"  # if the words are a plate, phone or person that a record names
+
+
+def look_up(
+    session: Session, node: Node, query: str, list_matches: Callable[[Session, Node, str], MatchList[_Listing]]
+) -> Lookup[_Listing]:
+    """Return the whole answer to a query. Typed words must have gone through `read_search`."""
+    matches = list_matches(session, node, query)
+    partial_matches = matches.search.partial_matches if matches.search else []
+    older_alerts = matches.search.older_alerts if matches.search else []
+    absent_words = _list_absent_words(query, matches)
+    why_empty = _explain_empty(session, node, matches, absent_words)
+    connections = _load_connections(session, node, query, matches, absent_words)
+    if connections is not None:
+        connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
+    return Lookup(query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections)
+
+
+def list_latest(session: Session, node: Node, query: str, *, limit: int) -> MatchList[SearchResult]:
+    """Return the latest matches of both readings of a query."""
+    phrase_query = find_phrase_query(node, query, session.purpose())
+    found = search(session, node, query, limit=limit, phrase_query=phrase_query)
+    return MatchList(
+        listing=found,
+        rows=found.matches,
+        all_matches=None if found.listed.is_cut else AllMatches(query, found.matches),
+        search=found,
+        phrase_query=phrase_query,
+        empty_query="" if found.matches else phrase_query or query,
+        rows_max=limit,
+    )
+
+
+def _list_absent_words(query: str, matches: MatchList[_Listing]) -> list[str]:
+    """Return words that no record has, as far as the lack of even a partial match shows. They need no more searches."""
+    has_nothing = matches.search is not None and not matches.search.answer["hits"]
+    if not has_nothing or matches.phrase_query or not re.fullmatch(r'[^:"]+ [^:"]+', query):
+        return []
+    from ledger.search.best_fit import list_telling_words  # imported late: a single word does not need it
+
+    return list_telling_words(query)
+
+
+def _explain_empty(
+    session: Session, node: Node, matches: MatchList[_Listing], absent_words: Sequence[str]
+) -> list[Notice]:
+    query = matches.empty_query
+    if " " not in query or {*absent_words} >= {*query.split()}:
+        return []
+    from node.app.records.empty_answer import explain_empty_search  # imported late: it loads the search code
+
+    return explain_empty_search(session, node, query, limit=matches.rows_max, absent_words=absent_words)
+
+
+def _load_connections(
+    session: Session, node: Node, query: str, matches: MatchList[_Listing], absent_words: Sequence[str]
+) -> "Connections | None":
+    """Return what the subject of either reading of the words leads to. A period may also be a date of birth."""
+    if not _may_have_subject(query, matches):
+        return None
+    from node.app.analysis.connections import load_connections  # imported late: see `_FILTER`
+    from node.app.subjects.other_names import read_subject_query
+
+    for reading in filter(None, (query, matches.phrase_query)):
+        subject_query = read_subject_query(reading)
+        if subject_query is None or not {*absent_words}.isdisjoint(subject_query.subject.name.split()):
+            continue
+        if connections := load_connections(session, node, subject_query, matches.rows, matches.all_matches):
+            return connections
+    return None
+
+
+def _may_have_subject(query: str, matches: MatchList[_Listing]) -> bool:
+    """Return False if the words are surely no plate, phone or name, or surely one that no record has."""
+    words = _FILTER.sub("", query)
+    may_be_name = bool(_MAY_BE_NAME.search(words))
+    if not may_be_name and not any(map(str.isdigit, words)):
+        return False
+    is_bare = words == query and (not may_be_name or _TWO_WORDS.fullmatch(query))  # no year or filter hides a record
+    has_no_matches = matches.all_matches is not None and not matches.all_matches.rows
+    return not (is_bare and has_no_matches)

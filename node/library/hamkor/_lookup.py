@@ -1,0 +1,51 @@
+"""Puts the answer to a look-up into the library's types."""
+
+from hamkor._results import Found, Partial
+from hamkor._values import check_text
+from node.api.calls.search import SearchMatch
+from node.app.analysis.connections import describe_way_to_alert, load_states
+from node.app.analysis.every_record import list_every_record
+from node.app.analysis.lookup import look_up
+from node.app.core.interaction import notify
+from node.app.core.session import Session
+from node.app.records.find import read_search
+from node.app.subjects.other_names import describe_way
+from node.client import Node
+from node.requests.feed.answers import change_of
+from node.text.record_state import is_alert_in_force
+
+
+def find_records(session: Session, node: Node, words: str) -> Found:
+    """Return the answer to `Client.find`. Its notices go to the call's collector."""
+    lookup = look_up(session, node, read_search(session, node, check_text("words", words)), list_every_record)
+    found = Found(map(change_of, lookup.listing))
+    found.partial = tuple(map(_to_partial, lookup.partial_matches))
+    for notice in lookup.why_empty:
+        notify(notice)
+    if (connections := lookup.connections) is None:
+        return found
+    for notice in (*(alert.warn(words) for alert in connections.alerts), *connections.followed.list_notices()):
+        notify(notice)
+    followed, alerts = connections.followed.cut(None).rows, connections.linked_alerts
+    states = load_states(session, node, [*followed, *alerts])
+    found.followed = tuple(
+        {"record": change_of(states[record.row["id"]]), "via": describe_way(record)}
+        for record in followed
+        if record.row["id"] in states
+    )
+    found.linked_alerts = tuple(
+        {"record": change_of(states[alert.row["id"]]), "via": describe_way_to_alert(alert)}
+        for alert in alerts
+        if alert.row["id"] in states
+    )
+    return found
+
+
+def _to_partial(match: SearchMatch) -> Partial:
+    return {
+        "id": match["id"],
+        "type": match["type"],
+        "fields": match["fields"],
+        "words": match["fits"],
+        "is_alert_in_force": is_alert_in_force(match),
+    }
