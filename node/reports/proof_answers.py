@@ -59,6 +59,10 @@ def list_ends(view: _View, _: Translate) -> list[str]:
 
 def answer_standing(view: _View, _: Translate) -> ProofAnswer:
     stands = Sentence(_("Yes, as far as this proof shows: no retraction in it is in effect."))
+    if view["type"] == "alert":  # it can expire, and another record can replace it
+        stands = Sentence(
+            _("This proof has no retraction in effect. It cannot show whether the alert is still in force.")
+        )
     return ProofAnswer(_("Does it still stand?"), _alarms(list_ends(view, _)) or [stands])
 
 

@@ -1,8 +1,15 @@
 """A proof always says whether its record is retracted, and its maker learns what it leaves out (SPEC.md 16)."""
 
+from contextlib import closing
+
 import pytest
 
 from ledger.proof.selection import select_steps
+from node.home.derived import build_index
+from node.requests.handlers.router import RequestRouter
+from protocol.body import encode_record
+from protocol.entry import sign_row
+from protocol.frame import Run
 from tests.support.ledgers import World
 
 
@@ -41,3 +48,21 @@ def test_void_undo_and_another_agencys_retraction_decide_nothing_and_are_named(w
     selection = select_steps(world.ledger, record, [retraction, undo, proposal], [undo], {})
     assert selection.included_ids == {retraction}
     assert {step.entry.id: step.reason for step in selection.omitted} == {undo: "void", proposal: "not_selected"}
+
+
+def test_step_on_a_forked_log_is_named_as_disputed_by_the_proof_and_the_list(world, officer, tmp_path):
+    [exhibit] = world.write(officer, [("record", encode_record("evidence", {}), ())])
+    place = world.place(officer.public)
+    give = world.step(officer, exhibit, "give", to="lab")
+    rival = sign_row(
+        officer, world.ledger.network_id, place, kind="record", body=b"\x80", time_ms=world.now_ms, refs=()
+    )
+    world.ledger.apply(world.ledger.commit([(Run(officer.public, place.seq, place.prev, (rival,)),)]))
+    [omitted] = select_steps(world.ledger, exhibit, [give], [give], {}).omitted
+    assert (omitted.step, omitted.reason) == ("give", "disputed")
+    with closing(build_index(tmp_path / "search.db", world.ledger, lambda *_: None)) as index:
+        router = RequestRouter(world.ledger, index)
+        [row] = router.answer({"op": "custody"})["rows"]
+        log = router.answer({"op": "log", "key": officer.public.hex()})
+    assert [(step["step"], step["status"]) for step in row["uncounted"]] == [("give", "disputed")]
+    assert (row["moves"], log["incomplete"]) == ([], ["forked"])

@@ -87,8 +87,10 @@ def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixtu
     assert ("object: flour" in printed, "not attested" in printed.lower()) == (True, False)
 
 
-def test_void_signature_is_named_wherever_it_is_left_out(town: Town) -> None:  # noqa: F811
-    exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=100 --yes", "Karimov")["ids"][0]
+@pytest.mark.parametrize("readers", ["", "--to mia --to scc"], ids=["plain", "sealed"])
+def test_void_signature_is_named_wherever_it_is_left_out(town: Town, readers: str) -> None:  # noqa: F811
+    fields = "exhibit_no=1 object=bag seal_no=A1 net_mass_g=100"
+    exhibit = town.json(f"add evidence {fields} {readers} --yes", "Karimov")["ids"][0]
     town.ok(f"evidence give {exhibit} --to scc-hq --seal A1 --mass 70", "Karimov")
     alert = town.json("alert send --to scc-hq --target 01A444BC Stop", "Karimov")["ids"][0]
     honest = town.json("add case title=Earlier --yes", "Tosheva")["ids"][0]
@@ -103,7 +105,7 @@ def test_void_signature_is_named_wherever_it_is_left_out(town: Town) -> None:  #
     assert town.json("log --key Tosheva")["incomplete"] == ["revoked"]
     assert "incomplete" not in town.json("log --key Karimov")
 
-    (left_out,) = town.json(f"prove {exhibit} --partial -o proof.html")["left_out"]
+    (left_out,) = town.json(f"prove {exhibit} --partial -o proof.html", "Karimov")["left_out"]
     assert (take.startswith(left_out["short"]), left_out["step"], left_out["status"]) == (True, "take", "void")
     checked, _heading, unchecked = Path("proof.html").read_text().partition("Stated by the maker of this page")
     assert ("Tosheva" in checked, "30 g LESS" in checked, take[:12] in unchecked) == (False, True, True)
