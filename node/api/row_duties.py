@@ -71,11 +71,6 @@ def holding_units(row: ExhibitRow) -> list[str]:
     return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
 
 
-def is_awaited_by(row: ExhibitRow, takers: Collection[str]) -> bool:
-    """Return whether an exhibit is on its way to one of these names, even if its text is gone."""
-    return bool(pending_gives_to(row, takers)) or any(place in takers for place in row.get("awaited_by", ()))
-
-
 def is_held_by(row: ExhibitRow, unit: str) -> bool:
     return unit in holding_units(row)
 

@@ -140,14 +140,24 @@ def masked_text(row: "Maskable") -> str:
     """Return the placeholder for a marked record's hidden content, or an erased exhibit's; otherwise ""."""
     exhibit = cast("ExhibitRow", row)
     if state := exhibit.get("text_state"):
-        gives = [_("given to {unit}").format(unit=place) for place in exhibit.get("awaited_by", ())]
-        if "maybe_held_by" in exhibit:
-            gives.append(_("ITS HOLDER IS UNCERTAIN: the order to erase it missed a step"))
-        return "; ".join([_("its text is erased") if state == "erased" else _("its text is closed"), *gives])
+        return _describe_erased_exhibit(exhibit, is_closed=state != "erased")
     if not row.get("masked"):
         return ""
     text = _("marked {mark}: add --why to read it") if current_prompter().can_type_commands else _("marked {mark}")
     return text.format(mark=row.get("marked"))
+
+
+def _describe_erased_exhibit(exhibit: "ExhibitRow", *, is_closed: bool) -> str:
+    if takers := exhibit.get("awaited_by"):
+        if is_closed:
+            text = _("its text was closed on its way from {giver} to {taker}; it waits for nobody")
+        else:
+            text = _("its text was erased on its way from {giver} to {taker}; it waits for nobody")
+        return text.format(giver=", ".join(exhibit.get("held_by", ())), taker=", ".join(takers))
+    text = _("its text is closed") if is_closed else _("its text is erased")
+    if "maybe_held_by" in exhibit:
+        return f"{text}; " + _("ITS HOLDER IS UNCERTAIN: the order to erase it missed a step")
+    return text
 
 
 def bytes_as_hex(value: object) -> str:

@@ -60,6 +60,7 @@ class ErasureAnswer(TypedDict):
     sealed_steps: list[SealedStepRow]
     custody_tags: NotRequired[list[str]]  # the refs by which an order says who holds or awaits an exhibit
     chain_tags: NotRequired[list[str]]  # likewise: which alerts an update names
+    pending_way: NotRequired[list[list[str]]]  # of an exhibit on its way: the places that hold it, and that await it
     links: list[LinkingRecord]
     read_by: list[PastReading]
     nodes: list[NodeErasureState]

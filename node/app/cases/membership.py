@@ -15,7 +15,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
 from node.app.reading.reader import open_reading
-from node.app.records.links import read_link
+from node.app.records.links import find_remaining_end, read_link
 from node.app.records.same import write_any_link
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
@@ -48,6 +48,8 @@ def add_to_case(
     session: Session, record_id: str, case_id: str, *, remove: bool = False, is_by_name: bool = False
 ) -> WriteResult:
     """Put a record into a case, or with `remove` take it out. `is_by_name` labels it. Raises UsageError."""
+    if remove and (ends := find_remaining_end(session, record_id, case_id)):
+        return _remove_ended_membership(session, *ends)
     case, record = target_of(session, case_id, "case"), target_of(session, record_id)
     if case.record == record.record:
         raise UsageError("a record cannot be linked to itself")
@@ -64,6 +66,13 @@ def add_to_case(
         return written
     text = _("{id} was removed from the case {case}.") if remove else _("{id} is now in the case {case}.")
     return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
+
+
+def _remove_ended_membership(session: Session, remaining: Target, gone_id: str) -> WriteResult:
+    """Remove the links by which a record is in a case that is gone, or a case includes a record that is."""
+    relations = [name for name in (PART_OF, INCLUDES, NAME_ONLY) if _has_link(remaining, name, gone_id)] or [PART_OF]
+    steps = [read_link(session, remaining.record.hex(), gone_id, name, remove=True) for name in relations]
+    return write_changes(session, steps)
 
 
 def _has_link(record: Target, relation: str, other_id: str) -> bool:

@@ -9,6 +9,7 @@ from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsAnswer, SeizureQuestionsRequest
 from node.api.request import send
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.purpose import ask_to_write
@@ -29,12 +30,29 @@ def write_link(session: Session, prefix: str, other: str, relation: str, *, remo
 
 def read_link(session: Session, prefix: str, other: str, relation: str, *, remove: bool = False) -> RecordChange:
     """Return the step of `write_link`. Raises UsageError if the link to remove leads in the other direction."""
+    if remove and (gone_id := find_gone_id(session, other)):
+        removal: dict[str, Value] = {"to": gone_id, "relation": relation, "remove": True}
+        return read_step(session, target_of(session, prefix, content=True), "link", removal)
     source, target = _find_ends(session, prefix, other, relation, content=remove)
     fields: dict[str, Value] = {"to": target.record.hex(), "relation": relation} | ({"remove": True} if remove else {})
     if remove and source.members is not None and not any(slot.endswith(target.record.hex()) for slot in source.members):
         for error in list_other_links(target, source.record.hex()):
             raise error
     return read_step(session, source, "link", fields)
+
+
+def find_gone_id(session: Session, prefix: str) -> str:
+    """Return the whole id of a record that is erased, closed or void, and otherwise "". Links to it can be removed."""
+    entry = send(session, ShowRequest(prefix=parse_id_prefix(prefix), is_unshown=True))
+    return entry["id"] if entry is not None and ("gone" in entry or entry["status"] != "ok") else ""
+
+
+def find_remaining_end(session: Session, prefix: str, other: str) -> tuple[Target, str] | None:
+    """If one of two records is gone, return the other with its links, and the id of the one that is gone."""
+    for remaining, gone in ((prefix, other), (other, prefix)):
+        if gone_id := find_gone_id(session, gone):
+            return target_of(session, remaining, content=True), gone_id
+    return None
 
 
 def _find_ends(session: Session, prefix: str, other: str, relation: str, *, content: bool) -> tuple[Target, Target]:

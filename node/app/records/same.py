@@ -8,12 +8,13 @@ from keys.translatable import translatable
 from ledger.records.document import LINK
 from ledger.records.handling import strictest
 from ledger.records.same_person import OTHER_PERSON, PERSON_RELATIONS, SAME_PERSON
+from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.app.core.interaction import Unranked, agreed, choose, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
-from node.app.records.links import declare_same_seizure, write_link
+from node.app.records.links import declare_same_seizure, find_remaining_end, write_link
 from node.app.subjects.likely_pairs import (
     LikelyPair,
     OpenPersonPairs,
@@ -37,6 +38,8 @@ def declare_same(session: Session, *, id_: str, other: str, remove: bool = False
 
     The answer replaces the agency's earlier one, and `remove` takes it back. Raises UsageError for other types.
     """
+    if remove and (ends := find_remaining_end(session, id_, other)):
+        return _take_back_ended(session, *ends, no=no)
     types = {target_of(session, prefix).type for prefix in (id_, other)}
     if types == {"seizure"}:
         return declare_same_seizure(session, id_=id_, other=other, remove=remove, no=no)
@@ -95,25 +98,42 @@ def _take_back(session: Session, first: Target, second: Target, relations: Seque
     return write_changes(session, steps).with_notices(_describe_tie(first, second, words))
 
 
+def _take_back_ended(session: Session, record: Target, gone_id: str, *, no: bool) -> WriteResult:
+    """Remove the agency's word on a record that is gone. What stood in that record has gone with it."""
+    relations = (OTHER_PERSON, OTHER_EVENT) if no else (*PERSON_RELATIONS, SAME_EVENT)
+    text = _("{id} and {other}: the tie has ended, because {other} is erased or no longer counts")
+    written = write_changes(session, _read_own_removals(session, record, gone_id, relations))
+    return written.with_notices(Notice(text.format(id=record.short, other=gone_id[:7])))
+
+
 def _list_agencies(first: Target, second: Target, relation: str) -> set[str]:
-    return {*_list_link_steps(first, second, relation).values(), *_list_link_steps(second, first, relation).values()}
+    return {
+        *_list_link_steps(first, second.record.hex(), relation).values(),
+        *_list_link_steps(second, first.record.hex(), relation).values(),
+    }
 
 
-def _list_link_steps(source: Target, target: Target, relation: str) -> dict[str, str]:
+def _list_link_steps(source: Target, other_id: str, relation: str) -> dict[str, str]:
     """Return the agency of each operation by which a link stands, by the operation's id."""
-    return dict((source.members or {}).get(f"{LINK}{relation}:{target.record.hex()}", {}))
+    return dict((source.members or {}).get(f"{LINK}{relation}:{other_id}", {}))
 
 
 def _read_removals(session: Session, first: Target, second: Target, relations: Sequence[str]) -> list[RecordChange]:
     """Return the steps that remove the agency's own links of these kinds from both records."""
+    return [
+        *_read_own_removals(session, first, second.record.hex(), relations),
+        *_read_own_removals(session, second, first.record.hex(), relations),
+    ]
+
+
+def _read_own_removals(session: Session, source: Target, other_id: str, relations: Sequence[str]) -> list[RecordChange]:
     steps = []
-    for source, target in ((first, second), (second, first)):
-        for relation in relations:
-            link_steps = _list_link_steps(source, target, relation)
-            if own_steps := [id_ for id_, agency in link_steps.items() if agency == session.key[1].agency]:
-                naming_only = replace(source, saw={})  # as the originator, it would also remove the links that it saw
-                link: dict[str, Value] = {"to": target.record.hex(), "relation": relation, "remove": True}
-                steps.append(read_step(session, naming_only, "link", link, source.refs((), *own_steps)))
+    for relation in relations:
+        link_steps = _list_link_steps(source, other_id, relation)
+        if own_steps := [id_ for id_, agency in link_steps.items() if agency == session.key[1].agency]:
+            naming_only = replace(source, saw={})  # as the originator, it would also remove the links that it saw
+            link: dict[str, Value] = {"to": other_id, "relation": relation, "remove": True}
+            steps.append(read_step(session, naming_only, "link", link, source.refs((), *own_steps)))
     return steps
 
 

@@ -79,7 +79,7 @@ def _exported_state(ledger: Ledger, state: RecordState, document: Document, auth
         "fields": plain_fields(state.fields),
         "conflicts": conflict_rows(ledger, document),
         "tags": list(document.members(TAG)),
-        "links": link_rows(document),
+        "links": link_rows(ledger, document),
         "retracted": document.retracted,
         "counted_as": (state.counted_as or b"").hex(),
     }

@@ -15,7 +15,7 @@ from node.api.calls.teamwork import (
     WaitingRequest,
 )
 from node.api.request import send
-from node.api.row_duties import is_awaited_by, is_held_by, pending_gives_to, units_owing
+from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.api.row_state import is_in_force
 from node.app.core.session import Session
 from node.app.reading.operations import overlapping_first
@@ -110,7 +110,7 @@ def load_shift_summary(
         to_take=[
             inbox_row(row, gives=pending_gives_to(row, receivers))
             for row in exhibits
-            if is_awaited_by(row, receivers) and not is_held_by(row, unit)
+            if pending_gives_to(row, receivers) and not is_held_by(row, unit)
         ],
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
         groups=[group for group in news.get("groups", ()) if group.get("new", True) or group["author"]["unit"] == unit],

@@ -31,6 +31,7 @@ from node.text.labels import gist, relation_label, step_sentence
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
 from node.text.record_state import (
+    link_end_text,
     clock_notices,
     exposure_notices,
     fault_notices,
@@ -134,7 +135,8 @@ def entry_ties(entry: ShowAnswer, indent: str = "") -> None:
         _print_warning(indent, sentence)
     _print_conflicts(entry, indent)
     for link in entry.get("links") or ():
-        say_row(f"{indent}  {relation_label(link['relation'])}: {link['to'][:12]} ({', '.join(link['by'])})")
+        line = f"{indent}  {relation_label(link['relation'])}: {link['to'][:12]} ({', '.join(link['by'])})"
+        say_row(f"{line}  {link_end_text(link)}".rstrip())
     ids_in_heading = [alert["id"] for alert in entry.get("followed_by") or ()][:1]
     for back_link in entry.get("linked_from") or ():
         if back_link["from"] not in ids_in_heading:

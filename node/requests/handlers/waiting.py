@@ -15,7 +15,7 @@ from node.api.calls.teamwork import (
     WaitingRequest,
     WaitingRow,
 )
-from node.api.row_duties import have_name_in_common, is_awaited_by, is_held_by, pending_gives_to, units_owing
+from node.api.row_duties import have_name_in_common, is_held_by, pending_gives_to, units_owing
 from node.requests.views.addressees import list_called_names
 from node.requests.views.boards import clamp_rows
 from node.requests.views.erased_exhibits import list_erased_exhibits
@@ -123,7 +123,7 @@ def _add_exhibits(
         outgoing += [
             exhibit
             for exhibit in list_erased_exhibits(sources.ledger, sources.index)
-            if is_held_by(exhibit, request.unit) or is_awaited_by(exhibit, request.given)
+            if is_held_by(exhibit, request.unit)
         ]
     receivers = [
         to

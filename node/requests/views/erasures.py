@@ -15,7 +15,7 @@ from ledger.records.custody_tags import PLAIN_SECRET
 from ledger.records.view import short_id
 from ledger.search.marked_records import record_marks
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
-from node.requests.views.order_tags import make_chain_tags, make_custody_tags
+from node.requests.views.order_tags import find_pending_way, make_chain_tags, make_custody_tags
 from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
@@ -74,6 +74,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
         "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
         "sealed_steps": _erased_together(ledger, entry, [order_id for _, _, order_id in text.orders]),
         "custody_tags": make_custody_tags(ledger, search, entry.id, key, PLAIN_SECRET),
+        "pending_way": find_pending_way(ledger, search, entry.id, key),
         "chain_tags": make_chain_tags(ledger, search, entry.id, PLAIN_SECRET),
     }
 

@@ -21,16 +21,32 @@ def make_custody_tags(
 
     `secret` is the one under which the record was sealed, or None if that is not known, as when it is closed.
     """
+    statements, earlier_secret = _list_statements(ledger, search, record, key)
+    return _encode(earlier_secret or secret, record, statements)
+
+
+def find_pending_way(ledger: Ledger, search: Index, record: EntryId, key: bytes | None) -> list[list[str]]:
+    """Return [the places that hold it, those that await it] for an exhibit that is on its way, and otherwise []."""
+    statements, _secret = _list_statements(ledger, search, record, key)
+    custodies = [statement for statement in statements if isinstance(statement, Custody)]
+    givers = [place for role, place in custodies if role == "held"]
+    takers = [place for role, place in custodies if role == "awaited"]
+    return [givers, takers] if takers else []
+
+
+def _list_statements(
+    ledger: Ledger, search: Index, record: EntryId, key: bytes | None
+) -> tuple[list[Custody | bytes], bytes | None]:
+    """Return what an order by `key` states about an exhibit, and the secret of an earlier order's tags."""
     holdings = ErasedHoldings(ledger, search, Receivers(ledger, search.voices(ledger), fold))
     eraser, entry = ledger.authority.of(PublicKey(key or b"")), ledger.entry(record)
     if entry is not None and entry.kind in ("record", "sealed") and ledger.text_state(entry) == "closed":
-        statements, earlier_secret = holdings.restate(entry, eraser)
-        return _encode(earlier_secret or secret, record, statements)
+        return holdings.restate(entry, eraser)
     for type_name, _entry, exhibit in list(search.documents(ledger, [record])):
         if type_name == "evidence":
             steps = step_operations(ledger, search.workflow_steps_of(record))
-            return _encode(secret, record, holdings.list_statements(exhibit, steps, eraser))
-    return []
+            return holdings.list_statements(exhibit, steps, eraser), None
+    return [], None
 
 
 def make_chain_tags(ledger: Ledger, search: Index, record: EntryId, secret: bytes | None) -> list[str]:

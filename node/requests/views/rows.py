@@ -6,9 +6,13 @@ tests/node/api/test_answers.py checks it against a real node.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypedDict, cast, overload
+import re
+from typing import TYPE_CHECKING, Final, TypedDict, cast, overload
 
 from ledger.records import view
+from ledger.search.remains import find_stored
+
+_WHOLE_ID: Final = re.compile("[0-9a-f]{64}")
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -76,7 +80,9 @@ def standing_row(ledger: Ledger, standing: Standing) -> KeyStanding:
 
 def document_state(ledger: Ledger, document: Document, fields: Mapping[str, Value] | None = None) -> DocumentState:
     """Return a record's agreed fields, conflicts, proposals, tags, links and files. See `view.document_view`."""
-    return cast("DocumentState", view.document_view(ledger, document, fields))
+    state = cast("DocumentState", view.document_view(ledger, document, fields))
+    _note_ended(ledger, state["links"])
+    return state
 
 
 def conflict_rows(ledger: Ledger, document: Document) -> dict[str, list[FieldVersion]]:
@@ -84,9 +90,24 @@ def conflict_rows(ledger: Ledger, document: Document) -> dict[str, list[FieldVer
     return cast("dict[str, list[FieldVersion]]", view.conflicts_view(ledger, document))
 
 
-def link_rows(document: Document) -> list[LinkRow]:
+def link_rows(ledger: Ledger, document: Document) -> list[LinkRow]:
     """Return the "links" of `document_state`."""
-    return cast("list[LinkRow]", view.links_view(document))
+    links = cast("list[LinkRow]", view.links_view(document))
+    _note_ended(ledger, links)
+    return links
+
+
+def _note_ended(ledger: Ledger, links: Sequence[LinkRow]) -> None:
+    """Say in each link whether the record at its other end is gone. That is public, even of a sealed record."""
+    stored = find_stored(ledger) or ledger
+    for link in links:
+        other = stored.entry(bytes.fromhex(link["to"])) if _WHOLE_ID.fullmatch(link["to"]) else None
+        if other is None:
+            continue
+        if other.body is None and (text_state := stored.text_state(other)) != "kept":
+            link["ended"] = text_state
+        elif stored.status(other) != "ok":
+            link["ended"] = "void"
 
 
 def plain_fields(fields: Mapping[str, Value]) -> Fields:

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from contextlib import chdir
 from pathlib import Path
 
+import re
+
 import pytest
 
 from node.api.row_duties import holding_units
@@ -96,7 +98,9 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
         for officer in ("Karimov", "Yusupov")
     )
     for key, state in (("Karimov", "closed"), ("mia", "erased")):
-        town.ok(f"erase {held} {given} {own} {team} --reason expired --yes", key)
+        warned = town.ok(f"erase {held} {given} {own} {team} --reason expired --yes", key)
+        assert re.findall(r"Exhibit (\w{7})\w* is on its way from mia-hq to scc-hq", warned) == [given[:7]]
+        on_its_way = f"its text was {state} on its way from mia-hq to scc-hq; it waits for nobody"
         town.carry("mia-hq", "scc-hq")
         rows = town.json("evidence list", at="scc-hq")["rows"]
         holders = [holding_units(find_row(rows, record)) for record in (held, given, team)]
@@ -105,12 +109,13 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
         for command, reader in (("evidence list", ""), ("handover", "Tosheva")):
             text = town.run(command, reader, "scc-hq")[1]
             assert f"{held[:7]}  its text is {state}" in text
-            assert f"{given[:7]}  its text is {state}; given to scc-hq" in text
+            assert (given[:7] in text, on_its_way in text) == (command != "handover",) * 2
             assert "E-9" not in text
         with serving_officer("scc-hq", "Tosheva", PASSPHRASE) as served:
             screen = served.window.get("/custody")
         assert (held[:7] in screen, given[:7] in screen) == (True, True)
-        assert f"its text is {state}; given to scc-hq" in screen
+        assert on_its_way in screen
+        assert on_its_way in town.run("handover", "Karimov")[1]
         assert "E-9" not in screen
     assert town.json("audit scc-hq --charter charter --answers")["faults"] == []
 
@@ -125,7 +130,7 @@ def test_only_readers_learn_who_holds_an_erased_sealed_exhibit(town: Town) -> No
     write(town, f"evidence give {exhibit} --to Karimov --seal A1 --mass 3", "Tosheva")
     town.ok(f"certify {town.card('Chief', 'scc', 'scc-hq', more='--role coordinator')}", "scc")
     write(town, f"comment {exhibit} seen", "Tosheva")  # that gives the newcomer the keys
-    town.ok(f"erase {exhibit} --reason expired --yes", "Chief")
+    assert "on its way from scc-hq to mia-hq" in town.ok(f"erase {exhibit} --reason expired --yes", "Chief")
     town.carry("mia-hq", "scc-hq", "imt-4")
     row = find_row(town.json("evidence list", at="scc-hq")["rows"], exhibit)
     assert (row["held_by"], row["awaited_by"]) == (["scc-hq"], ["mia-hq"])

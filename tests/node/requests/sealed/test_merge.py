@@ -142,7 +142,8 @@ def test_whoever_erases_a_record_sees_the_steps_links_and_tags_of_both_indexes(h
         {"from": SECOND, "short": "2", "relation": "related", "marked": ""},
         {"from": THIRD, "short": "3", "relation": "related", "marked": "AMBER"},
     ]
-    tags, no_tags = {"custody_tags": ["holder"], "chain_tags": ["earlier"]}, {"custody_tags": [], "chain_tags": []}
+    tags = {"custody_tags": ["holder"], "chain_tags": ["earlier"], "pending_way": [["giver"], ["taker"]]}
+    no_tags = {name: [] for name in tags}
     plain_tags, sealed_tags = (tags, no_tags) if has_plain_tags else (no_tags, tags)
     plain = {"sealed_steps": steps[:2], "links": [plain_link], **plain_tags}
     assert merged({"op": "erasure"}, plain, steps[1:], linked_from=links, **sealed_tags) == {
