@@ -194,6 +194,7 @@ class LinkRow(TypedDict):
     relation: str
     to: str
     by: list[str]  # the agencies that added it
+    ended: NotRequired[str]  # "erased", "closed" or "void", if the other record is
     sealed: NotRequired[bool]
 
 
