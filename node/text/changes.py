@@ -59,7 +59,7 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         elif new_value is None:
             yield f"{title}: " + _("{value} removed").format(value=_format_value(name, old_value))
         else:
-            yield f"{title}: {_format_change(_format_value(name, old_value), _format_value(name, new_value))}"
+            yield f"{title}: {_format_change(name, old_value, new_value)}"
 
 
 def proposal_lines(proposal: "ProposedChange") -> list[str]:
@@ -91,11 +91,21 @@ def _removal(text: str) -> str:
     return f"− {text}" if shows_codes() else _("{value} removed").format(value=text)
 
 
-def _format_change(old_text: str, new_text: str) -> str:
+def _format_change(name: str, old_value: Value, new_value: Value) -> str:
     """Return "old → new", or only the addition if a longer text was extended."""
-    if len(old_text) > 12 and new_text.startswith(old_text):
+    old_text, new_text = _format_value(name, old_value), _format_value(name, new_value)
+    if old_text == new_text:  # such as two times within one minute
+        old_text, new_text = _format_exactly(old_value), _format_exactly(new_value)
+    elif len(old_text) > 12 and new_text.startswith(old_text) and (old_text, new_text) == (old_value, new_value):
         return _addition(f'"{new_text[len(old_text) :]}"')
     return f"{old_text} → {new_text}"
+
+
+def _format_exactly(value: Value) -> str:
+    """Return a value as it is signed."""
+    if isinstance(value, dict):
+        return ", ".join(f"{label(name)} {_format_exactly(part)}" for name, part in value.items())
+    return str(value)
 
 
 def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> Iterator[str]:

@@ -31,10 +31,10 @@ from node.text.labels import gist, relation_label, step_sentence
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
 from node.text.record_state import (
-    link_end_text,
     clock_notices,
     exposure_notices,
     fault_notices,
+    link_end_text,
     review_notices,
     state_sentences,
     state_word,

@@ -83,3 +83,9 @@ def test_a_change_to_the_weighed_mass_alone_is_shown() -> None:
 def test_removed_tag_does_not_read_as_an_added_one() -> None:
     assert step_sentence("tag", {"add": ["konvoy"]}) == "tag: konvoy"
     assert step_sentence("tag", {"remove": ["konvoy", "unclear"]}) == "tag: − konvoy, unclear"
+
+
+def test_change_that_the_usual_form_would_hide_is_shown_exactly():
+    before, after = ({"valid_until": f"2035-03-18T10:00:{second}+05:00"} for second in ("05", "47"))
+    [line] = change_lines(before, after)
+    assert line.endswith(": 2035-03-18T10:00:05+05:00 → 2035-03-18T10:00:47+05:00")

@@ -7,7 +7,6 @@ from tests.support.page_world import serving_officer
 from tests.support.sealed_town import PASSPHRASE, town
 from tests.support.writing_officers import KARIMOV, TOSHEVA, Officer
 
-
 __all__ = ["town"]
 
 

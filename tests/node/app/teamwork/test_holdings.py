@@ -1,10 +1,9 @@
 """Who holds an asset or an exhibit is the same in every output, whatever happens to its record."""
 
+import re
 from collections.abc import Iterator
 from contextlib import chdir
 from pathlib import Path
-
-import re
 
 import pytest
 
