@@ -56,7 +56,7 @@ def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
     return ([] if is_ok else [_(str(status))]) + [word for is_set, word in flags if is_set]
 
 
-def describe_comparison(row: "AnyRecordRow") -> str:
+def describe_comparison(row: Mapping[str, object]) -> str:
     """Say why a match that is not written as it was typed may be, or may not be, the person who was looked for."""
     reasons = {
         "same": _("written differently"),

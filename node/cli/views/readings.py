@@ -8,6 +8,7 @@ from node.cli.terminal.output import red, say
 from node.text.formatting import abbreviate_list, when, who_of
 from node.text.i18n import _, noted
 from node.text.labels import step_label, type_label
+from node.text.summaries import describe_comparison
 from protocol import list_limits
 
 _EVENTS: Final = {
@@ -50,8 +51,8 @@ def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
 
 def _describe_record(record: NamingRecord) -> str:
     parts = [record["short"], type_label(record["type"]), record["marked"]]
-    if record["similar"]:
-        parts.append(_("similar spelling"))
+    if record["similar"] or "comparison" in record:
+        parts.append(describe_comparison(record))
     if step_ids := record.get("named_by"):
         parts.append(_("names it since step {id}").format(id=step_ids[0][:7]))
     if updated_ids := record.get("updates"):

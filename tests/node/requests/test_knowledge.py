@@ -148,9 +148,20 @@ def test_reading_and_link_are_dated_against_the_step_that_brought_them(town):
 
 
 def test_persons_are_compared_as_everywhere_else(town):
-    texts = ("Boboyev Rustam 1975", "Boboyev Rustam Valiyevich", "Boboyev Rustam 1990")
+    texts = ("Boboyev Rustam 1975", "Boboyev Rustam Valiyevich", "Boboyev Rustam 1990", "Бобоев Р.")
     ids = [town.json(f"alert send --to=imt-4 --target '{text}' --yes Stop", "Karimov")["ids"][0] for text in texts]
     asked = "'Бобоев Рустам Алиевич, 05.07.1975 г.р.'"
     answer = town.json(f"consultations --about {asked}")
-    assert {row["id"]: row.get("comparison") for row in answer["records"]} == {ids[0]: None, ids[1]: "patronymic"}
-    assert "another person's there: 1" in town.run(f"consultations --about {asked}")[2]
+    comparisons = {row["id"]: row.get("comparison") for row in answer["records"]}
+    assert comparisons == {ids[0]: None, ids[1]: "patronymic", ids[3]: "part_of_name"}
+    _status, out, err = town.run(f"consultations --about {asked}")
+    assert ("another patronymic" in out, "another person's there: 1" in err) == (True, True)
+
+
+def test_other_names_of_a_person_are_said_not_to_be_followed(town):
+    lines = (f"add person 'names[0].name={name}' --yes" for name in ("Saidov Rustam", "Nazarov Firuz"))
+    first, second = (town.json(line, "Karimov")["ids"][0] for line in lines)
+    assert "other_names" not in town.json("consultations --about Saidov Rustam")["unknown"]
+    town.ok(f"same {first} {second}", "Karimov")
+    assert "other names are NOT included" in town.run("consultations --about Saidov Rustam")[2]
+    assert "other_names" in town.json("consultations --about Saidov Rustam")["unknown"]

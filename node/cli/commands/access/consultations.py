@@ -2,7 +2,7 @@
 
 from keys.errors import UsageError
 from node.api.arguments import LIMIT_MAX
-from node.app.auditing.questions import TimeLimits, ask_who_knew, describe_blind_spots, list_readings
+from node.app.auditing.questions import TimeLimits, ask_who_knew, list_readings
 from node.cli.parsing.arguments import Parser, Words, add_own_key, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json
@@ -70,13 +70,14 @@ def consultations(
 
 
 def _print_who_knew(session: TerminalSession, target: str, period: TimeLimits, limit: int, cursor: int) -> int:
-    answer = ask_who_knew(session, target, period, limit=limit, cursor=cursor)
+    who_knew = ask_who_knew(session, target, period, limit=limit, cursor=cursor)
+    answer = who_knew.answer
     if session.json:
         readings = [event["reading"] for event in reversed(answer["events"]) if "reading" in event]
         rows, pending = ([row for row in readings if ("id" in row) == is_entry] for is_entry in (True, False))
-        print_json({**answer, "rows": rows, "pending": pending, "unknown": ["unmarked_readings", "sealed", "erased"]})
+        print_json({**answer, "rows": rows, "pending": pending, "unknown": who_knew.unknown})
     else:
         print_knowledge(target, answer)
         print_page_notice(answer["events"], answer["total"], answer["cursor"])
-        print_notices(describe_blind_spots(answer))
+        print_notices(who_knew.list_notices())
     return 0 if answer["total"] else session.coverage.empty_status
