@@ -11,8 +11,10 @@ from ledger.search.language.gazetteer import UNKNOWN_REGION, region_codes
 from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, with_period
 from node.app.forms.amounts import parse_amount
-from node.app.forms.parse_values import date_written, parse_item_with_checks, place_of, plate_of, time_written
-from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
+from node.app.forms.parse_values import date_written, parse_item_with_checks, time_written
+from node.app.forms.plates import plate_of, split_plate_and_words, split_plates
+from node.app.forms.regions import place_of
+from node.app.forms.split_answers import split_items, split_people
 
 NOW_MS: Final = 1_797_580_800_000  # 18 December 2026, 13:00 in Tashkent
 EXAMPLES: Final = (

@@ -28,6 +28,8 @@ _CODE: Final = re.compile("|".join(_LENGTHS))
 _NINE_DIGIT_CODES: Final = (HOME_CODE, "992", "996", "93")
 _FORMER_AREA_CODE: Final = re.compile(r"8?(?:3(6[125679]|7[1-6])|436)(\d{7})")  # 371 is 71 now, and 436 is 79
 _FULL_RANGES: Final = re.compile(rf"\+{HOME_CODE}(?:20|33|50|55|7[0178]|8[078]|9[0-57-9])\d{{7}}")  # all are assigned
+_NEW_HOME_NUMBER: Final = re.compile(r"8?([2-9]\d{8})")
+_NO_OPERATOR: Final = re.compile(rf"\+(?:1|{_CODE.pattern})0")  # 0 is dialled before a code, and begins none
 _DECIMAL: Final = re.compile(r"\d+[.,]0+")  # as a spreadsheet writes a number
 _PHONE_ALONE: Final = re.compile(r"[\W\d_]+")
 
@@ -84,10 +86,10 @@ def read_phone(text: str) -> PhoneReadings:
     return PhoneReadings((foreign,), is_certain=True) if foreign else PhoneReadings()
 
 
-def existing_phones(text: str) -> PhoneReadings:
-    """Return those readings of a phone that exist in their country. Only these may be signed.
+def possible_phones(text: str) -> PhoneReadings:
+    """Return those readings of a phone that may be signed: the ones that exist, or else one of a possible length.
 
-    Searches use `read_phone`, since a record may have any number.
+    Our copy of the numbering plans ages, so a new operator's code is no reason to refuse a number.
     """
     digits = dialled_digits(text)
     if (usual := usual_phone(digits)) is not None and phone_exists(usual):
@@ -96,7 +98,23 @@ def existing_phones(text: str) -> PhoneReadings:
     numbers = tuple(filter(phone_exists, readings.numbers))
     if former := _read_former_area_code(digits):
         return PhoneReadings(numbers, is_certain=numbers == former)
-    return PhoneReadings(numbers, readings.is_certain and numbers[:1] == readings.numbers[:1])
+    if numbers and readings.is_certain and numbers[0] == readings.numbers[0]:
+        return PhoneReadings(numbers, is_certain=True)
+    unlisted = usual or _read_new_home_number(digits)
+    if unlisted is None or not is_possible_phone(unlisted):
+        return PhoneReadings(numbers)
+    return PhoneReadings((*numbers, unlisted), is_certain=not numbers)
+
+
+def is_possible_phone(e164: str) -> bool:
+    """Return whether a number has the length that its country uses, and begins as an operator's code may."""
+    return usual_phone(e164) == e164 and (phone_exists(e164) or not _NO_OPERATOR.match(e164))
+
+
+def _read_new_home_number(digits: str) -> str | None:
+    """Return the Uzbek number that these digits would be, if they began with an operator's code."""
+    match = _NEW_HOME_NUMBER.fullmatch(digits)
+    return f"+{HOME_CODE}{match[1]}" if match else None
 
 
 def phone_exists(e164: str) -> bool:
@@ -189,7 +207,7 @@ def phone_search_keys(text: str) -> list[str]:
     digits = dialled_digits(text)
     if (national := home_digits(digits)) is not None:
         return [code + national for code in _NINE_DIGIT_CODES]
-    keys = [number[1:] for number in read_phone(text).numbers]
+    keys = [number[1:] for number in (*read_phone(text).numbers, _read_new_home_number(digits)) if number]
     national_parts = [key.removeprefix(code) for key in keys for code in _NINE_DIGIT_CODES[1:] if key.startswith(code)]
     return list(dict.fromkeys([*keys, *map(countryless_key, national_parts)]))
 

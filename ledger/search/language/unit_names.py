@@ -8,18 +8,20 @@ from ledger.authority.units import owner_of
 from ledger.search.language.folding import fold, words_of
 
 _SYNONYMS: Final = (  # an agency's title is in one language, but its colleagues speak three
-    "customs таможня таможенный bojxona",
+    "customs таможня таможенный гтк bojxona dbq",
     "police interior internal полиция милиция внутренних мвд politsiya militsiya ichki iiv",
     "security безопасности сгб xavfsizlik dxx",
     "border пограничники пограничные chegara",
     "hq headquarters штаб shtab",
 )
-_STEM_LETTERS: Final = 5  # words that begin with this many equal letters differ only in their endings
+_STEM_LETTERS: Final = 5  # words that begin with this many equal letters may differ only in their endings
+_ENDING_LETTERS: Final = 2  # of the shorter one; with more, "Interpol" would be "internal"
 
 
 def match_agencies(phrase: str, titles: Mapping[str, str]) -> list[str]:
-    """Return the codes of the agencies that match every word of the phrase. `titles` has their titles by code."""
-    return [code for code, title in titles.items() if _matches(phrase, f"{code} {title}")]
+    """Return the codes of the agencies with this title, or else that match its every word. `titles` is by code."""
+    same_title = [code for code, title in titles.items() if _fold_words(title) == _fold_words(phrase) != []]
+    return same_title or [code for code, title in titles.items() if _matches(phrase, f"{code} {title}")]
 
 
 def match_units(phrase: str, units: Mapping[str, str], agencies: Mapping[str, str]) -> list[str]:
@@ -58,5 +60,9 @@ def _matches(phrase: str, names: str) -> bool:
 
 def _is_among(word: str, candidates: Iterable[str]) -> bool:
     """Return whether a word equals one of the candidates, or differs from it only in its ending."""
-    stem_length = _STEM_LETTERS if word.isalpha() else len(word) + 1
-    return any(word == candidate or len(commonprefix([word, candidate])) >= stem_length for candidate in candidates)  # noqa: RUF071
+    return any(word == candidate or (word.isalpha() and _share_a_stem(word, candidate)) for candidate in candidates)
+
+
+def _share_a_stem(word: str, other: str) -> bool:
+    stem_length = len(commonprefix([word, other]))  # noqa: RUF071
+    return stem_length >= max(_STEM_LETTERS, min(len(word), len(other)) - _ENDING_LETTERS)

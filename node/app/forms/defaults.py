@@ -12,9 +12,8 @@ from node.api.request import send
 from node.app.core.officer_files import own_file, read_own
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
-from node.app.forms.parse_values import place_text
 from node.app.forms.questions import Answers, Question
-from node.app.forms.regions import find_regions
+from node.app.forms.regions import find_regions, place_text
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.text.i18n import _

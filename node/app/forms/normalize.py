@@ -18,7 +18,7 @@ from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, add_qualifiers, split_tag, store_qualifiers, tagged
 from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.folding import Remembered, fold
-from ledger.search.language.gazetteer import region_of, substance_codes
+from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
 from ledger.search.language.unused_words import UnusedWordsError, bounds_amount
 from node.app.core.interaction import Choose, can_ask, choose
@@ -34,7 +34,6 @@ from node.app.forms.amounts import (
     rounded,
     split_words,
 )
-from node.app.forms.countries import country_written
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.end_times import parse_end
 from node.app.forms.parse_values import (
@@ -44,7 +43,6 @@ from node.app.forms.parse_values import (
     is_usually_in_tablets,
     item_of,
     notify_of_kept_words,
-    plate_written,
     qualifiers_of_time,
     read_time,
     read_time_among_words,
@@ -54,14 +52,20 @@ from node.app.forms.parse_values import (
     unit_in_field,
 )
 from node.app.forms.past_dates import possible_date
-from node.app.forms.phones import is_stored_phone, list_stored_phones, parse_phone
-from node.app.forms.regions import parse_region
 from node.app.forms.split_answers import split_list, split_texts
 from node.app.forms.substances import known_substance, read_drug
 from node.app.forms.unknown_words import confirm_reading
+from node.app.forms.value_readers import (
+    VALUE_READERS,
+    has_stored_form,
+    list_signed_values,
+    move_words_to_text,
+    with_region_of_place,
+)
 from node.text.labels import code_label, describe_item, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+from protocol.field_meanings import declared_kind
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
 
@@ -81,14 +85,7 @@ _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}|[~≈<>?]")
 _NUMBER_AND_WORD: Final = re.compile(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
 _STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
-_BY_NAME: Final[Mapping[str, Callable[[str], str | None]]] = {
-    "region": lambda name: region_of(name) or name.upper(),
-    "country": lambda name: country_written(name) or name.upper(),
-    "unit": str.casefold,
-    "agency": str.casefold,
-}
-_NORMALIZED_KINDS: Final = frozenset({*_BY_NAME, "phone", "plate", "date"})  # kinds of text that get one form
-# a text of another kind is fitted only under these
+# a text is fitted only under these
 _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
 _FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
@@ -133,11 +130,13 @@ def record_filler(
     given each text with a remark that is only kept as written. `is_export` says that the records are hamkor's own.
     """
     context = _FitContext(now_ms, choose, typed, keep=keep, is_export=is_export)
-    fitter = _Fitter(type_schema(type_name), context, "")
+    schema = type_schema(type_name)
+    fitter = _Fitter(schema, context, "")
     own_unit_field = _OWN_UNIT.get(type_name)
 
     def fill(fields: Mapping[str, Value]) -> dict[str, Value]:
-        filled = fitter.fit(fields)
+        fields = move_words_to_text(schema, fields, keep=None if typed else keep)
+        filled = fitter.fit(with_region_of_place(schema, fields, choose))
         if type_name == "seizure":
             filled.setdefault("counting_agency", owner.agency)
         if own_unit_field is not None and owner.unit:
@@ -191,8 +190,8 @@ def fit(
     `earlier` holds the fields that these correct. A time or date takes the parts that it omits from there.
     """
     old_texts = dict(_list_old_texts(schema, earlier or {}, within))
-    old_phones = frozenset(list_stored_phones(earlier or {}))
-    return _Fitter(schema, _FitContext(now_ms, choose, typed, old_texts, old_phones), within).fit(fields)
+    old_values = list_signed_values(earlier or {})
+    return _Fitter(schema, _FitContext(now_ms, choose, typed, old_texts, old_values), within).fit(fields)
 
 
 def _list_old_texts(schema: Schema, fields: Mapping[str, Value], within: str) -> Iterator[tuple[str, str]]:
@@ -376,9 +375,7 @@ class _FieldPlan:
         self._context, self._where = context, path
         self._schema = resolved = resolve(schema)
         self._kind, reference = resolved.get("type"), _definition_name(schema)
-        self._is_free_text = (
-            self._kind == "string" and _CONSTRAINT_KEYS.isdisjoint(resolved) and reference not in _NORMALIZED_KINDS
-        )
+        self._is_free_text = self._kind == "string" and _CONSTRAINT_KEYS.isdisjoint(resolved)
         self._texts = Remembered(partial(context.text, resolved, reference, path=path), _TEXTS_MAX)
         self._parts: dict[str, _FieldPlan] = {}  # of an object
         self._amount_names: set[str] = set()  # the parts that are amounts
@@ -555,9 +552,9 @@ class _FitContext:
     choose: Choose
     typed: bool
     old_texts: Mapping[str, str] = field(default_factory=dict)  # of a record that is corrected, by path
-    old_phones: frozenset[str] = frozenset()  # of that record; it may keep them even if no country has such a number
+    old_values: frozenset[str] = frozenset()  # its plates and phones, which stay as they are
     keep: Callable[[str], None] = notify_of_kept_words
-    is_export: bool = False  # then codes and phones are a record's own, and stay as they are
+    is_export: bool = False  # then codes, plates and phones are a record's own, and stay as they are
     kept_paths: frozenset[str] = frozenset()  # the fields whose original words the record can keep
 
     def about(self, path: str) -> Choose:
@@ -589,11 +586,11 @@ class _FitContext:
             return text
         if schema.get("format") == "date-time":
             return self._time(text, path)
-        if reference == "phone":
-            is_stored = text in self.old_phones or (self.is_export and is_stored_phone(text))
-            return text if is_stored else parse_phone(text, self.about(path)) or text
-        if reference == "plate" and text:
-            return plate_written(text) or text
+        if text and (read := VALUE_READERS.get(declared_kind(schema))):
+            is_signed = (self.is_export or text in self.old_values) and has_stored_form(schema, text)
+            return text if is_signed else read(text, self.about(path))
+        if path.endswith((".latitude", ".longitude")):
+            return text.replace(",", ".")
         if reference == "date" and text:
             earlier = self.old_texts.get(path, "")
             now_ms = self.now_ms if self.typed and (earlier or path not in _NEED_A_YEAR) else None
@@ -601,10 +598,6 @@ class _FitContext:
             if day is None:
                 refuse_words_beside_time(text, now_ms)
             return possible_date(path, day or text, text, self.now_ms)
-        if reference == "region" and text and not self.typed:
-            return parse_region(text, self.choose)
-        if reference in _BY_NAME:
-            return _BY_NAME[reference](text) or text
         words: Any = schema.get("words")
         code = None
         if words == "substance" and not (self.is_export and _STORED_CODE.fullmatch(text) and not known_substance(text)):

@@ -1,4 +1,4 @@
-"""Parses values as people type them: "geroin 24,35 kg kukun", "kecha 22:40", "Sariosiyo posti".
+"""Parses values as people type them: "geroin 24,35 kg kukun", "kecha 22:40".
 
 The user is asked about an ambiguous value (`Choose`): it is never guessed. An unreadable one is reported.
 """
@@ -11,18 +11,8 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
 from ledger.search.language.date_words import date_parts, is_day_part, says_about
-from ledger.search.language.gazetteer import (
-    UNKNOWN_REGION,
-    region_codes,
-    region_name,
-    region_of,
-    substance_codes,
-    substance_name,
-    unit_of,
-)
+from ledger.search.language.gazetteer import substance_codes, substance_name, unit_of
 from ledger.search.language.moments import Tense, moments, typed_moments
-from ledger.search.language.plate_numbers import read_plate
-from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from ledger.search.language.unused_words import (
     UnusedWordsError,
     WordReading,
@@ -47,7 +37,6 @@ from node.app.forms.amounts import (
 )
 from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of
 from node.app.forms.past_dates import possible_date
-from node.app.forms.regions import ask_region, find_regions
 from node.app.forms.substances import (
     STRENGTHS,
     judge_drug,
@@ -76,7 +65,6 @@ _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, 
 _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
-_USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
 
 
 # -- what was seized ----------------------------------------------------------------------------------
@@ -322,32 +310,7 @@ def _ask_unit(amount: str, choose: Choose) -> str:
     return units[choose(_("{number}: in which unit?").format(number=amount), Unranked(map(unit_text, units)))]
 
 
-# -- where, when, in what -----------------------------------------------------------------------------
-
-
-def place_of(text: str, choose: Choose, earlier_region: str = "") -> dict[str, Value]:
-    """Return the fields "region" and "place". The region is asked for unless it is named or follows from the place.
-
-    A corrected place stays in `earlier_region`, unless it is known to lie elsewhere.
-    """
-    parts = [part.strip() for part in text.split(",") if part.strip()]
-    region = region_of(parts[-1]) if parts else None
-    place = ", ".join(parts[:-1] if region else parts)
-    if region is None:
-        codes = [code for code in find_regions(text) if code in (*region_codes(), UNKNOWN_REGION)]
-        if earlier_region and (earlier_region in codes or not codes):
-            codes = [earlier_region]
-        region = codes[0] if len(codes) == 1 else ask_region(_("in which region?"), codes, choose)
-    fields: dict[str, Value] = {"region": region}
-    return fields | ({"place": place} if place else {})
-
-
-def place_text(fields: Value) -> str:
-    """Return a record's place and region as a person would type them."""
-    if not isinstance(fields, dict) or not fields.get("region"):
-        return ""
-    region = region_name(str(fields["region"]), language())
-    return f"{fields['place']}, {region}" if fields.get("place") else region
+# -- when --------------------------------------------------------------------------------------------
 
 
 def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = False, earlier: str = "") -> str:
@@ -447,24 +410,3 @@ def date_written(
         if parts.year and parts.month and parts.day is None and parts.clock is None:  # «май 1985»
             return f"{parts.year:04}-{parts.month:02}"
     return None if day is None else day[:10]
-
-
-def plate_written(text: str) -> str | None:
-    """Parse the value of a plate field. Return None unless it is exactly one plate."""
-    if _USUAL_PLATE.fullmatch(text):  # this shortcut is ten times as fast
-        return text.replace(" ", "")
-    text = " ".join(plain_gaps(text).split())
-    if (plate := read_plate(text)) is not None:
-        return plate
-    plate_keys = plates(text)
-    if len(plate_keys) == 1 and len(re.sub(r"[\W_]", "", text)) == len(plate_keys[0]):
-        return plate_keys[0]
-    return plate_key(text) if not plate_keys and re.fullmatch(r"[\w -]+", text) else None
-
-
-def plate_of(text: str) -> str:
-    """Parse a typed plate. Raises UsageError unless it is exactly one plate."""
-    key = plate_written(text)
-    if key is None:
-        raise UsageError("{text} is not a plate; give only the plate number, such as 01A777BC", text=repr(text))
-    return key

@@ -18,16 +18,10 @@ from node.app.core.interaction import choose
 from node.app.forms.amounts import parse_amount
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import fit
-from node.app.forms.parse_values import (
-    day_if_midnight,
-    parse_item_with_checks,
-    place_of,
-    place_text,
-    plate_of,
-    read_time,
-    time_of,
-)
+from node.app.forms.parse_values import day_if_midnight, parse_item_with_checks, read_time, time_of
+from node.app.forms.plates import plate_of
 from node.app.forms.prompts import code_explained, example_of, question_for
+from node.app.forms.regions import place_of, place_text
 from node.system.clock import wall_ms
 from node.text.i18n import _, noted
 from node.text.labels import amount_text, code_label, describe_item, value_text
@@ -306,8 +300,6 @@ def _parse_unfitted(kind: str, text: str, fitted: Value) -> Value:
 
     For kinds of value without such a parser, return `fitted` and leave the complaint to the schema.
     """
-    if kind == "region":
-        return place_of(text, choose)["region"]
     if kind == "plate":
         return plate_of(text)
     if kind == "country":

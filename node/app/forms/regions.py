@@ -4,12 +4,12 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, region_name, region_of
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.place_names import PlaceName, read_place_names
 from node.text.i18n import _, language
+from protocol.codec import Value
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
@@ -67,13 +67,34 @@ def is_abroad(place: str) -> bool:
 
 
 def parse_region(place: str, choose: Choose) -> str:
-    """Return the region of a place, asking if its name occurs in several. Raises UsageError if it occurs in none."""
+    """Return the region that a text names or lies in, asking if that is not certain. Raises UsageError."""
     codes = find_regions(place)
-    if not codes:
-        raise UsageError(
-            "{place}: its region is not known; write the region after a comma, or in a column of its own", place=place
-        )
     return codes[0] if len(codes) == 1 else ask_region(region_question(place), codes, choose)
+
+
+def place_of(text: str, choose: Choose, earlier_region: str = "") -> dict[str, Value]:
+    """Return the fields "region" and "place". The region is asked for unless it is named or follows from the place.
+
+    A corrected place stays in `earlier_region`, unless it is known to lie elsewhere.
+    """
+    parts = [part.strip() for part in text.split(",") if part.strip()]
+    last_region = region_of(parts[-1]) if parts else None
+    codes = [last_region] if last_region == UNKNOWN_REGION else find_regions(", ".join(parts))
+    codes = [code for code in codes if code in (*region_codes(), UNKNOWN_REGION)]
+    if earlier_region and (earlier_region in codes or not codes):
+        codes = [earlier_region]
+    region = codes[0] if len(codes) == 1 else ask_region(_("in which region?"), codes, choose)
+    place = ", ".join(parts[:-1] if region == last_region else parts)
+    fields: dict[str, Value] = {"region": region}
+    return fields | ({"place": place} if place else {})
+
+
+def place_text(fields: Value) -> str:
+    """Return a record's place and region as a person would type them."""
+    if not isinstance(fields, dict) or not fields.get("region"):
+        return ""
+    region = region_name(str(fields["region"]), language())
+    return f"{fields['place']}, {region}" if fields.get("place") else region
 
 
 def region_question(place: str) -> str:

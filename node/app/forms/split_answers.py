@@ -1,4 +1,4 @@
-"""Splits a typed text that holds several answers: people, drugs, plates, or a plate and words about it."""
+"""Splits a typed text that holds several answers: people, drugs or other short values."""
 
 import re
 from collections.abc import Callable
@@ -9,7 +9,7 @@ from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
-from node.app.forms.parse_values import is_one_item, names_a_drug, plate_written
+from node.app.forms.parse_values import is_one_item, names_a_drug
 from node.text.i18n import _
 from protocol.field_meanings import fields_holding
 
@@ -47,7 +47,6 @@ _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is fro
     r"|rayon[a-z]*|fuqaro[a-z]*|viloyat[a-z]*|tuman[a-z]*|citizen|national|resident|native|republic|federation|region"
     r"|ooo|mchj|llc"
 )
-_PLATE_WORDS_MAX: Final = 5
 _CHARS_MAX: Final = 1000  # a longer line is not split
 
 
@@ -147,23 +146,3 @@ def split_items(text: str) -> list[str]:
     """
     parts = _split_where(text, lambda so_far, _between, piece: names_a_drug(piece) and is_one_item(so_far))
     return parts if len(parts) > 1 and is_one_item(parts[-1]) else [text]
-
-
-def split_plates(text: str) -> list[str]:
-    """Split a line into vehicles, each with the words that follow its plate."""
-    return _split_where(text, lambda so_far, _between, piece: bool(plates(so_far) and plates(piece)))
-
-
-def split_plate_and_words(text: str) -> tuple[str, str]:
-    """Return (the plate, the words beside it), or (the text, "") unless the text is one plate with words.
-
-    >>> plate_and_words("75 A 128 BB, white Nexia")
-    ('75A128BB', 'white Nexia')
-    """
-    plate_keys, words = plates(text), text.split()
-    for start in range(len(words)) if len(plate_keys) == 1 and len(text) <= _CHARS_MAX else ():
-        for end in range(start + 1, start + 1 + _PLATE_WORDS_MAX):
-            if plate_written(" ".join(words[start:end]).strip(",.:()")) == plate_keys[0]:
-                other_words = " ".join([*words[:start], *words[end:]]).strip(" ,:-–—")
-                return (plate_keys[0], other_words) if re.search(r"[^\W\d_]{3}", other_words) else (text, "")
-    return text, ""

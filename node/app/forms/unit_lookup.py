@@ -93,4 +93,4 @@ class UnitNames:
 
 def label_with_title(name: str, titles: Mapping[str, str]) -> str:
     """Return the label of a unit or an agency in a list of options: its name, and its title if it has one."""
-    return f"{name} ({fit(titles[name], 40)})" if titles.get(name) else name
+    return f"{name} ({fit(titles[name], 40)})" if titles.get(name) not in (None, "", name) else name

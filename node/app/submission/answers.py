@@ -10,17 +10,21 @@ from node.app.core.interaction import choose
 from node.app.core.session import Session
 from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
+from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive
-from node.app.forms.parse_values import place_of
 from node.app.forms.person_names import check_person_name, is_seized_drug
+from node.app.forms.phones import split_phone_and_words
+from node.app.forms.plates import ValueWithWords, describe_words_beside, split_plate_and_words, split_plates
 from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
-from node.app.forms.split_answers import PEOPLE_FIELDS, split_list, split_plate_and_words, split_plates
+from node.app.forms.regions import place_of
+from node.app.forms.split_answers import PEOPLE_FIELDS, split_list
+from node.app.forms.value_readers import describe_kept_words
 from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
 from node.app.submission.item_lines import parse_item_line
 from node.app.writing.addressees import ADDRESSED, check_units
 from node.text.field_problems import problem_message
-from node.text.i18n import _
 from protocol.codec import Value
+from protocol.field_meanings import kind_of
 from protocol.schema import record_problems, type_schema
 
 _DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
@@ -46,6 +50,7 @@ def read_answer(
     if question.as_of:
         question = question.as_of(typed_ms)
     text, _words = _split_plate(type_name, question, text)
+    text = LedgerNames(session).read_answer(kind_of(type_name, question.name), text)
     if question.name == "record":
         text = resolve_plate_or_phone(session, text)
     if question.about == "name":
@@ -83,32 +88,31 @@ def _check_against_schema(type_name: str, question: Question, value: Value) -> N
             raise UsageError(problem_message(problem))
 
 
-def _split_plate(type_name: str, question: Question, text: str) -> tuple[str, str]:
-    """Return (the answer, the words beside a plate). Words are split off only if the record has a text for them."""
-    can_keep_words = question.about == "plate" and "narrative" in type_schema(type_name)["properties"]
-    return split_plate_and_words(text) if can_keep_words else (text, "")
+def _split_plate(type_name: str, question: Question, text: str) -> ValueWithWords:
+    """Return (the answer, the words beside a plate or a phone). They are split off only if the record has a text."""
+    if question.about not in ("plate", "phone") or "narrative" not in type_schema(type_name)["properties"]:
+        return ValueWithWords(text, "")
+    return split_plate_and_words(text) if question.about == "plate" else ValueWithWords(*split_phone_and_words(text))
 
 
 def describe_plate_words(type_name: str, question: Question, text: str) -> str:
     """Return a sentence on what becomes of the words beside a plate, or "" if the answer has none."""
     _plate, words = _split_plate(type_name, question, text)
-    return _("«{words}» is added to the text of the record").format(words=words) if words else ""
+    return describe_kept_words(words) if words else ""
 
 
 def move_plate_words(questions: Sequence[Question], answers: Answers) -> None:
-    """Move the words beside each plate to the record's text. If there are several plates, name the plate too."""
+    """Move the words beside each plate or phone to the record's text. If there are several, name each too."""
     for question in questions:
-        lines = answers.lines.get(question.name, [])
-        for index, typed_line in enumerate(lines):
-            lines[index], words = _split_plate(answers.type, question, typed_line)
-            if not words:
-                continue
-            words = f"{lines[index]}: {words}" if len(lines) > 1 else words
-            if "narrative" in answers.given:
-                answers.given["narrative"] = f"{answers.given['narrative']}; {words}"
-            else:
-                text = "; ".join([*map(str, answers.values.get("narrative", ())), words])
-                answers.lines["narrative"], answers.values["narrative"] = [text], [text]
+        vehicles = [_split_plate(answers.type, question, line) for line in answers.lines.get(question.name, [])]
+        if not (words := describe_words_beside(vehicles)):
+            continue
+        answers.lines[question.name][:] = [vehicle.value for vehicle in vehicles]
+        if "narrative" in answers.given:
+            answers.given["narrative"] = f"{answers.given['narrative']}; {words}"
+        else:
+            text = "; ".join([*map(str, answers.values.get("narrative", ())), words])
+            answers.lines["narrative"], answers.values["narrative"] = [text], [text]
 
 
 def add_implied_answers(session: Session, questions: Sequence[Question], answers: Answers) -> None:

@@ -28,6 +28,7 @@ COLUMNS: Final = (
     "Physical Seizure Location",
     "Trafficking Mode of Transportation",
 )
+MARKED_COLUMN: Final = "Marked"
 _NOT_AVAILABLE: Final = "Data not available"  # the last two columns take closed lists, which a seizure has no field for
 _DRUG_NAMES: Final = {  # where UNODC's name is not just the English one
     "alprazolam": "Alprazolam (Xanax, Pranax, Ksalol)",
@@ -56,7 +57,7 @@ def write_unodc(
     sealed, or is from an exercise, one more column says so. Another does if an item is suspected,
     approximate or gross.
     """
-    lines: list[_Line] = [[*COLUMNS, "Marked", "Qualifiers"]]
+    lines: list[_Line] = [[*COLUMNS, MARKED_COLUMN, "Qualifiers"]]
     count = repeated = 0
     for row in rows:
         if row["counted_as"]:

@@ -59,7 +59,7 @@ def plan_rows(
         )
     if source.table is not None:
         check_markings_read(source.table)
-    builder = PreviewBuilder(source.table, with_values=with_values)
+    builder = PreviewBuilder(session, source.table, with_values=with_values)
     options = replace(options, type=source.table.type) if source.table else options
     plan = ImportPlan(session, source, options, builder.observe, may_ask=may_ask)
     return plan, builder.build(plan)

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Final, Literal
 
@@ -14,6 +14,7 @@ from node.app.tables.headers.column_samples import Samples, fits
 from node.app.tables.headers.header_names import (
     NameMatch,
     drug_named,
+    is_birth_column,
     is_same_mass_in_other_unit,
     judge_drug_column,
     known_headers,
@@ -112,8 +113,8 @@ class _Proposer:
         self.options: dict[str, object] = {}
         for index, name in enumerate(names):
             if name and (part := part_named(name)):
-                self._parts.setdefault(part, index)
-            if name and (match := match_name(type_name, name)):
+                self._add_part(part, index)
+            if name and (match := match_name(type_name, name)) and not self._is_birth_of_suspect(match, name):
                 is_no_plate = match.field == "vehicles" and self._fits("vehicles", index) is False  # but "rail"
                 self._candidates.setdefault("transport" if is_no_plate else match.field, {})[index] = match
 
@@ -129,8 +130,29 @@ class _Proposer:
                 self._choose_column(field)
         if self._type == "seizure":
             self._imply_seizure_fields()
+            self._join_birth()
         order = {field: rank for rank, field in enumerate(names_by_field(self._type))}
         return sorted(self._sources.values(), key=lambda source: order.get(source.field, len(order)))
+
+    def _is_birth_of_suspect(self, match: NameMatch, name: str) -> bool:
+        """Return whether a column that begins like the seizure's date is «Дата рождения» beside a suspect."""
+        if match.field != "seized_at" or not is_birth_column(name):
+            return False
+        others = (match_name(self._type, other) for other in self._names if other and other != name)
+        return any(other is not None and other.field == "suspects" for other in others)
+
+    def _add_part(self, part: str, index: int) -> None:
+        """Note the column of a part. Beside a forename, "name" is the surname, unless it has the whole name."""
+        other = self._parts.setdefault(part, index)
+        bare = [i for i in (other, index) if normalize(self._names[i]) == "name"]
+        if part != "given name" or other == index or len(bare) != 1:
+            return
+        self._parts[part] = forename = index if bare == [other] else other
+        words = {word for name in self._samples.get(bare[0], ()) for word in normalize(name).split()}
+        forenames = [normalize(name).split()[:1] for name in self._samples.get(forename, ())]
+        is_whole = 2 * sum(words.issuperset(name) for name in forenames) > len(forenames)
+        if not is_whole and not any(part_named(name) == "surname" for name in self._names):
+            self._parts["surname"] = bare[0]
 
     def _take(self, field: str, *indexes: int, joined: str = " ") -> None:
         self._sources[field] = FieldSource(field, tuple(map(self._column, indexes)), joined=joined)
@@ -195,6 +217,13 @@ class _Proposer:
             self._take(field, *indexes)
         else:
             self._candidates[field] = {i: match for i, match in self._candidates[field].items() if i not in indexes}
+
+    def _join_birth(self) -> None:
+        """Join the suspects with the one column that says when they were born."""
+        births = [index for index, name in enumerate(self._names) if index not in self.used and is_birth_column(name)]
+        if len(births) == 1 and (source := self._sources.get("suspects")):
+            self._sources["suspects"] = replace(source, columns=(*source.columns, self._column(births[0])))
+            self.used.update(births)
 
     def _join_date(self) -> None:
         """Join a day with its time, or a day, a month and a year."""

@@ -16,7 +16,9 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
 from node.app.core.plain_text_rules import Readers
 from node.app.core.session import Session
+from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
+from node.app.forms.value_readers import move_words_to_text
 from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, requalify, with_words
 from node.app.reading.record_ids import whole_ids
 from node.app.writing.addressees import expand_every_unit
@@ -51,9 +53,15 @@ def read_records(
     """Do `read_record` for each (position in a file, fields). In a file, words such as «вчера» mean nothing."""
     is_typed = not any(position for position, _fields in records)
     fill = record_filler(type_name, session.officer, wall_ms(), choose, typed=is_typed)
-    new_records = list[RecordChange]()
+    new_records, names = list[RecordChange](), LedgerNames(session)
     for position, typed_fields in records:
-        filled = whole_ids(session, type_name, fill(expand_every_unit(session, type_name, typed_fields)))
+        try:
+            filled = fill(names.read(type_name, expand_every_unit(session, type_name, typed_fields)))
+        except UsageError:
+            if position:
+                notify(Notice(f"{position}:"))
+            raise
+        filled = whole_ids(session, type_name, filled)
         check(record_problems(type_name, filled), type_name, position)
         try:
             draft = "record", encode_record(type_name, filled), ()
@@ -69,6 +77,7 @@ def read_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()
 ) -> RecordChange:
     """Return a step on a record. By default it names all that it replaces or answers. Raises UsageError."""
+    fields = LedgerNames(session).read(target.type, fields, step=step)
     return apply_step(target, step_draft(target, step, fields, refs), session.key[1].agency)
 
 
@@ -76,11 +85,11 @@ def read_steps(
     session: Session, target: Target, step: str, entries: Sequence[tuple[str, Mapping[str, Value]]]
 ) -> list[RecordChange]:
     """Do `read_step` for each (position in a file, fields)."""
-    agency = session.key[1].agency
-    return [
-        apply_step(target, step_draft(target, step, fields, position=position), agency, position)
-        for position, fields in entries
-    ]
+    agency, names, steps = session.key[1].agency, LedgerNames(session), list[RecordChange]()
+    for position, fields in entries:
+        draft = step_draft(target, step, names.read(target.type, fields, step=step), position=position)
+        steps.append(apply_step(target, draft, agency, position))
+    return steps
 
 
 def step_draft(
@@ -129,10 +138,7 @@ def read_correction(
     values = dict(changed)
     if target.type in type_names():
         _check_field_names(target, changed)
-        typed = {name: value for name, value in changed.items() if value is not None}
-        fitted = fit(
-            type_schema(target.type), expand_every_unit(session, target.type, typed), wall_ms(), earlier=target.values
-        )
+        fitted = fit(type_schema(target.type), _read_names(session, target, changed), wall_ms(), earlier=target.values)
         values |= whole_ids(session, target.type, derive(target.type, fitted))
     given = dict(values)
     if not proposal and not target.is_masked:
@@ -143,6 +149,19 @@ def read_correction(
         check_named_fields(target.type, fields_to_check(target, values), values)
     step, fields = ("accept", {"proposal": proposal}) if proposal else ("amend", {})
     return apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)
+
+
+def _read_names(session: Session, target: Target, changed: Mapping[str, Value]) -> Mapping[str, Value]:
+    """Return the fields that a correction sets, with codes in place of titles, and plates without other words."""
+    typed = expand_every_unit(
+        session, target.type, {name: value for name, value in changed.items() if value is not None}
+    )
+    typed = LedgerNames(session).read(target.type, typed, earlier=target.values)
+    if "narrative" in changed:
+        return move_words_to_text(type_schema(target.type), typed)
+    if target.is_masked or "narrative" in target.conflicting:  # a new text would replace one that was not seen
+        return typed
+    return move_words_to_text(type_schema(target.type), typed, target.values.get("narrative"))
 
 
 def _leave_out_unchanged(target: Target, values: Mapping[str, Value], typed: Container[str]) -> dict[str, Value]:

@@ -158,9 +158,9 @@ def test_line_that_is_emptied_goes_and_the_others_stay(desk):
 
 
 def test_mistake_is_asked_about_again_with_what_was_typed(desk, capsys):
-    desk.run("22:40", "Denov", "01A777BC 01B204CA")
+    desk.run("22:40", "Denov", "01A777BC 2")
     assert "plate" in capsys.readouterr().err
-    assert desk.prompts[-1][1] == "01A777BC 01B204CA"
+    assert desk.prompts[-1][1] == "01A777BC 2"
 
 
 def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
@@ -248,8 +248,8 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
 
     monkeypatch.setattr(Typed, "edit", lambda _self, before: edit(before))
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True, raising=False)
-    owner = KeyOwner(SigningKey.from_seed(bytes(32)).public, "officer", "Tosheva", "scc", "imt-4")
-    assert add._edit_until_valid("case", {"title": ""}, owner, Typed(tmp_path / "case")) == {"title": "Termiz"}
+    session = TerminalSession(command="add", key_option=desk.key)
+    assert add._edit_until_valid(session, "case", {"title": ""}, Typed(tmp_path / "case")) == {"title": "Termiz"}
     assert "not valid JSON" in seen[1]
     assert '"title": "Termiz",}' in seen[1]
     assert ">>> deadline" in seen[2]

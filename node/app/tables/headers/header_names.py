@@ -23,14 +23,20 @@ _UNIT_AFTER: Final = re.compile(r"[,(]\s*([^\W\d]{1,12})\.?\s*\)?\s*$")
 _LETTER: Final = r"(?:[^\W\d]|['‘’ʻʼ`])"
 _LAST_PART: Final = re.compile(rf"\s*[,(]\s*({_LETTER}{{1,12}}[ /]{_LETTER}{{1,12}})\s*\)?\s*$")  # "dona tabletka"
 _LAST_WORD: Final = re.compile(rf"(?:^|[\s,(]+)({_LETTER}{{1,13}})\.?\s*\)?\s*$")
+_IN_UNIT: Final = re.compile(  # «в граммах», "in kg", "grammda", "kg hisobida"
+    rf"(?:в|in) ({_LETTER}+?)(?:ах|ях)?\.?|({_LETTER}+?)(?:lar|лар)?(?:[ -]?(?:da|да)| (?:hisobida|[хҳ]исобида))",
+    re.IGNORECASE,
+)
+_LAST_PHRASE: Final = re.compile(rf"(?:^|[\s,(]+)({_IN_UNIT.pattern})\s*\)?\s*$", re.IGNORECASE)
 _WORD: Final = re.compile(rf"[{SIGNS}]|[^\W_]+")
 _THOUSAND: Final = re.compile(r"(?:[xх×] ?)?(?:1 ?|['’])000s?", re.IGNORECASE)  # as statistical tables write it
 _FACTOR: Final = re.compile(
     rf"(?:(?<![^\W_])(?:в|in) )?(?<![^\W_])({_THOUSAND.pattern}|[^\W\d_]+)(?![^\W_])\.?", re.IGNORECASE
 )
 _PARTS: Final = {  # the columns that together make one field
-    "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, family name",
-    "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names",
+    "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, lastname, family name",
+    "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names, "
+    "first names, firstname, forename, forenames",
     "patronymic": "отчество, otasining ismi, sharifi, отасининг исми, patronymic, middle name, father's name",
     "day": "день, число, kun, kuni, day",
     "month": "месяц, oy, oyi, month",
@@ -42,6 +48,12 @@ _PARTS: Final = {  # the columns that together make one field
     "passport number, document, document no, document number",
     "country": "страна изъятия, country of seizure, country territory of seizure",
 }
+_OF_THE_EVENT: Final = re.compile(  # folded words that only say "of the seizure": "Aniqlangan sana", «Дата выявления»
+    r"^(?:aniqlangan|olingan|ushlangan|topilgan|(?:musodara|fosh) (?:qilingan|etilgan)|olib qoyilgan|[hx]odisa|voqea"
+    r"|(?:izyat|viyavlenn|obnarujenn)(?:[oi]ye|oe|iy|ogo)|seizure|detection|incident) "
+    r"| (?:viyavleniya|obnarujeniya|izyatiya|zaderjaniya|of (?:seizure|detection)|seized|detected|found)$"
+)
+_EVENT_FIELDS: Final = ("seized_at", "region", "place")
 _MARKINGS: Final = {  # every type has these fields
     "handling.tlp": ("tlp", "гриф", "гриф секретности", "секретность", "maxfiylik", "maxfiylik darajasi", "махфийлик"),
     "handling.codes": ("handling code",),
@@ -156,6 +168,8 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
             field, rank = names[normalized]
             unused = [*unused_in_group(group, field), *(signs if field == AMOUNT else ())]
             return NameMatch(field, rank, " ".join(unused), is_specific=" " in normalized)
+    if type_name == "seizure" and (match := _match_of_event(normalize(unitless))):
+        return match._replace(rest=" ".join(signs))
     words = normalize(unitless).split()
     has_remark = _UNIT_AFTER.search(unitless) is not None  # «Вес (нетто)»
     for size in range(len(words) - 1, 0, -1):
@@ -168,6 +182,22 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
     return None
 
 
+def _match_of_event(normalized: str) -> NameMatch | None:
+    """Return the field for a name that is a known one with a word such as "detected"."""
+    plain_name = _OF_THE_EVENT.sub("", normalized, 1)
+    field, rank = _fields_by_name("seizure").get(plain_name, ("", 0))
+    is_leading = normalized.endswith(plain_name)  # «Вид изъятия» is no drug, but «Изъятое вещество» is
+    if field in _EVENT_FIELDS or (field == SUBSTANCE and is_leading):
+        return NameMatch(field, rank, is_specific=True)
+    return None
+
+
+def is_birth_column(column: str) -> bool:
+    """Return whether a column has a date or a year of birth."""
+    match = match_name("person", column)
+    return match is not None and match.field == "date_of_birth" and not match.rest
+
+
 def unused_in_group(group: str, field: str) -> list[str]:
     """Return the words of the title above several columns that may change the meaning of this one."""
     words = list_words(_without_factor(group))
@@ -178,7 +208,9 @@ def unused_in_group(group: str, field: str) -> list[str]:
 
 def part_named(column: str) -> str:
     """Return the part of a field that a column holds, such as "surname" or "time"; "" for any other column."""
-    return _parts_by_name().get(normalize(column.rpartition(" / ")[2]), "")
+    name = normalize(column.rpartition(" / ")[2])
+    is_time = _parts_by_name().get(_OF_THE_EVENT.sub("", name, 1)) == "time"
+    return "time" if is_time else _parts_by_name().get(name, "")
 
 
 @cache
@@ -206,7 +238,18 @@ def judge_drug_column(column: str) -> WordVerdict:
 
 def unit_named(word: str) -> str:
     """Return the code of the unit that a word names, or the word itself for one that is converted to kg; else ""."""
-    return unit_of(word) or (word.strip() if kilograms_in(word) else "") if len(word) <= _NAME_CHARS_MAX else ""
+    for plain_word in _list_plain_units(word) if len(word) <= _NAME_CHARS_MAX else ():
+        if unit := unit_of(plain_word) or (plain_word if kilograms_in(plain_word) else ""):
+            return unit
+    return ""
+
+
+def _list_plain_units(text: str) -> list[str]:
+    """Return a text, and the words of which it may say "in": «тонна» for «в тоннах»."""
+    if (match := _IN_UNIT.fullmatch(text.strip())) is None:
+        return [text.strip()]
+    stem = match[1] or match[2]
+    return [text.strip(), stem, *([stem + "а"] if text.strip().endswith("ах") else [])]
 
 
 def split_unit(column: str) -> tuple[str, str]:
@@ -215,7 +258,7 @@ def split_unit(column: str) -> tuple[str, str]:
     A factor such as «тыс.» is part of neither: `factor_in` reads it.
     """
     name = _without_factor(column)
-    for pattern in (_LAST_PART, _LAST_WORD) if len(name) <= _NAME_CHARS_MAX else ():
+    for pattern in (_LAST_PHRASE, _LAST_PART, _LAST_WORD) if len(name) <= _NAME_CHARS_MAX else ():
         if (last := pattern.search(name)) and (unit := unit_named(last[1])):
             return name[: last.start()], unit
     return name, ""
@@ -223,8 +266,9 @@ def split_unit(column: str) -> tuple[str, str]:
 
 def counts_pieces(column: str) -> bool:
     """Return whether a column's unit is «шт.» or the like, which `split_unit` takes for tablets."""
-    words = list_words(column)
-    return bool(words) and is_piece_word(words[-1])
+    phrase = _LAST_PHRASE.search(column[:_NAME_CHARS_MAX])
+    words = _list_plain_units(phrase[1]) if phrase else list_words(column)[-1:]
+    return any(map(is_piece_word, words))
 
 
 def factor_in(column: str) -> int:

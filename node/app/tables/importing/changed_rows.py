@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple, cast
 
 from ledger.records.document import FIELD
+from ledger.records.field_values import time_ms
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from ledger.records.qualifiers import AS_WRITTEN
@@ -23,6 +24,7 @@ from protocol.frame import Draft
 
 _EQUAL_VALUES_MIN: Final = 3  # that a changed row without a key must share with its record
 _FRACTION: Final = re.compile(r"-?\d+\.\d+")
+_TIME: Final = re.compile(r"\d{4}-\d\d-\d\d[Tt][\d:.]+(?:[Zz]|[+-]\d\d:\d\d)")
 _Values = frozenset[tuple[str, str]]
 
 
@@ -94,15 +96,18 @@ def is_outdated(row: CheckedRow, facts: RecordFacts) -> bool:
 def _cells_of(value: Value) -> list[tuple[str, str]]:
     """Return the parts of a value as a table has them, without their positions, and with plain spaces.
 
-    A spreadsheet drops the zeros at the end of a number, and a calculated mass is not what anybody wrote.
+    A spreadsheet drops the zeros at the end of a number and has all times in our zone, and a calculated mass is not
+    what anybody wrote.
     """
     if isinstance(value, list):
         value = [without_calculated_mass(element) if isinstance(element, dict) else element for element in value]
     cells = ((re.sub(r"\d", "", path), " ".join(text.split())) for path, text in lines_of(value, ""))
-    return sorted((path, _without_last_zeros(text)) for path, text in cells if text)
+    return sorted((path, _as_in_spreadsheet(text)) for path, text in cells if text)
 
 
-def _without_last_zeros(text: str) -> str:
+def _as_in_spreadsheet(text: str) -> str:
+    if _TIME.fullmatch(text) and (moment_ms := time_ms(text)) is not None:
+        return f"second {moment_ms // 1000}"
     return text.rstrip("0").rstrip(".") if _FRACTION.fullmatch(text) else text
 
 

@@ -13,12 +13,13 @@ from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
 from ledger.records.imported import content_digest
-from ledger.search.language.phone_numbers import phone_exists
+from ledger.search.language.phone_numbers import is_possible_phone
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
+from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import record_filler
 from node.app.forms.phones import impossible_phone_error, list_stored_phones
 from node.app.tables.importing.field_names import FieldNames
@@ -86,6 +87,7 @@ class RowChecker:
             keep=self._remarks.append,
         )
         self._filler_of_type = cache(filler)
+        self._ledger_names = LedgerNames(session, self._choose_once)
         self.kept_count, self.kept = 0, list[str]()  # the values that are kept as written, and the first of them
         self._row_id_prefix = f'["row", {quoted(file_name)},'
 
@@ -93,6 +95,7 @@ class RowChecker:
         """Return the record for a row, or the reason why the row is refused."""
         checked, type_name = self._check(row), row.type or self._options.type
         if isinstance(checked, Notice) and row.fields and type_name in type_names() and not row.problem:
+            self._remarks.clear()
             fields, kept = with_kept_values(type_name, row.fields, wall_ms())
             if kept and isinstance(checked := self._check(replace(row, fields=fields)), CheckedRow):
                 self._note_kept(row, kept)
@@ -115,7 +118,8 @@ class RowChecker:
         if source and not row.key:
             return Notice(_("the row's key is empty"))
         try:
-            fields = self._filler_of_type(type_name, is_export=bool(row.record))(row.fields)
+            written = row.fields if row.record else self._ledger_names.read(type_name, row.fields)
+            fields = self._filler_of_type(type_name, is_export=bool(row.record))(written)
             if row.record:
                 self._check_exported_phones(row.record, fields)
             fields.pop("import_source", None)  # of an exported record
@@ -136,7 +140,7 @@ class RowChecker:
     def _check_exported_phones(self, record_id: str, fields: Mapping[str, Value]) -> None:
         """Raise UsageError for a phone that no country has, unless the exported record has it or is not readable."""
         for phone in list_stored_phones(fields):
-            if phone_exists(phone):
+            if is_possible_phone(phone):
                 continue
             record = send(self._session, ShowRequest(prefix=record_id, is_unshown=True))
             is_hidden = record is not None and (record.get("masked") or record["kind"] == "sealed")

@@ -14,6 +14,7 @@ from ledger.records.handling import strictest
 from ledger.search.language.folding import fold
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
+from node.app.forms.ledger_names import find_agencies
 from node.app.forms.parse_values import UNITS
 from node.app.forms.regions import ask_region, region_question
 from node.app.reading.reader import agency_titles
@@ -203,10 +204,13 @@ def _add_agencies(session: Session, table: Table) -> Map:
     source = old_source or FieldSource("counting_agency", (table.names[index].strip(),))
     with session.node() as node:
         titles = agency_titles(node)
-    codes = {fold(name): code for code, title in titles.items() for name in (code, title)}
     names = [name for name in dict.fromkeys(table.column(index)) if not is_empty(name) and name not in source.values]
-    agencies = {name: codes[fold(name)] for name in names if fold(name) in codes}
-    unknown = [name for name in names if name not in agencies]
+    agencies, unknown = dict[str, str](), list[str]()
+    for name in names:
+        if len(unknown) <= _AGENCIES_ASKED_MAX and len(codes := find_agencies(name, titles)) == 1:
+            agencies[name] = codes[0]
+        else:
+            unknown.append(name)
     if unknown and (not titles or not can_ask() or len(unknown) > _AGENCIES_ASKED_MAX):
         if old_source is None:
             warning = _("column {column} is left out: all rows are counted for {agency}")

@@ -9,6 +9,8 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.normalize import fit
+from node.app.forms.value_readers import move_words_to_text
+from node.app.tables.rows.row_fields import UNPAIRED_BIRTHS
 from protocol.schema import record_problems, type_schema
 
 # A record without one of these says less, but nothing false. That is not so for an amount, a marking or an end.
@@ -32,16 +34,25 @@ def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tup
             return 0
 
         try:
-            fitted = fit(schema, {name: value}, now_ms, choose_first, typed=False)
+            fitted = fit(
+                schema,
+                move_words_to_text(schema, {name: value}, keep=lambda _words: None),
+                now_ms,
+                choose_first,
+                typed=False,
+            )
         except UsageError:
             return False
         if name == "items":  # any word may be a form; a value with two readings stays a question
             return not questions
-        return not any(problem.field.startswith(name) for problem in record_problems(type_name, fitted))
+        return name in schema["properties"] and not any(
+            problem.field.startswith(name) for problem in record_problems(type_name, fitted)
+        )
 
     if "narrative" not in schema["properties"] or not isinstance(fields.get("narrative", ""), str):
         return fields, []
-    for name in [name for name in _DESCRIPTIONS if name in fields and name in schema["properties"]]:
+    own_names = {*schema["properties"], *([UNPAIRED_BIRTHS] if "suspects" in schema["properties"] else ())}
+    for name in [name for name in _DESCRIPTIONS if name in fields and name in own_names]:
         is_list = isinstance(fields[name], list)
         values = fields.pop(name) if is_list else [fields.pop(name)]
         unclear = [value for value in values if not is_understood(name, [value] if is_list else value)]
@@ -65,4 +76,4 @@ def _is_birthplace(text: str) -> bool:
 
 
 def is_kept_line(line: str) -> bool:
-    return line.partition(": ")[0] in (*_DESCRIPTIONS, "form")
+    return line.partition(": ")[0] in (*_DESCRIPTIONS, "form", "plate")

@@ -37,6 +37,7 @@ from node.app.tables.importing.changed_rows import (
 )
 from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, restore_row
 from node.app.tables.importing.earlier_rows import BLOCKING, STANDING, EarlierRecord, RowFindings, find_earlier
+from node.app.tables.importing.known_seizures import KnownSeizures, count_known_seizures, is_unodc_table
 from node.app.tables.importing.node_notes import NewNote, NodeNotes
 from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
@@ -123,6 +124,7 @@ class ImportPlan:
         self.disputes: list[RowWithRecord] = []  # the first rows that change what an officer has changed too
         self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
         self.repeated = 0  # new rows that say the same as a record from another file
+        self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
         self.has_unidentified_rows = False  # so it is not known which rows are gone
         self._counts = Counter[str]()  # by the fields of RowCounts
@@ -142,6 +144,9 @@ class ImportPlan:
                 self._keep_keys(node, table.sorter.left_out_keys if table and options.source else ())
                 self._look_for_vanished_rows(node)
         self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest)) if self._alike else 0
+        if table and table.type == "seizure" and len(self._new) and is_unodc_table(table.names):
+            with session.node() as node:
+                self.on_record = count_known_seizures(node, table.names, (new.row for new in self.new_rows()))
 
     @property
     def has_questions(self) -> bool:

@@ -4,16 +4,19 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import islice
+from itertools import chain, islice
 from typing import Any, Final, get_args
 
 from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.core.interaction import can_ask
+from node.app.core.session import Session
 from node.app.forms.substances import known_substance, own_code
+from node.app.forms.value_doubts import ValueDoubts
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.guards import wide_change_error
+from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.propose_map import Guess
@@ -85,6 +88,8 @@ class ImportPreview:
     cannot_retract: bool  # the whole source was given, but a refused row has no key
     is_node_outdated: bool  # it withholds nothing until it is restarted
     unknown_regions: int  # new seizures that get no region
+    on_record: KnownSeizures  # among the new rows of a table for UNODC
+    doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
     stop: Notice | None = None  # why the import would stop
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
     sheet: str = ""
@@ -118,7 +123,7 @@ class PreviewBuilder:
     Without `with_values`, it leaves out the smallest and largest values, which take a twentieth of an import's time.
     """
 
-    def __init__(self, table: Table | None, *, with_values: bool) -> None:
+    def __init__(self, session: Session, table: Table | None, *, with_values: bool) -> None:
         sources = table.map.sources if table else ()
         constants = {source.field: source.value for source in sources if not source.columns}
         self._ranges = {
@@ -128,10 +133,12 @@ class PreviewBuilder:
         }
         self._samples: list[tuple[int, Mapping[str, Value]]] = []
         self._lost_count, self._lost_examples = 0, list[str]()
+        self._value_doubts, self._doubts = ValueDoubts(session), list[tuple[int, str]]()
 
     def observe(self, row: CheckedRow) -> None:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
+        self._doubts += [(row.line, text) for text in self._value_doubts.describe(row.fields)]
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)
         for value in row.fields.values():
@@ -157,11 +164,21 @@ class PreviewBuilder:
             cannot_retract=plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows,
             is_node_outdated=not plan.notes.is_supported,
             unknown_regions=unknown_regions,
+            on_record=plan.on_record,
+            doubts=self._doubts_of_written_rows(plan),
             stop=notice_of(error) if plan.options.dry_run and (error := wide_change_error(plan)) else None,
             kept_values=Cells(plan.checker.kept_count, tuple(plan.checker.kept)),
             lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
         )
         return preview if table is None else self._with_table(preview, table)
+
+    def _doubts_of_written_rows(self, plan: ImportPlan) -> tuple[tuple[int, str], ...]:
+        """Return the doubts about new and changed rows. A feed was told about the others when it brought them."""
+        if not self._doubts:
+            return ()
+        lines = {new.row.line for new in plan.new_rows()}
+        lines.update(change.row.line for change in chain(plan.corrections, plan.lookalikes))
+        return tuple(doubt for doubt in self._doubts if doubt[0] in lines)
 
     def _with_table(self, preview: ImportPreview, table: Table) -> ImportPreview:
         kinds, hidden = Counter(table.sorter.kinds.values()), sorted(table.columns.read & table.layout.hidden_columns)

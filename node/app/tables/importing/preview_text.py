@@ -206,6 +206,8 @@ def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
             text = _("{amount} in line {line} is {times} times the next largest amount")
             amount = amount_text(field.largest.value, field.largest.unit)
             yield Notice(text.format(amount=amount, line=field.largest.line, times=field.outlier_factor))
+    doubts = (problem_notice(line, Notice(text)) for line, text in preview.doubts[:_SUMS_MAX])
+    yield from with_rest(doubts, len(preview.doubts))
     if unlisted := preview.unlisted_drugs:
         yield _naming(_("drugs that are not on the standard list, and get their own codes: {names}"), unlisted)
     if preview.unknown_regions:
@@ -239,6 +241,11 @@ def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
     if preview.repeated:
         text = _("new rows with the same content as a record imported earlier: {count}. They may be counted twice")
         yield Notice(text.format(count=preview.repeated))
+    if preview.on_record.rows:
+        text = _("rows that may be seizures which are on record already: {count}. If so, they are counted twice")
+        yield Notice(text.format(count=preview.on_record.rows))
+    if not preview.on_record.is_complete:
+        yield Notice(_("not all rows could be compared with the seizures on record, so some may be counted twice"))
     if preview.is_node_outdated:
         text = _("the running node is an older version, so rows of erased records are not withheld")
         yield Notice(text, _("restart the node"))

@@ -9,7 +9,7 @@ from keys.errors import UsageError
 from node.app.forms.amounts import split_words
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
-from node.app.tables.headers.header_names import counts_pieces, factor_in
+from node.app.tables.headers.header_names import counts_pieces, factor_in, is_birth_column
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
 from protocol.schema import type_schema
 
@@ -40,6 +40,8 @@ class HeaderColumns:
         for plan in self.all_plans:  # whoever wrote the map, it cannot say this
             if plan.indexes and plan.source.field.endswith((".amount", "mass_g")):
                 plan.factor = factor_in(cell_at(names, plan.indexes[0]))
+            if plan.source.field == "suspects" and len(plan.indexes) > 1:
+                plan.ends_with_birth = is_birth_column(cell_at(names, plan.indexes[-1]))
         self.key, self.group, self.country = (
             self.index_of(column_map.option(name)) if column_map.option(name) else None
             for name in ("key", "group", "country")

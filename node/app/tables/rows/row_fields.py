@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import cache
-from typing import Final
+from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
@@ -13,6 +13,7 @@ from ledger.records.qualifiers import AS_WRITTEN
 from ledger.search.language.folding import fold
 from node.app.forms.amounts import multiplied
 from node.app.forms.fields import put_field
+from node.app.forms.plates import split_plates
 from node.app.forms.split_answers import split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
@@ -28,6 +29,7 @@ _KNOWN_CELL_CHARS_MAX: Final = 100
 _NUMBERS: Final = ("amount", "decimal")
 _COORDINATES: Final = ("latitude", "longitude")
 _NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer")
+_PLATE_FIELDS: Final = fields_holding("plate")
 _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes for a letter that its encoding lacks
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
@@ -42,6 +44,10 @@ _MAY_BE_SEVERAL: Final = re.compile(
     r",| (?:[^\W\d]{1,5}|[&+]) "
 )  # a quick test that spares most cells the reader of lists
 _MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
+_YEAR: Final = re.compile(r"(?:19|20)\d\d")
+_YEAR_AS_NUMBER: Final = re.compile(r"([12])[ ,.\u00a0]?([09]\d\d)(?:[.,]0+)?")  # "1985.0", "1 985"
+_BIRTH: Final = re.compile(rf"(?:\d\d?[./-]){{0,2}}{_YEAR.pattern}(?:[./-]\d\d){{0,2}}(?:[ -]?[гйy][^\d?]{{0,14}})?")
+UNPAIRED_BIRTHS: Final = "date_of_birth"  # no seizure has this field, so `with_kept_values` moves it into the text
 _LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
 
 
@@ -60,6 +66,7 @@ class FieldPlan:
     is_copied: bool = False  # it is the text of one column, which the map does not change
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
     factor: int = 1  # by which the name of its column says to multiply, as «тыс. шт.» does
+    ends_with_birth: bool = False  # its last column says when the persons in the others were born
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
@@ -128,6 +135,9 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             value = _split(plan, plan.source.value)
         elif plan.grams is not None:
             value = _combine_weight(_field_value(plan, cells, line), _field_value(plan.grams, cells, line))
+        elif plan.ends_with_birth:
+            value, unpaired = _pair_with_births(plan, cells, line)
+            fields |= {UNPAIRED_BIRTHS: unpaired} if unpaired else {}
         elif plan.is_copied and plan.column is None and not plan.is_list and plan.indexes[0] < len(cells):
             cell = cells[plan.indexes[0]]
             if (value := plan.known_cells.get(cell)) is None:
@@ -147,6 +157,21 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
     return fields
+
+
+def _pair_with_births(plan: FieldPlan, cells: Sequence[str], line: int) -> tuple[Value, str]:
+    """Return a row's persons with their dates of birth, and that cell's text if it is not clear whose they are."""
+    *name_texts, birth_text = (_cell_value(plan, cells, index, line) for index in plan.indexes)
+    persons = cast("list[Value]", _split(plan, plan.source.of(name_texts)))
+    if year := _YEAR_AS_NUMBER.fullmatch(birth_text):
+        birth_text = year[1] + year[2]
+    births = [_MIDNIGHT.sub("", part.strip()) for part in _splitter(",;").split(birth_text) if part.strip()]
+    if len(births) != len(persons) or not all(_BIRTH.fullmatch(birth) or is_empty(birth) for birth in births):
+        return persons, str(birth_text)
+    pairs = [(str(person), "" if is_empty(birth) else birth) for person, birth in zip(persons, births, strict=True)]
+    if any(birth not in person and _YEAR.search(person) for person, birth in pairs):  # the name has another one
+        return persons, str(birth_text)
+    return [person if birth in person else f"{person}, {birth}" for person, birth in pairs], ""
 
 
 def _original_text(plan: FieldPlan, cells: Sequence[str], value: Value) -> str:
@@ -212,6 +237,9 @@ def _split(plan: FieldPlan, text: str) -> Value:
     """Return the elements in the text of a list field, or the text of any other field."""
     if not plan.is_list:
         return text
+    if plan.source.field in _PLATE_FIELDS and "," in text and not plan.source.split:  # «Нексия, белая, 01 A 123 BC»
+        vehicles = (", ".join(split_codes(part, ",")) for part in _splitter(";").split(text))
+        return [part for vehicle in vehicles if vehicle for part in split_plates(vehicle)]
     if plan.has_codes or plan.source.split or not _MAY_BE_SEVERAL.search(text):
         return [*split_codes(text, plan.source.split or (",;" if plan.has_codes else ";"), has_codes=plan.has_codes)]
     parts = split_texts(plan.source.field, text, lambda _question, _options: 1)  # as in a script, they are several

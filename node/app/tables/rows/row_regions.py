@@ -38,6 +38,11 @@ class RegionFinder:
         if len(codes) == 1 and codes[0] != UNKNOWN_REGION:
             return
         region = self._settle(written, [code for code in codes if code != UNKNOWN_REGION], place[:_PLACE_CHARS_MAX])
+        if not region and not self._regions_of(written or place[:_PLACE_CHARS_MAX]):
+            raise UsageError(
+                "{place}: its region is not known; write the region after a comma, or in a column of its own",
+                place=written or place[:_PLACE_CHARS_MAX],
+            )
         fields["region"] = region or written or place
         if region and written:
             fields.setdefault("region" + AS_WRITTEN, written)

@@ -14,6 +14,7 @@ from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.plain_text_rules import refuse_mark
 from node.app.core.session import Session
+from node.app.forms.value_doubts import ValueDoubts
 from node.app.writing.change import RecordChange, is_retraction_settled
 from node.app.writing.target import Target
 from node.system.clock import wall_ms
@@ -59,6 +60,7 @@ class Rules:
         self.session = session
         self.agency = session.key[1].agency
         self.now_ms = wall_ms()
+        self._doubts = ValueDoubts(session)
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Yield what is wrong or doubtful about the record that would result."""
@@ -70,6 +72,9 @@ class Rules:
                 )
                 is_useless = change.type == "alert" and not change.step and change.after.get("kind") != "cancel"
                 yield RuleFinding.fault(error) if is_useless else RuleFinding(notice_of(error))
+        if change.assigned and not change.is_imported:  # an import's preview names the lines
+            for text in self._doubts.describe(change.after, change.before):
+                yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
         if change.target is not None:
             yield from self._check_step(change, change.target)
 

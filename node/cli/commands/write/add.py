@@ -6,12 +6,12 @@ from pathlib import Path
 from typing import Final, cast
 
 from keys.errors import UsageError
-from keys.keyfile import KeyOwner
 from keys.translatable import translatable
 from node.app.core.interaction import can_ask
 from node.app.core.plain_text_rules import Readers, refuse_editor
 from node.app.core.results import WriteResult
 from node.app.forms.fields import parse_fields
+from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import fill_record
 from node.app.writing.path import write_changes, write_record
 from node.app.writing.protection import Protector
@@ -22,7 +22,7 @@ from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.editor import Typed, edited_fields, editor_hints, typed
 from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
-from node.text.i18n import _
+from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import record_problems, type_schema
 
@@ -81,14 +81,13 @@ def add(
         if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
             return new(session, fields=fields, photo=[], type_=type_, readers=readers)
     type_schema(type_)
-    owner = session.officer
     if _is_table(file=file, fields=fields):
         return _add_table(session, readers=readers, file=file, type_=type_)
     if edit:
         template = _build_template(type_=type_, fields=fields, file=file)
         refuse_editor(sealed=Protector(session).plan(type_, template, readers).is_sealed)
         with typed(session, type_) as text:
-            return write_record(session, type_, _edit_until_valid(type_, template, owner, text), readers=readers)
+            return write_record(session, type_, _edit_until_valid(session, type_, template, text), readers=readers)
     return write_changes(
         session, read_records(session, type_, given_fields(empty=False, fields=fields, file=file), readers)
     )
@@ -117,15 +116,23 @@ def _add_table(session: TerminalSession, *, type_: str, readers: Readers = None,
     return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_, readers=readers))
 
 
-def _edit_until_valid(type_name: str, fields: dict[str, Value], owner: KeyOwner, text: Typed) -> dict[str, Value]:
+def _edit_until_valid(
+    session: TerminalSession, type_name: str, fields: dict[str, Value], text: Typed
+) -> dict[str, Value]:
     """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
     mistakes: list[str] = []
     while True:
         fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
         text.before = ""
-        problems = record_problems(type_name, fill_record(type_name, fields, owner, wall_ms()))
-        if not problems or not sys.stdin.isatty():
+        if not sys.stdin.isatty():
             return fields
+        try:
+            filled = fill_record(type_name, LedgerNames(session).read(type_name, fields), session.officer, wall_ms())
+        except UsageError as error:
+            mistakes = [">>> " + translate(error.told)]
+            continue
+        if not (problems := record_problems(type_name, filled)):
+            return filled
         mistakes = [">>> " + _(problem.template).format(**problem.values) for problem in problems]
 
 

@@ -15,6 +15,7 @@ from node.app.core.results import WriteResult
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
 from node.app.forms.fields import amended_fields, check_quotes
 from node.app.forms.normalize import fit
+from node.app.forms.plates import split_plate_and_words
 from node.app.forms.questions import questions_of
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
@@ -32,6 +33,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _, translate
 from node.text.labels import value_text
 from protocol.codec import Value
+from protocol.field_meanings import kind_of
 from protocol.schema import resolve, type_names, type_schema
 
 _LIST_EDIT: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
@@ -167,7 +169,8 @@ def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text
 
     A part is, for example, a person's name or a drug. Raises UsageError if it matches no element, or several.
     """
-    stored_form = _to_stored_form(type_name, name, text)
+    plate = split_plate_and_words(text).value if kind_of(type_name, name) == "plate" else text
+    stored_form = _to_stored_form(type_name, name, plate)
     remaining = [element for element in elements if element != stored_form and fold(value_text(element)) != fold(text)]
     if len(remaining) < len(elements):
         return remaining

@@ -11,6 +11,7 @@ from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
 from node.app.forms.fields import parse_fields
+from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question, photo_of, questions_of, summarize_answers
 from node.app.records.drafts import (
@@ -100,7 +101,7 @@ def new(
     """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
     owner, now_ms = session.officer, wall_ms()
     type_, fields = choose_type(type_, fields)
-    typed_fields = parse_fields(fields)
+    typed_fields = LedgerNames(session).read(type_, parse_fields(fields))
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])

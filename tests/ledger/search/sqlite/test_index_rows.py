@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from ledger.search.language import moments
-from node.app.forms import parse_values as parse_words
+from node.app.forms import plates as plate_reader
 
 NOTHING = re.compile("(?!)")
 
@@ -32,6 +32,6 @@ def test_usual_plates(monkeypatch: pytest.MonkeyPatch) -> None:
         ))
         for _ in range(1000)
     ]  # fmt: skip
-    short = list(map(parse_words.plate_written, texts))
-    monkeypatch.setattr(parse_words, "_USUAL_PLATE", NOTHING)
-    assert short == list(map(parse_words.plate_written, texts))
+    short = list(map(plate_reader.plate_written, texts))
+    monkeypatch.setattr(plate_reader, "_USUAL_PLATE", NOTHING)
+    assert short == list(map(plate_reader.plate_written, texts))

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.forms import normalize
+from node.app.forms import normalize, value_readers
 from node.app.reading.store import open_reader
 from node.client import find, open_node
 from node.home import Home
@@ -48,13 +48,13 @@ def test_an_untouched_export_is_unchanged_in_every_format(town: Town) -> None:
     seize(town, "героин 2 кг 350 г порошок", more="position.latitude=38.400 position.longitude=67.90")
     seize(town, "опий 10.50 г смола; трамадол 1200 таблеток", more="suspects='Иванов И.И., гражданин России'")
     with pytest.MonkeyPatch.context() as patch:  # as an earlier release signed it
-        patch.setattr(normalize, "parse_phone", lambda text, _choose: text)
-        town.ok("add person names=Алиев aliases=Кора phones=+73712334455 date_of_birth=1985", "Karimov")
+        patch.setattr(value_readers, "parse_phone", lambda text, _choose: text)
+        town.ok("add person names=Алиев aliases=Кора phones=+70002334455 date_of_birth=1985", "Karimov")
     for name in ("all.xlsx", "all.csv", "all.jsonl"):
         town.ok(f"export {name} since:2020")
         answer = town.json(f"import {name} --yes", "Karimov")
         assert (answer["known"], answer["changed"], answer["refused"]) == (3, [], 0), name
-    Path("all.csv").write_text(Path("all.csv").read_text("utf-8").replace("+73712334455", "+73712334466"), "utf-8")
+    Path("all.csv").write_text(Path("all.csv").read_text("utf-8").replace("+70002334455", "+70002334466"), "utf-8")
     assert "kept as written" in "".join(town.run("import all.csv --yes --dry-run", "Karimov")[1:])
 
 

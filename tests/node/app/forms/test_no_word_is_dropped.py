@@ -15,7 +15,7 @@ from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, split_query, with_period, without_question_words
 from node.app.forms.drug_forms import FORMS, form_of
 from node.app.forms.normalize import fit, record_filler
-from node.app.forms.parse_values import place_of
+from node.app.forms.regions import place_of
 from node.app.tables.headers.column_samples import sample_columns
 from node.app.tables.importing.header_rows import find_header, with_one_header
 from node.app.tables.importing.map_choice import refuse_doubtful_guesses
@@ -294,10 +294,11 @@ def test_a_column_of_aliases_fills_them(tmp_path: Path, column: str) -> None:
 
 @pytest.mark.parametrize(("text", "phone"), [
     ("8 (371) 233-44-55", "+998712334455"), ("(371) 233-44-55", "+998712334455"), ("8 366 233 44 55", "+998662334455"),
-    ("8 495 123-45-67", "+74951234567"), ("+7 371 233 44 55", None), ("+998 11 123 45 67", None),
+    ("8 495 123-45-67", "+74951234567"), ("+998 96 490 15 42", "+998964901542"), ("+9989049015", None),
+    ("+998 09 123 45 67", None),
     ("8 000 123 45 67", None), ("+1 000 555 0100", None),
 ])  # fmt: skip
-def test_only_a_phone_that_can_exist_is_signed(text: str, phone: str | None) -> None:
+def test_only_a_phone_that_may_exist_is_signed(text: str, phone: str | None) -> None:
     if phone is None:
         with pytest.raises(UsageError, match="no country has"):
             signed({"names": "Али", "phones": text}, "person")
@@ -307,9 +308,9 @@ def test_only_a_phone_that_can_exist_is_signed(text: str, phone: str | None) -> 
 
 
 def test_a_correction_may_keep_an_impossible_phone_that_the_record_has() -> None:
-    earlier, schema = {"phones": ["+73712334455"]}, type_schema("person")
-    phones = fit(schema, {"phones": ["+73712334455", "90 123 45 67"]}, NOW, nobody, earlier=earlier)["phones"]
-    assert phones == ["+73712334455", "+998901234567"]
+    earlier, schema = {"phones": ["+70001234567"]}, type_schema("person")
+    phones = fit(schema, {"phones": ["+70001234567", "90 123 45 67"]}, NOW, nobody, earlier=earlier)["phones"]
+    assert phones == ["+70001234567", "+998901234567"]
 
 
 @pytest.mark.parametrize(("first", "last", "texts"), [

@@ -59,7 +59,7 @@ def test_number_of_two_countries_is_asked_about() -> None:
         fill_record("phone", {"msisdn": "84951234567"}, OWNER, NOW, nobody)
 
 
-@pytest.mark.parametrize("plate", ["01A777BC (MAN)", "MAN 01A777BC", "?"])
+@pytest.mark.parametrize("plate", ["01A777BC 01B204CA", "01A777BC 2", "?"])
 def test_plate_stands_alone_in_its_field(plate):
     filled = fill_record("vehicle", {"plate": plate}, OWNER, NOW, nobody)
     assert [problem.field for problem in record_problems("vehicle", filled)] == ["plate"]

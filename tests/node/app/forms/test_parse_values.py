@@ -4,7 +4,9 @@ import pytest
 
 from keys.errors import UsageError
 from node.app.forms.amounts import readings
-from node.app.forms.parse_values import item_of, place_of, plate_of, time_of
+from node.app.forms.parse_values import item_of, time_of
+from node.app.forms.plates import plate_of
+from node.app.forms.regions import place_of
 from node.text.i18n import use
 from node.text.labels import item_text
 

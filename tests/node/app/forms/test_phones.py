@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import pytest
 
-from node.app.forms.parse_values import plate_written
 from node.app.forms.phones import parse_phone
+from node.app.forms.plates import plate_written
 
 
 @pytest.mark.parametrize(
@@ -16,6 +16,7 @@ from node.app.forms.phones import parse_phone
         ("+93 (0) 79 555 1234", "+93795551234", []),
         ("070 123 4567", "+996701234567", ["+93701234567", "+996701234567"]),
         ("101234567", "+992101234567", ["+992101234567"]),
+        ("96 490 15 42", "+998964901542", ["+992964901542", "+998964901542"]),  # a new operator's
         ("123", None, []),
     ],
 )

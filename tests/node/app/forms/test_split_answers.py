@@ -3,7 +3,8 @@
 import pytest
 
 from ledger.search.language.date_words import date_parts
-from node.app.forms.split_answers import split_items, split_people, split_plate_and_words, split_plates
+from node.app.forms.plates import split_plate_and_words, split_plates
+from node.app.forms.split_answers import split_items, split_people
 
 
 @pytest.mark.parametrize("text", [
@@ -37,7 +38,7 @@ def test_drugs_are_split_only_where_each_is_whole(between, items):
 @pytest.mark.parametrize(("text", "vehicles"), [
     ("белая Нексия 75 А 128 ВВ", [("75A128BB", "белая Нексия")]), ("01A777BC 2", [("01A777BC 2", "")]),
     ("01A777BC, MAN, oq va 01 B 204 CA", [("01A777BC", "MAN, oq"), ("01 B 204 CA", "")]),
-    ("01A777BC MAN 01B204CA", [("01A777BC MAN 01B204CA", "")]),
+    ("01A777BC MAN 01B204CA", [("01A777BC", "MAN"), ("01B204CA", "")]),
 ])  # fmt: skip
 def test_plates_and_the_words_beside_them(text, vehicles):
     assert [split_plate_and_words(part) for part in split_plates(text)] == vehicles

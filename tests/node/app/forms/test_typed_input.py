@@ -17,7 +17,9 @@ from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, with_period
 from node.app.core.interaction import choose
 from node.app.forms.normalize import fill_record, fill_step
-from node.app.forms.parse_values import item_of, parse_item_with_checks, place_of, plate_of, time_of
+from node.app.forms.parse_values import item_of, parse_item_with_checks, time_of
+from node.app.forms.plates import plate_of
+from node.app.forms.regions import place_of
 from node.cli.terminal.prompter import TerminalPrompter
 from node.text import i18n
 from node.text.labels import amount_text

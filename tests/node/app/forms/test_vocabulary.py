@@ -13,8 +13,8 @@ from node.app.core.interaction import Unranked
 from node.app.forms.countries import country_written
 from node.app.forms.fields import parse_fields, parse_json, read_json
 from node.app.forms.normalize import fill_record
-from node.app.forms.parse_values import item_of, place_of
-from node.app.forms.regions import find_regions, is_abroad
+from node.app.forms.parse_values import item_of
+from node.app.forms.regions import find_regions, is_abroad, place_of
 from node.app.forms.substances import own_code
 from protocol.schema import record_problems
 

@@ -1,0 +1,159 @@
+"""Reads plates, and takes them from beside other words: "Nexia 01 A 123 BC, oq"."""
+
+import re
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+from keys.errors import UsageError
+from ledger.search.language.folding import fold
+from ledger.search.language.plate_numbers import read_plate
+from ledger.search.language.selectors import plain_gaps, plate_key, plates
+from ledger.search.language.unused_words import is_negation
+from protocol.codec import Value
+from protocol.field_meanings import fields_holding
+
+_USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
+_LETTERS: Final = re.compile(r"[^\W\d_]+")
+_MAKE: Final = re.compile(  # folded. No plate has a word of five letters, so only the shorter makes are listed
+    r"[a-z]{5,}|man|daf|bmw|bmv|kia|byd|jac|faw|gmc|audi|ford|opel|fiat|jeep|howo|xovo|lada|niva|tico|tiko|labo|onix"
+    r"|benz|rav|[gvumzlp]az|liaz|kraz|ural|zil|mtz|ttz|reno|pejo|fura|oka"
+)
+_SEPARATOR: Final = re.compile(
+    r"(,(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+/]) )", re.IGNORECASE
+)
+_YEAR: Final = re.compile(r"\s*(?:19|20)\d\d\s*")
+_WORD: Final = re.compile(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
+_TOKEN: Final = re.compile(r"[^\s,:/()«»\"]+?(?:(?<=[^\W\d_]{4})[-–—](?=\d)|(?=[\s,:/()«»\"]|$))")  # "Nexia-01A123BC"
+_PLATE_WORDS_MAX: Final = 5
+_CHARS_MAX: Final = 1000  # a longer line is not split
+_CACHED_MAX: Final = 256
+
+
+class ValueWithWords(NamedTuple):
+    value: str  # a plate, or a phone
+    words: str  # that stood beside it, such as a make and a colour
+
+
+def plate_of(text: str) -> str:
+    """Parse a typed plate. Raises UsageError unless it is exactly one plate."""
+    key = plate_written(text)
+    if key is None and names_a_make(text) and not plates(text):
+        raise UsageError(
+            "{text} is not a plate, but a make or a model; a plate looks like 01 A 777 BC", text=repr(text)
+        )
+    if key is None:
+        raise UsageError("{text} is not a plate; a plate looks like 01 A 777 BC", text=repr(text))
+    return key
+
+
+def plate_written(text: str) -> str | None:
+    """Parse the value of a plate field. Return None unless it is exactly one plate.
+
+    Any letters and digits may be a foreign plate, but not "KAMAZ 5320". Whoever means such a plate writes it solid.
+    """
+    if _USUAL_PLATE.fullmatch(text):  # this shortcut is ten times as fast
+        return text.replace(" ", "")
+    return _read_unusual_plate(text) if len(text) <= _CHARS_MAX else None
+
+
+@lru_cache(_CACHED_MAX)
+def _read_unusual_plate(text: str) -> str | None:
+    text = " ".join(plain_gaps(text).split())
+    if (plate := read_plate(text)) is not None:
+        return plate
+    plate_keys = plates(text)
+    if len(plate_keys) == 1 and len(re.sub(r"[\W_]", "", text)) == len(plate_keys[0]):
+        return plate_keys[0]
+    key = plate_key(text) if not plate_keys and re.fullmatch(r"[\w -]+", text) else None
+    return key if key == text or not names_a_make(text) else None
+
+
+def names_a_make(text: str) -> bool:
+    """Return whether a text has a vehicle's make, or another word that is too long for a plate."""
+    if _USUAL_PLATE.fullmatch(text):
+        return False
+    return any(_MAKE.fullmatch(fold(word)) for word in _LETTERS.findall(text)) and read_plate(text) is None
+
+
+def split_plates(text: str) -> list[str]:
+    """Split a line into vehicles, each with the words that go with its plate."""
+    first, *rest = _SEPARATOR.split(text) if len(text) <= _CHARS_MAX else [text]
+    parts = [first]
+    for separator, piece in zip(rest[::2], rest[1::2], strict=True):
+        if _has_plate(piece) and _has_plate(parts[-1]):
+            parts.append(piece)
+        else:
+            parts[-1] += separator + piece
+    return [vehicle.strip(" ,/") for part in parts for vehicle in _split_between_plates(part.strip())]
+
+
+def _has_plate(text: str) -> bool:
+    return not _YEAR.fullmatch(text) and bool(plates(text) or plate_written(text.strip(" ,")))
+
+
+def _split_between_plates(text: str) -> list[str]:
+    """Split "MAN 01A123BC прицеп 01 1234 AB". If the text begins with a plate, each plate's words follow it."""
+    spans = _find_plates(text) if len(plates(text)) > 1 else []
+    if len(spans) < 2:
+        return [text]
+    cuts = [start for start, _end in spans[1:]] if spans[0][0] == 0 else [end for _start, end in spans[:-1]]
+    return [text[start:end] for start, end in zip([0, *cuts], [*cuts, len(text)], strict=True)]
+
+
+def _find_plates(text: str) -> list[tuple[int, int]]:
+    """Return where each plate of a known shape begins and ends, with the label before it."""
+    plate_keys, spans = plates(text), list[tuple[int, int]]()
+    tokens = list(_TOKEN.finditer(text)) if plate_keys and len(text) <= _CHARS_MAX else []
+    for index, first in enumerate(tokens):
+        is_inside_plate = bool(spans) and first.start() < spans[-1][1]
+        for last in () if is_inside_plate else tokens[index : index + _PLATE_WORDS_MAX]:
+            if plate_written(text[first.start() : last.end()].strip(".")) in plate_keys:
+                spans.append((first.start(), last.end()))
+                break
+    return spans
+
+
+def split_plate_and_words(text: str) -> ValueWithWords:
+    """Return the plate and the words beside it, or (the text, "") unless the text is one plate with words.
+
+    >>> split_plate_and_words("75 A 128 BB, white Nexia")
+    ValueWithWords(value='75A128BB', words='white Nexia')
+    """
+    spans = _find_plates(text)
+    if len(spans) != 1 or len(plate_keys := plates(text)) != 1:
+        return ValueWithWords(text, "")
+    before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
+    words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
+    is_denied = any(word != "no" and is_negation(word) for word in fold(before).split()[-1:])  # «не 01A123BC»
+    return ValueWithWords(plate_keys[0], words) if _WORD.search(words) and not is_denied else ValueWithWords(text, "")
+
+
+def describe_words_beside(values: Sequence[ValueWithWords]) -> str:
+    """Return the words beside some values, for the text of a record. If there are several, each value is named."""
+    if len(values) == 1:
+        return values[0].words
+    return "; ".join(f"{value}: {words}" for value, words in values if words)
+
+
+def take_plate_words(fields: Mapping[str, Value]) -> tuple[dict[str, Value], dict[str, str]]:
+    """Return, by name, the bare plates for each field that has more than those, and the words beside them."""
+    bare_plates, words = dict[str, Value](), dict[str, str]()
+    for name, field in fields_holding("plate").items():
+        value = fields.get(name)
+        if value is None or (texts := _list_texts(value)) is None or all(map(plate_written, texts)):
+            continue
+        vehicles = [split_plate_and_words(part) for text in texts for part in split_plates(text)]
+        if field.is_list or len(vehicles) == 1:
+            bare_plates[name] = [vehicle.value for vehicle in vehicles] if field.is_list else vehicles[0].value
+            words |= {name: text} if (text := describe_words_beside(vehicles)) else {}
+    return bare_plates, words
+
+
+def _list_texts(value: Value) -> list[str] | None:
+    """Return the texts in a field's value. Return None if it has anything else, which the schema will refuse."""
+    if isinstance(value, str):
+        return [part.strip() for part in re.split("[;\n]", value) if part.strip(" ,")]
+    if isinstance(value, list) and all(isinstance(element, str) for element in value):
+        return [str(element).strip() for element in value]
+    return None

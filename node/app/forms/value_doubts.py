@@ -1,0 +1,64 @@
+"""Finds values that can be signed, but are probably mistakes. A person is asked about them, and a script is warned."""
+
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from typing import Final
+
+from ledger.search.language.gazetteer import region_name
+from ledger.search.language.phone_numbers import phone_exists
+from node.app.core.session import Session
+from node.app.forms.ledger_names import LedgerNames
+from node.app.forms.plates import names_a_make
+from node.text.i18n import _, language
+from protocol.codec import Value
+from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
+
+_DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency")
+_OUTSIDE_KM_MAX: Final = 50  # the outlines are rough, and So‘x lies beyond that of its region
+
+
+class ValueDoubts:
+    """Judges the values of any number of records."""
+
+    def __init__(self, session: Session) -> None:
+        self._session, self._names = session, LedgerNames(session)
+        self._text_fields = [(name, kind) for kind in _DOUBTED_KINDS for name in fields_holding(kind)]
+        self._point_paths = [field.path.partition(".")[::2] for field in fields_holding("position").values()]
+
+    def describe(self, fields: Mapping[str, Value], before: Mapping[str, Value] | None = None) -> Iterator[str]:
+        """Yield a sentence about each doubtful value in a record's fields that it did not have `before`."""
+        for name, kind in self._text_fields:
+            for text in list_field_texts(fields[name]) if name in fields else ():
+                sentence = self._doubt_text(kind, text)
+                if sentence and text not in list_field_texts((before or {}).get(name)):
+                    yield sentence.format(text=text)
+        for head, part in self._point_paths:
+            if (value := fields.get(head)) is None:
+                continue
+            if not before or (value, fields.get("region")) != (before.get(head), before.get("region")):
+                point = value.get(part) if part and isinstance(value, dict) else value
+                yield from _doubt_point(point, fields.get("region"))
+
+    @cached_property
+    def _own_agency(self) -> str:
+        return self._session.officer.agency
+
+    def _doubt_text(self, kind: FieldKind, text: str) -> str:
+        if kind == "phone" and not phone_exists(text):
+            return _("{text}: this operator code is not known; check the digits")
+        if kind == "plate" and names_a_make(text):
+            return _("{text} looks like a make or a model, and not like a plate")
+        if kind == "agency" and text != self._own_agency and text not in (self._names.agencies or [text]):
+            return _("{text} is not an agency of this network")
+        return ""
+
+
+def _doubt_point(point: Value, region: Value) -> Iterator[str]:
+    from ledger.records.workflow import position  # imported late: few records have a position
+    from node.reports.map import distance_to_region_km
+
+    place = position(point)
+    km = distance_to_region_km(str(region), place) if place else None
+    if place and km is not None and km > _OUTSIDE_KM_MAX:
+        text = _("the position {point} is about {km} km outside the stated region, {region}")
+        yield text.format(point=f"{place[0]}, {place[1]}", km=round(km), region=region_name(str(region), language()))
