@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from keys.moved import table
-from tests.support.public_names import parameters
+from tests.support.public_names import accepts, parameters
 
 MODULES = {}
 for _release in ("names_0_1.txt", "names_0_2.txt"):
@@ -35,20 +35,6 @@ def check_names_of(module):
             thing = getattr(thing, part)
         if told:
             assert accepts(parameters(thing), told[1:-1]), f"{module}.{name} took {told}, and takes {parameters(thing)}"
-
-
-def accepts(now, then):
-    """Whether whatever could be given then can be given now: the same arguments in their order, others left out."""
-    if now is None or now == then:
-        return True
-    if then.split()[:1] == ["self"] and now[:1].isalpha():  # no caller names the object of a method
-        now = " ".join(["self", *now.split()[1:]])
-    by_place = [word.rstrip("=") for word in then.split("*")[0].split()]
-    if [word.rstrip("=") for word in now.split("*")[0].split()][: len(by_place)] != by_place:
-        return False
-    missing = {word.rstrip("=") for word in then.split()} - {word.rstrip("=") for word in now.split()}
-    needed = {word for word in now.split() if not word.endswith("=") and not word.startswith("*")}
-    return not missing and needed <= set(then.split())
 
 
 @pytest.mark.parametrize(

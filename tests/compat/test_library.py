@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.compat.test_former_names import accepts
+from tests.support.public_names import accepts
 from tests.support.released import RELEASES, ROOT, released_program, without_additions
 
 WITH_LIBRARY = RELEASES[RELEASES.index("3ac64ff4") :]

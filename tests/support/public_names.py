@@ -43,6 +43,20 @@ def parameters(thing):
     return " ".join(words)
 
 
+def accepts(now, then):
+    """Whether whatever could be given then can be given now: the same arguments in their order, others left out."""
+    if now is None or now == then:
+        return True
+    if then.split()[:1] == ["self"] and now[:1].isalpha():  # no caller names the object of a method
+        now = " ".join(["self", *now.split()[1:]])
+    by_place = [word.rstrip("=") for word in then.split("*")[0].split()]
+    if [word.rstrip("=") for word in now.split("*")[0].split()][: len(by_place)] != by_place:
+        return False
+    missing = {word.rstrip("=") for word in then.split()} - {word.rstrip("=") for word in now.split()}
+    needed = {word for word in now.split() if not word.endswith("=") and not word.startswith("*")}
+    return not missing and needed <= set(then.split())
+
+
 def defined(module):
     """The names that a module's own text gives to something."""
     for item in ast.parse(Path(module.__file__).read_text()).body:
