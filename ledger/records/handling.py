@@ -6,6 +6,7 @@ from typing import Final
 from ledger.records.document import FIELD, Document
 from protocol.codec import Value
 
+MARK_PARTS: Final = frozenset({"tlp", "codes"})  # of the field `handling`
 _TLP: Final = ("RED", "AMBER+STRICT", "AMBER")  # the Traffic Light Protocol levels above GREEN, strictest first
 _CODES: Final = ("H0", "H1", "H2", "H3")
 
@@ -39,6 +40,22 @@ def with_mark(handling: Value, mark: str) -> dict[str, Value]:
         if words[0] in _TLP:
             marked["tlp"] = words[0]
     return marked
+
+
+def is_weaker(mark: str, other: str) -> bool:
+    """Return whether `mark` lacks the level or one of the codes of `other`."""
+    return strictest(mark, other) != strictest(mark)
+
+
+def keep_mark(handling: Value, mark: str, named_parts: Container[str]) -> Value:
+    """Return a `handling` value with the level and the codes of `mark`, unless that part is among `named_parts`."""
+    kept = " ".join(word for word in mark.split() if ("tlp" if word in _TLP else "codes") not in named_parts)
+    return with_mark(handling, kept) if is_weaker(handling_level(handling), kept) else handling
+
+
+def list_stated_parts(handling: Value) -> frozenset[str]:
+    """Return which of `MARK_PARTS` a `handling` value has."""
+    return MARK_PARTS.intersection(handling) if isinstance(handling, dict) else frozenset()
 
 
 def _format_mark(words: Container[Value]) -> str:

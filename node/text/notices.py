@@ -11,7 +11,7 @@ from node.text.i18n import translate
 # What a program can act on without reading the sentence. docs/api.md says what each means.
 NoticeKind = Literal[
     "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field",
-    "possibly_wanted", "alike", "differs", "custody", "linked", "empty",
+    "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
 ]  # fmt: skip
 
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 
 from keys.errors import UsageError
 from ledger.records.qualifiers import AS_WRITTEN, list_requalified, split_tag, with_qualifiers
+from node.app.core.named_marks import list_edited_parts
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question
 from node.app.merging.list_edits import plain_field_names
@@ -17,7 +18,9 @@ def read_form_correction(session: Session, target: Target, changed: Mapping[str,
     """Return the correction that a form makes. It edits lists and maps, and does not set them. Raises UsageError."""
     if not changed:
         raise UsageError("nothing was changed; nothing was written")
-    return read_correction(session, target, changed, assigned=plain_field_names(changed))
+    correction = read_correction(session, target, changed, assigned=plain_field_names(changed))
+    correction.named_mark_parts = list_edited_parts(target.values, changed)
+    return correction
 
 
 def current_answers(type_name: str, fields: Mapping[str, Value], questions: Sequence[Question]) -> Answers:

@@ -8,6 +8,8 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option, choose_number
+from node.app.core.named_marks import list_chosen_parts
+from node.app.writing.change import RecordChange
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
@@ -52,7 +54,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
                 hint=translatable("make the change with hamkor fix, and answer the proposal with --decline"),
             )
         changed = changed | MergedField.unpack(name, packed).fields(partial(_proposed_option, target, name, proposal))
-    return _write_chosen(session, target, changed, proposal)
+    return write_changes(session, [_read_chosen(session, target, changed, proposal)])
 
 
 def _proposed_option(target: Target, field: str, proposal: str, _name: str, options: Sequence[Option]) -> Option:
@@ -83,7 +85,9 @@ def settle_target(session: Session, target: Target, take: Sequence[str]) -> Writ
             changed |= merged.fields(partial(_chosen_option, indexes, name))
         elif name in indexes:
             changed[name] = versions[indexes[name]][1]
-    return _write_chosen(session, target, changed)
+    correction = _read_chosen(session, target, changed)
+    correction.named_mark_parts = list_chosen_parts(indexes)
+    return write_changes(session, [correction])
 
 
 def _parse_choice(target: Target, choice: str) -> tuple[str, int]:
@@ -114,11 +118,11 @@ def _chosen_option(indexes: Mapping[str, int], field: str, element: str, options
     return choose_number(index)(element, options)
 
 
-def _write_chosen(session: Session, target: Target, changed: Mapping[str, Value], proposal: str = "") -> WriteResult:
-    """Write values that somebody else typed. Items that come with their words keep exactly those."""
+def _read_chosen(session: Session, target: Target, changed: Mapping[str, Value], proposal: str = "") -> RecordChange:
+    """Return the step that sets values which somebody else typed. Items that come with their words keep exactly those."""
     if ITEMS in changed and ITEM_WORDS in changed:
         others = {name: value for name, value in target.values.items() if name != ITEM_WORDS}
         if changed[ITEM_WORDS] is None and ITEM_WORDS not in target.values and FIELD + ITEM_WORDS not in target.live:
             changed = {name: value for name, value in changed.items() if name != ITEM_WORDS}
         target = replace(target, values=others)
-    return write_changes(session, [read_correction(session, target, changed, proposal=proposal)])
+    return read_correction(session, target, changed, proposal=proposal)

@@ -34,7 +34,7 @@ def can_any_read(view: DecryptedView, record: EntryId, people: "Sequence[Standin
 
 
 def cannot_read_notice(names: Iterable[str]) -> Notice:
-    return Notice(_("{units} cannot read it.").format(units=", ".join(names)), is_alarm=True)
+    return Notice(_("{units} cannot read it.").format(units=", ".join(names)), is_alarm=True, kind="cannot_read")
 
 
 def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names: Sequence[str]) -> Definition:
@@ -53,11 +53,16 @@ def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names
     else:
         if session.is_answering:
             notify(cannot_read_notice(names))
-            with session.node() as node:
-                notify_of_sharing(session, node, view, [record], [audience])
-            if agreed(_("Share {id} with them?").format(id=record.hex()[:7]), default=False):
+            if ask_to_share(session, view, record, audience):
                 return audience
     raise UsageError("{units} cannot read it, so nothing was written", units=", ".join(names), hint=hint)
+
+
+def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:
+    """Show what an audience would get, and return whether the person agrees to share a record with it."""
+    with session.node() as node:
+        notify_of_sharing(session, node, view, [record], [audience])
+    return agreed(_("Share {id} with them?").format(id=record.hex()[:7]), default=False)
 
 
 def _list_readers(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:

@@ -30,7 +30,9 @@ class RecordChange:
     target: Target | None = None
     readers: Readers = None  # of a new record, or of a step that is sealed apart from its unsealed record
     told: "tuple[Definition, ...]" = ()  # the further readers with whom the record is shared once this is signed
-    is_mark_chosen: bool = False  # the writer has edited the mark that the record had taken from its source
+    # The parts of the mark that the request names (`node/app/core/named_marks.py`). None: those that it sets.
+    named_mark_parts: Collection[str] | None = None
+    earlier: "Sequence[RecordChange]" = ()  # steps that protect the record, and so are signed before this one
     kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
     position: str = ""  # in a file of many
     is_imported: bool = False  # it repeats another register, which may be old and imperfect

@@ -1,18 +1,17 @@
 """The stage of the write path that decides who may read: a record takes the mark and the readers of its sources.
 
-A new record is as protected as the records that it is made from, and a plain one names no sealed record. What needs
-the keys of sealed records is in `record_readers.py`, which most commands never load.
+A record, new or corrected, is as protected as the records that it is made from, and a plain one names no sealed record.
+`marks.py` decides the mark. What needs the keys of sealed records is in `record_readers.py`, which few commands load.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.handling import handling_level, strictest, with_mark
-from ledger.records.sharing_limits import sealed_level
+from ledger.records.handling import handling_level, is_weaker, list_stated_parts
 from node.api.request import as_value
 from node.app.core.ids_in_text import ID_DIGITS, find_ids
 from node.app.core.input_errors import as_usage_error
@@ -20,6 +19,7 @@ from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
+from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
 from node.app.writing.sources import RecordFinder, RecordSource, list_source_ids
 from node.app.writing.target import Target
 from node.text.i18n import _
@@ -34,13 +34,14 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Protection:
-    """How a new record will be protected, and what its writer must be told about that."""
+    """How a record will be protected, and what its writer must be told about that."""
 
     fields: Mapping[str, Value]  # with its mark
     readers: Readers = None
     told: "tuple[Definition, ...]" = ()  # the further readers with whom it is shared once it is signed
     notices: tuple[Notice, ...] = ()
     is_widened: bool = False  # addressees were added to the readers, which a person must confirm
+    lowering: Notice | None = None  # says that a correction lowers its record's mark, which a person must confirm
 
     @property
     def is_sealed(self) -> bool:
@@ -53,6 +54,11 @@ class Protector:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._finder = RecordFinder(session)
+        self._marker = StepMarker(session, self._finder)
+
+    @cached_property
+    def _agency(self) -> str:
+        return self._session.key[1].agency
 
     @cached_property
     def planner(self) -> "ReaderPlanner":
@@ -62,29 +68,49 @@ class Protector:
 
     def protect(self, change: RecordChange) -> tuple[RecordChange, Protection]:
         """Return a change with its mark and readers. Raises HamkorError if it would reveal or miss somebody."""
-        protection = Protection(change.fields, change.readers)
-        if not change.step:
-            protection = self.plan(change.type, change.fields, change.readers, is_mark_chosen=change.is_mark_chosen)
-            if protection.fields is not change.fields:
-                with as_usage_error():
-                    draft = change.draft[0], encode_record(change.type, protection.fields), change.draft[2]
-                change = replace(change, fields=protection.fields, after=protection.fields, draft=draft)
-            if protection.readers:
-                change = replace(change, readers=protection.readers, told=protection.told)
+        if change.target is not None:
+            return self._protect_step(change, change.target)
+        protection = self.plan(change.type, change.fields, change.readers, named_mark_parts=change.named_mark_parts)
+        if protection.fields is not change.fields:
+            with as_usage_error():
+                draft = change.draft[0], encode_record(change.type, protection.fields), change.draft[2]
+            change = replace(change, fields=protection.fields, after=protection.fields, draft=draft)
+        if protection.readers:
+            change = replace(change, readers=protection.readers, told=protection.told)
         if not change.is_sealed:
             self._refuse_sealed_ids(change)
         return change, protection
 
+    def _protect_step(self, step: RecordChange, target: Target) -> tuple[RecordChange, Protection]:
+        """A record keeps its readers, so a step can tie it to a sealed one only if they may be shown that one."""
+        source_ids = list_new_source_ids(step)
+        if not step.is_sealed:
+            self._refuse_sealed_ids(step)
+            # Its record shows these ids already, as earlier releases allowed.
+            source_ids = [id_ for id_ in source_ids if self._finder.find_sealed(id_) is None]
+        tied = self._finder.list_sources(source_ids)
+        if tied and target.mine is not None:
+            self.planner.check_sources(self.list_audiences(step), tied)
+        marked = self._marker.mark(step, target, tied)
+        return marked.change, Protection(marked.change.fields, step.readers, (), marked.notices, lowering=marked.lowering)
+
     def plan(
-        self, type_name: str, fields: Mapping[str, Value], readers: Readers, *, is_mark_chosen: bool = False
+        self,
+        type_name: str,
+        fields: Mapping[str, Value],
+        readers: Readers,
+        *,
+        named_mark_parts: Collection[str] | None = None,
     ) -> Protection:
         """Return the protection of a new record, whose fields may be incomplete. `readers` are those that were named.
 
-        `is_mark_chosen` is as in `RecordChange`. Raises HamkorError.
+        `named_mark_parts` is as in `RecordChange`. Raises HamkorError.
         """
-        found = map(self._finder.find_source, list_source_ids(type_name, fields))
-        sources = [source for source in found if source is not None]
-        protection = self._take_marks(fields, sources, is_mark_chosen=is_mark_chosen)
+        sources, stated = self._list_sources(type_name, fields), fields.get("handling")
+        named_parts = list_stated_parts(stated) if named_mark_parts is None else named_mark_parts
+        handling, mark_notices = take_marks(stated, sources, named_parts, [self._agency])
+        marked_fields = fields if handling is stated else {**fields, "handling": handling}
+        protection = Protection(marked_fields, notices=tuple(mark_notices))
         if not is_sealed(protection.fields, readers=readers) and all(source.view is None for source in sources):
             return protection
         planned = self.planner.plan(type_name, protection.fields, readers, sources)
@@ -110,12 +136,24 @@ class Protector:
     def covers(self, change: RecordChange, record_id: str) -> bool:
         """Return whether a new record has all the marks of another record, and no readers beyond those of that one."""
         source, mark = self._finder.find_source(record_id), handling_level(change.fields.get("handling"))
-        if source is None or strictest(mark, _mark_to_pass_on(source)) != mark:
+        if source is None or is_weaker(mark, mark_to_pass_on(source)):
             return False
         if source.view is None or not change.is_sealed:
             return source.view is None
-        audiences = self._list_audiences(change.type, Protection(change.fields, change.readers, change.told))
-        return not self.planner.list_further(audiences, source.view.opened.list_compartments(source.id))
+        return not self.planner.list_further(self.list_audiences(change), source.view.opened.list_compartments(source.id))
+
+    def list_audiences(self, change: RecordChange) -> "list[Definition]":
+        """Return all who will read a new sealed record, or the sealed record that a step is on."""
+        if change.target is not None and change.target.mine is not None:
+            return [*change.target.mine.opened.list_compartments(change.target.record), *change.told]
+        return self._list_audiences(change.type, Protection(change.fields, change.readers, change.told))
+
+    def check_further_readers(self, record: RecordChange, audience: "Definition") -> None:
+        """Raise HamkorError unless the officer may let these readers see what a new record is made from."""
+        self.planner.check_sources([audience], self._list_sources(record.type, record.fields))
+
+    def _list_sources(self, type_name: str, fields: Mapping[str, Value]) -> list[RecordSource]:
+        return self._finder.list_sources(list_source_ids(type_name, fields))
 
     def _list_audiences(self, type_name: str, protection: Protection) -> "list[Definition]":
         return [self.planner.resolve(type_name, protection.fields, protection.readers), *protection.told]
@@ -138,29 +176,6 @@ class Protector:
                 raise UsageError("nothing was signed")
         memory.readers_shown = sentence
 
-    def _take_marks(
-        self, fields: Mapping[str, Value], sources: Sequence[RecordSource], *, is_mark_chosen: bool
-    ) -> Protection:
-        """Add the sources' marks to the fields. Only a source's own agency can choose a weaker one."""
-        notices = []
-        for source in sources:
-            handling, source_mark = fields.get("handling"), _mark_to_pass_on(source)
-            own_mark = handling_level(handling)
-            if strictest(own_mark, source_mark) == own_mark:
-                continue
-            marked = with_mark(handling, source_mark)
-            if source.agency == self._session.key[1].agency:
-                stated = handling if isinstance(handling, dict) else {}
-                marked = stated if is_mark_chosen else marked | stated
-            mark = handling_level(marked)
-            if mark != own_mark:
-                fields = {**fields, "handling": marked}
-                notices.append(Notice(_("It is marked {mark}, because {id} is.").format(mark=mark, id=source.short)))
-            if strictest(mark, source_mark) != mark:
-                text = _("This has a weaker mark than {id}, which is marked {mark}.")
-                notices.append(Notice(text.format(id=source.short, mark=source_mark), is_alarm=True))
-        return Protection(fields, notices=tuple(notices))
-
     def _refuse_sealed_ids(self, change: RecordChange) -> None:
         """Raise UsageError if a plain change brings in the id of a sealed record, which would show everybody a tie."""
         is_bulk = change.is_imported or bool(change.position)
@@ -181,14 +196,6 @@ class Protector:
                 id=prefix[:7],
                 hint=translatable("seal what you write too, or write the link on the sealed record"),
             )
-
-
-def _mark_to_pass_on(source: RecordSource) -> str:
-    """Return a source's mark. It is AMBER if it is not known yet, or if it asks to seal what everybody has already."""
-    if source.mark and not strictest(source.mark):
-        return "AMBER"
-    level = sealed_level(source.mark)
-    return source.mark.replace(level, "AMBER") if level and source.view is None else source.mark
 
 
 def _list_public_ids(change: RecordChange) -> Iterator[str]:

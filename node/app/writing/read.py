@@ -11,9 +11,11 @@ from keys.errors import FormatError, UsageError
 from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD, RETRACTED, REVIEWED, Operation, changes
+from ledger.records.handling import handling_level
 from ledger.records.qualifiers import AS_WRITTEN
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
+from node.app.core.named_marks import list_assigned_parts
 from node.app.core.plain_text_rules import Readers
 from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
@@ -148,7 +150,9 @@ def read_correction(
         values |= requalify(target, given, values, assigned or ())
         check_named_fields(target.type, fields_to_check(target, values), values)
     step, fields = ("accept", {"proposal": proposal}) if proposal else ("amend", {})
-    return apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)
+    correction = apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)
+    correction.named_mark_parts = list_assigned_parts(changed, assigned)
+    return correction
 
 
 def _read_names(session: Session, target: Target, changed: Mapping[str, Value]) -> Mapping[str, Value]:
@@ -171,6 +175,8 @@ def _leave_out_unchanged(target: Target, values: Mapping[str, Value], typed: Con
         main = name.removesuffix(AS_WRITTEN)
         if main != name and main in values and (name not in typed or is_changed(main)):
             return is_changed(main)
+        if name == "handling" and handling_level(values[name]) != target.marked:
+            return True  # after concurrent corrections, the strictest side's mark holds even if the merge has lost it
         return name in target.conflicting or values[name] != target.values.get(name)
 
     return {name: value for name, value in values.items() if is_changed(name)}

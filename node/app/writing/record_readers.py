@@ -53,11 +53,25 @@ class ReaderPlanner:
             planned = self._inherit(*sealed_sources[0])
         if type_name in ADDRESSED:
             planned = self._reach_addressees(type_name, fields, planned, sources)
-        for source, view in sealed_sources:
-            audiences = [self.resolve(type_name, fields, planned.readers), *planned.told]
-            if further := self.list_further(audiences, view.opened.list_compartments(source.id)):
-                check_may_share(view, source.id, further)
+        if sealed_sources:
+            self.check_sources([self.resolve(type_name, fields, planned.readers), *planned.told], sources)
         return planned
+
+    def check_sources(self, audiences: Sequence[Definition], sources: Sequence[RecordSource]) -> None:
+        """Raise HamkorError if these audiences go beyond a sealed source's, and the officer may not share that."""
+        for source in sources:
+            view = source.view
+            if view and (further := self.list_further(audiences, view.opened.list_compartments(source.id))):
+                check_may_share(view, source.id, further)
+
+    def list_shut_out(self, audiences: Sequence[Definition], units: Sequence[str]) -> list[str]:
+        """Return those of the units in which nobody is among these audiences."""
+        return find_shut_out_units(self._members[0], audiences, units)
+
+    def define(self, units: Sequence[str]) -> Definition:
+        """Return the audience that consists of these units. Raises UsageError."""
+        with as_usage_error():
+            return definition(self._members[1].resolve(units)[0])
 
     def resolve(self, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Definition:
         """Return the compartment for which a record will be sealed. Raises UsageError if a name is unknown."""
@@ -106,8 +120,7 @@ class ReaderPlanner:
         if not (addressees := names(fields.get("to"))):
             return planned
         audience = self.resolve(type_name, fields, planned.readers)
-        sealed, directory = self._members
-        shut_out = find_shut_out_units(sealed, [audience, *planned.told], addressees)
+        shut_out = self.list_shut_out([audience, *planned.told], addressees)
         kept_units = {unit for source in sources for unit in source.addressees}
         if warned := [unit for unit in shut_out if unit in kept_units]:
             planned = replace(planned, notices=(*planned.notices, cannot_read_notice(warned)))
@@ -120,9 +133,7 @@ class ReaderPlanner:
         notices = (*planned.notices, Notice(text.format(units=", ".join(new_units))))
         if isinstance(planned.readers, list) and audience.owner is None:
             return PlannedReaders([*new_units, *planned.readers], planned.told, notices, is_widened=True)
-        with as_usage_error():
-            added = definition(directory.resolve(new_units)[0])
-        return PlannedReaders(planned.readers, (*planned.told, added), notices, is_widened=True)
+        return PlannedReaders(planned.readers, (*planned.told, self.define(new_units)), notices, is_widened=True)
 
     def list_further(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
         """Return the parts of these audiences that go beyond the `present` ones. Any other list does: it can grow."""

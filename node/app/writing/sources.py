@@ -1,7 +1,7 @@
 """Finds the records that a change refers to: those that a new record is made from, and any other that it names."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
@@ -9,10 +9,12 @@ from keys.errors import UsageError
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
 from ledger.records.same_person import PERSON_RELATIONS
-from node.api.calls.records import RecordAnswer, RecordRequest, ShowRequest
+from node.api.calls.records import FieldChange, HistoryRequest, RecordAnswer, RecordRequest, ShowRequest
 from node.api.calls.status import WRITTEN_AGAIN
 from node.api.request import as_value, send
 from node.app.core.session import Session
+from node.app.reading.purpose import send_signed, to_write
+from node.app.writing.target import Target
 from protocol.codec import Value
 from protocol.entry import EntryId
 
@@ -84,6 +86,25 @@ class RecordFinder:
             return self._describe_sealed(answer)
         return None if answer is None else _to_source(answer)
 
+    def list_sources(self, ids: Iterable[str]) -> list[RecordSource]:
+        """Do `find_source` for each id, and leave out those that no record has."""
+        return [source for source in map(self.find_source, dict.fromkeys(ids)) if source is not None]
+
+    def list_all_sources(self, target: Target, after: Mapping[str, Value]) -> list[RecordSource]:
+        """Return every source that a record has had, and those of its fields `after` a correction.
+
+        Unlike the other look-ups, this reads the record. Raises LocalError if a source is sealed for others.
+        """
+        request = HistoryRequest(prefix=target.record.hex())
+        if target.mine is not None:
+            answer = request.answer_from(target.mine.desk.look_up(request.as_map()))
+        else:
+            with self._session.node() as node:
+                answer = send_signed(self._session, node, request.with_purpose(to_write(self._session)))
+        steps = answer["history"] if answer is not None and "history" in answer else []
+        versions = [_as_fields(change) for step in steps if not step["state"] for change in step["changes"]]
+        return self.list_sources(id_ for fields in (*versions, after) for id_ in list_source_ids(target.type, fields))
+
     def _describe_sealed(self, entry_id: EntryId) -> RecordSource:
         from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
 
@@ -121,6 +142,15 @@ class RecordFinder:
         except UsageError:  # several ids begin like this, so it names none of them
             return None
         return EntryId(bytes.fromhex(entry["id"])) if entry is not None and entry["kind"] == "sealed" else None
+
+
+def _as_fields(change: FieldChange) -> dict[str, Value]:
+    """Return a change in a record's history as the fields of a new record."""
+    name, _space, link = change["field"].partition(" ")
+    if name != "link":
+        return {name: as_value(change.get("value"))}
+    relation, _colon, to = link.rpartition(":")
+    return {"links": [{"to": to, "relation": relation}]}
 
 
 def _to_source(answer: RecordAnswer, view: "DecryptedView | None" = None) -> RecordSource:

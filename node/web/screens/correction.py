@@ -17,6 +17,8 @@ from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
 from node.app.teamwork.alert_ends import load_chain
 from node.app.teamwork.alert_updates import list_kept_fields, list_replaced_alerts
+from node.app.core.named_marks import list_edited_parts
+from node.app.writing.target import Target
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience
 from node.app.writing.path import write_changes
@@ -73,7 +75,7 @@ def correct(call: PageCall, *, is_update: bool = False) -> Response:
         move_plate_words(questions, after)
         changed = changed_fields(before.fields(questions), after.fields(questions))
         if is_update:
-            return _send_update(call, original.record.hex(), changed, updates)
+            return _send_update(call, original, changed, updates)
         current = target_of(call.session, original.record.hex())
         # The step replaces only what the form showed, so only a conflict from that time can be lost by it.
         unsettled = {
@@ -89,10 +91,10 @@ def correct(call: PageCall, *, is_update: bool = False) -> Response:
     return refuse_open_line(after, questions, lines) or call.run(sign, lambda: f"/r/{updates[0] if updates else id_}")
 
 
-def _send_update(call: PageCall, id_: str, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:
+def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:
     """Replace an alert with one that differs in these fields, and add its id to `new_ids`."""
     to = names(changed.pop("to", None))
-    written = send_alert(call.session, "", audience=Audience.EVERY_AGENCY, to=to, replaces=id_, fields=changed)
+    written = send_alert(call.session, "", audience=Audience.EVERY_AGENCY, to=to, replaces=alert.record.hex(), fields=changed, named_mark_parts=list_edited_parts(alert.values, changed))
     new_ids += [new_id.hex()[:20] for new_id in written.ids]
     return written
 

@@ -6,6 +6,7 @@ from typing import Any, Final, NamedTuple, cast
 
 from ledger.records.document import FIELD
 from ledger.records.field_values import time_ms
+from ledger.records.handling import handling_level, is_weaker, keep_mark, list_stated_parts
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from ledger.records.qualifiers import AS_WRITTEN
@@ -39,6 +40,8 @@ class Correction(NamedTuple):
     is_sealed: bool
     notes_second_id: bool = False  # see `RowFindings.is_second_id_free`
     disputed: tuple[str, ...] = ()  # the fields in which an officer's change stays instead of the row's
+    handling_steps: Sequence[str] = ()  # that it must name if it gives the record the mark of a new source
+    lowers_mark: bool = False
 
 
 def changed_names(row: CheckedRow, facts: RecordFacts) -> list[str]:
@@ -69,7 +72,18 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
     draft = operation_draft(facts.target, "amend", {"set": changes}, [FIELD + name for name in changes])
     noted_row = row._replace(digest=b"") if disputed else row  # so that it is compared, and named, each time
     before = facts.values, facts.target.marked, facts.target.cause
-    return Correction(noted_row, facts.record, names, draft, before, facts.is_sealed, disputed=tuple(disputed))
+    handling = keep_mark(changes.get("handling"), facts.target.marked, list_stated_parts(changes.get("handling")))
+    return Correction(
+        noted_row,
+        facts.record,
+        names,
+        draft,
+        before,
+        facts.is_sealed,
+        disputed=tuple(disputed),
+        handling_steps=[*facts.target.live.get(FIELD + "handling", ())],
+        lowers_mark=is_weaker(handling_level(handling), facts.target.marked),
+    )
 
 
 def as_exported(row: CheckedRow, facts: RecordFacts) -> dict[str, Value]:
@@ -136,10 +150,16 @@ def operation_draft(target: Target, step: str, fields: Mapping[str, Value], slot
 def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
     """Return a row with its record's imported values for whatever the table has no column for any longer.
 
-    `sources` are those of the table's map. A row that has none, as in JSON, says everything itself.
+    `sources` are those of the table's map. A row that has none, as in JSON, says everything itself. But no row lowers a
+    mark by leaving it out, nor by an empty cell.
     """
-    if not sources:
-        return row
+    row = _with_unread_columns(row, facts, sources) if sources else row
+    stated = row.fields.get("handling")
+    handling = keep_mark(stated, handling_level(facts.imported.get("handling")), list_stated_parts(stated))
+    return row if handling is stated else row._replace(fields=row.fields | {"handling": handling})
+
+
+def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
     given = {source.field for source in sources if source.columns or source.value != "unspecified"}
     heads = {re.split(r"[.\[]", name)[0] for name in given}
     if "place" in heads and row.fields.get("place") != facts.imported.get("place"):

@@ -91,6 +91,7 @@ class ImportPreview:
     on_record: KnownSeizures  # among the new rows of a table for UNODC
     doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
     stop: Notice | None = None  # why the import would stop
+    lowered: int = 0  # records whose rows now name a weaker mark
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
     sheet: str = ""
     encoding: str = ""  # of a CSV file
@@ -167,6 +168,7 @@ class PreviewBuilder:
             on_record=plan.on_record,
             doubts=self._doubts_of_written_rows(plan),
             stop=notice_of(error) if plan.options.dry_run and (error := wide_change_error(plan)) else None,
+            lowered=sum(change.lowers_mark for change in chain(plan.corrections, plan.lookalikes)),
             kept_values=Cells(plan.checker.kept_count, tuple(plan.checker.kept)),
             lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
         )

@@ -221,6 +221,9 @@ def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
     if preview.stop is not None:
         yield preview.stop
     yield from with_rest(map(set_aside_notice, preview.disputes[:_SUMS_MAX]), len(preview.disputes))
+    if preview.lowered:
+        text = _("records whose rows now name a weaker mark: {count}").format(count=preview.lowered)
+        yield Notice(text, is_alarm=True, kind="lowered_mark")
     if counts.restored:
         yield Notice(_("records to restore, because their rows are back: {count}").format(count=counts.restored))
     if counts.gone:

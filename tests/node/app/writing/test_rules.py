@@ -14,7 +14,7 @@ from node.app.core.session import Session
 from node.app.writing.change import apply_step, is_retraction_settled
 from node.app.writing.duplicates import seizure_text
 from node.app.writing.path import WriteBatch, preview, show_difference
-from node.app.writing.protection import _mark_to_pass_on
+from node.app.writing.marks import mark_to_pass_on
 from node.app.writing.read import read_record, read_step
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import target_of
@@ -232,7 +232,7 @@ def test_retraction_that_is_in_conflict_can_be_signed_again(conflicting, is_sett
 
 @pytest.mark.parametrize(("view", "mark"), [("decrypted", "RED"), (None, "AMBER")])
 def test_red_mark_is_passed_on_unless_everybody_has_the_source_already(view, mark):
-    assert _mark_to_pass_on(SimpleNamespace(mark="RED", view=view)) == mark
+    assert mark_to_pass_on(SimpleNamespace(mark="RED", view=view)) == mark
 
 
 def test_root_key_cannot_erase_a_cancellation_that_alone_ends_an_alert(town):

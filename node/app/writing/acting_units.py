@@ -1,0 +1,83 @@
+"""Offers to share a sealed record with the units that must act on it, such as a case's lead unit.
+
+The schemas say which fields name them. Unlike an addressee in `to`, such a unit may stay without access: a script is
+only warned, and a person may decline.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from shlex import quote
+
+from keys.errors import HamkorError
+from ledger.records.field_values import names
+from node.app.core.interaction import agreed, notify
+from node.app.core.session import Session
+from node.app.sealing.addressee_access import ask_to_share, cannot_read_notice
+from node.app.sealing.share import check_may_share, tell_command
+from node.app.writing.change import RecordChange
+from node.app.writing.protection import Protector
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
+from protocol.codec import Value
+from protocol.compartment import Definition
+from protocol.field_meanings import field_meanings
+
+
+def reach_acting_units(session: Session, protector: Protector, change: RecordChange) -> RecordChange:
+    """Return a sealed change with the units that it brings in as further readers, if the person agrees to that."""
+    units = _list_new_units(change, session.key[1].agency)
+    shut_out = protector.planner.list_shut_out(protector.list_audiences(change), units) if units else []
+    if not shut_out:
+        return change
+    is_asked = session.is_answering and not (change.position or change.is_imported)
+    warning = cannot_read_notice(shut_out)
+    if not is_asked:
+        if warning.text not in session.memory.shown:  # once for all rows of a file
+            session.memory.shown.add(warning.text)
+            notify(replace(warning, advice=_advise(change, shut_out)))
+        return change
+    notify(warning)
+    audience = protector.planner.define(shut_out)
+    if not _is_sharing_agreed(session, protector, change, audience):
+        return change
+    return replace(change, told=(*change.told, audience))
+
+
+def list_acting_units(type_name: str, fields: Mapping[str, Value]) -> list[str]:
+    """Return the units that must act on a record, apart from its addressees. A case's members may be units too."""
+    kinds = ("acting_unit", "unit_or_officer")
+    paths = [field.path for field in field_meanings(type_name).values() if field.kind in kinds and field.path != "to"]
+    return [*dict.fromkeys(unit for path in paths for unit in names(fields.get(path)))]
+
+
+def _list_new_units(change: RecordChange, agency: str) -> list[str]:
+    """Another agency's proposal brings in nobody until it is accepted."""
+    if change.step == "amend" and change.target is not None and change.target.agency != agency:
+        return []
+    earlier_units = list_acting_units(change.type, change.before)
+    return [unit for unit in list_acting_units(change.type, change.after) if unit not in earlier_units]
+
+
+def _is_sharing_agreed(session: Session, protector: Protector, change: RecordChange, audience: Definition) -> bool:
+    """Ask the person, unless they may not share the record. Then say why."""
+    target = change.target
+    try:
+        if target is not None and target.mine is not None:
+            check_may_share(target.mine, target.record, [audience])
+        else:
+            protector.check_further_readers(change, audience)
+    except HamkorError as error:
+        notify(notice_of(error))
+        return False
+    if target is not None and target.mine is not None:
+        return ask_to_share(session, target.mine, target.record, audience)
+    notify(Notice(protector.planner.describe([audience])))
+    return agreed(_("Share it with them?"), default=False)
+
+
+def _advise(change: RecordChange, units: Sequence[str]) -> str:
+    if change.target is None:
+        command = f"hamkor tell ID --to {quote(','.join(units))}"
+    else:
+        command = tell_command(change.target.record, units)
+    return _("To share it: {command}").format(command=command)
