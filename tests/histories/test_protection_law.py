@@ -23,6 +23,7 @@ GIVE = "evidence give {id} --to scc-hq --seal {word} --mass 10"
 EXHIBIT = "exhibit_no=1 object={word}"
 ALERT = "add alert status=actual instruction={word}"
 CASE = "title=Open"
+ONLY_DATE = """handling:='{{"review_at": "2036-01-01"}}'"""
 MAP = '[fields]\nexhibit_no = "no"\nobject = "what"\nrecord = "seizure"\n'
 TEXT_FIELDS = {
     "alert": "instruction", "asset": "serial", "case": "title", "evidence": "object", "intel": "narrative",
@@ -88,12 +89,25 @@ CASES = {
         Case("rfi", "fix {id} to=scc-hq question={word}"),
         Case("alert", "fix {id} to+=scc-hq"),
         Case("sop", "fix {id} to=scc-hq"),
-        Case("seizure", "add evidence exhibit_no=1 object=bag; fix {last} record={id}"),
+        Case("seizure", "add evidence exhibit_no=1 object=bag; fix {last} record={id} object={word}"),
+        Case("seizure", f"T:add evidence {EXHIBIT} record={{id}}; T:fix {{last}} --unset handling {WHY}"),
     ],
-    "amend": [Case("rfi", "amend {id} to=scc-hq"), Case("case", "T:amend {plain} 'title=See {id:.7}'")],
-    "accept": [Case("rfi", "T:amend {id} to=scc-hq question={word}; accept {id}")],
+    "amend": [
+        Case("rfi", "amend {id} to=scc-hq"),
+        Case("case", "T:amend {plain} 'title=See {id:.7}'"),
+        Case("case", f"amend {{id}} {ONLY_DATE}"),
+        Case(
+            "seizure",
+            f"T:add evidence {EXHIBIT} record={{id}}; T:amend {{last}} record={{plain}}; "
+            "T:amend {last} handling.tlp=GREEN handling.codes:=[]",
+        ),
+    ],
+    "accept": [
+        Case("rfi", "T:amend {id} to=scc-hq question={word}; accept {id}"),
+        Case("case", f"T:amend {{id}} {ONLY_DATE}; accept {{id}}"),
+    ],
     "conflicts": [Case("rfi", "conflicts {id} --take to=1", is_refused=True)],
-    "comment": [Case("case", "comment {id} {word}"), Case("case", "comment {plain} 'The same gang as {id:.7}'")],
+    "comment": [Case("case", "comment {id} {word}"), Case("case", "comment {plain} 'The same gang as {id:.7}'"), Case("case", "comment {plain} '{id:.7}dagi guruh'")],
     "attach": [
         Case("case", "attach {id} map.toml --name {word}.txt"),
         Case("case", "attach {plain} map.toml --name {id:.7}.txt"),
@@ -114,6 +128,7 @@ CASES = {
     "review keep": [Case("intel", "review keep {id} --reason {word}")],
     "alert send": [
         Case("alert", "alert send --update {id} {word}"),
+        Case("alert", "alert send --update {id} {word} handling.review_at=2036-01-01"),
         Case("alert", "alert send --update {id} --to scc-hq {word} --yes"),
         Case("alert", "fix {id} to=scc-hq; alert send --update {id} {word}"),
         Case("case", "alert send --to scc-hq Stop links[0].to={id}"),
@@ -206,7 +221,16 @@ class CarelessProgram(CarelessWriter):
         plain, word = self.add("case", "Open"), self.new_word()
         exhibit = {"exhibit_no": "1", "object": word, "record": ids["seizure"]}
         update = {"kind": "update", "status": "actual", "to": ["scc-hq"], "instruction": word}
+        car = {"plate": "01A777BC", "owner": word}
+        stamp = {"handling": {"tlp": "AMBER"}} if self.protection == "marked" else {}
+        readers = options.split()[1:] if "--to" in options else []
         calls = [
+            lambda: client.feed("vehicle", {1: car | stamp}, source="cars", to=readers),
+            lambda: client.feed("vehicle", {1: car | {"make": "MAN"}}, source="cars"),
+            lambda: client.feed("vehicle", {2: car | stamp}, source="cars"),
+            lambda: client.feed("evidence", {2: {"exhibit_no": "2", "object": "bag"}}, source="store"),
+            lambda: client.feed("evidence", {2: exhibit | {"exhibit_no": "2"}}, source="store"),
+            lambda: client.fix(ids["person"], {"handling": {"review_at": "2036-01-01"}}),
             lambda: client.add("evidence", exhibit, once="exhibit"),
             lambda: client.add("alert", {**update, "links": [{"to": ids["alert"], "relation": "updates"}]}),
             lambda: client.add("case", {"title": "Open", "links": [{"to": ids["seizure"]}]}),

@@ -1,7 +1,7 @@
 """The file that notes which imported row became which record. Unlike the search index, it cannot be rebuilt.
 
 A record's text says which row it came from, but an erasure removes that text. These notes outlive it, so that the next
-import does not sign the row again. They hold no text: only record ids, and hashes under a random key of this file.
+import does not sign the row again. They hold no text: only record ids, marks, and hashes under its own random key.
 
 New notes are appended to the table `recent`, which costs one page a commit. The next reading sorts them in.
 """
@@ -24,6 +24,7 @@ _TABLES: Final = (
     "CREATE TABLE IF NOT EXISTS settings (key BLOB NOT NULL, has_sealed INTEGER NOT NULL)",
     "CREATE TABLE IF NOT EXISTS recent (id BLOB, record BLOB, digest BLOB, origin BLOB, source BLOB)",
     "CREATE TABLE IF NOT EXISTS notes (id BLOB UNIQUE, record BLOB NOT NULL, digest BLOB, origin BLOB, source BLOB)",
+    "CREATE TABLE IF NOT EXISTS protections (origin BLOB PRIMARY KEY, is_sealed INTEGER NOT NULL, mark TEXT NOT NULL)",
     "CREATE INDEX IF NOT EXISTS notes_digest ON notes (digest)",
     "CREATE INDEX IF NOT EXISTS notes_origin ON notes (origin)",
 )
@@ -149,6 +150,16 @@ class ImportNotes:
         """Note that these rows are no longer expected in their origin."""
         sql = "UPDATE notes SET origin = NULL, digest = iif(?, NULL, digest) WHERE rowid = ?"
         self._db.executemany(sql, [(forget_content, handle) for handle in handles])
+
+    def protect(self, origin: bytes, mark: str, *, is_sealed: bool) -> None:
+        """Note how an import of a source or a sheet was protected as a whole."""
+        self._db.execute("INSERT OR REPLACE INTO protections VALUES (?, ?, ?)", (self._keyed(origin), is_sealed, mark))
+
+    def protection_of(self, origin: bytes) -> tuple[bool, str] | None:
+        """Return whether the last import was sealed, and its mark; None if that was never noted."""
+        sql = "SELECT is_sealed, mark FROM protections WHERE origin = ?"
+        row = self._db.execute(sql, (self._keyed(origin),)).fetchone()
+        return None if row is None else (bool(row[0]), row[1])
 
     def _keyed(self, value: bytes | None) -> bytes | None:
         if value is None:

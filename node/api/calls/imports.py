@@ -84,12 +84,20 @@ class OriginRow(TypedDict):
     record: bytes
 
 
+class ImportProtection(TypedDict):
+    """How all rows of an import were protected, whatever each said itself."""
+
+    is_sealed: bool
+    mark: str
+
+
 class ImportNotesAnswer(TypedDict):
     is_empty: bool  # nothing was ever noted at this node
     has_sealed: bool  # some notes are about sealed records
     notes: list[RowNoteRow]
     alike: list[AlikeRecords]  # for the digests of rows that are not noted with that digest
     origin: list[OriginRow]  # a page; ask again until it is empty
+    protection: NotRequired[ImportProtection]  # of the last import of `protection_of`, if that is noted
 
 
 class ImportNotesRequest(NodeRequest[ImportNotesAnswer]):
@@ -101,6 +109,7 @@ class ImportNotesRequest(NodeRequest[ImportNotesAnswer]):
     source: bytes | None = None
     origin: bytes | None = None  # list the rows that this source or sheet had
     after: int = 0  # the last handle of the page before
+    protection_of: bytes | None = None  # a source or a sheet
 
 
 class NoteImportsRequest(NodeRequest[None]):
@@ -111,6 +120,8 @@ class NoteImportsRequest(NodeRequest[None]):
     origin: bytes | None = None
     source: bytes | None = None
     are_sealed: bool = False
+    protection_of: bytes | None = None  # a source or a sheet that is now imported with `are_sealed` and `mark`
+    mark: str = ""
     detach: Sequence[int] = ()  # the handles of rows that their origin no longer has
     supersede: Sequence[int] = ()  # likewise, and their records now say something else
     records: Sequence[bytes] = ()  # unsealed records that are about to be erased; they say which rows they came from

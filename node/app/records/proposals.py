@@ -9,10 +9,10 @@ from keys.translatable import translatable
 from ledger.records.document import FIELD
 from ledger.records.merged_field import ITEM_WORDS, ITEMS, MergedField, Option, choose_number
 from node.app.core.named_marks import list_chosen_parts
-from node.app.writing.change import RecordChange
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
+from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_correction
 from node.app.writing.target import Target, target_of
@@ -119,7 +119,7 @@ def _chosen_option(indexes: Mapping[str, int], field: str, element: str, options
 
 
 def _read_chosen(session: Session, target: Target, changed: Mapping[str, Value], proposal: str = "") -> RecordChange:
-    """Return the step that sets values which somebody else typed. Items that come with their words keep exactly those."""
+    """Return the step for values that somebody else typed. Items that come with their words keep exactly those."""
     if ITEMS in changed and ITEM_WORDS in changed:
         others = {name: value for name, value in target.values.items() if name != ITEM_WORDS}
         if changed[ITEM_WORDS] is None and ITEM_WORDS not in target.values and FIELD + ITEM_WORDS not in target.live:

@@ -13,6 +13,7 @@ from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.tables.importing.complete_map import check_markings_read
 from node.app.tables.importing.guards import check_changes, import_turn
+from node.app.tables.importing.last_protection import keep_source_protected
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.plan import ImportPlan, RowSource
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
@@ -87,6 +88,7 @@ def sign_plan(
     if not options.dry_run:
         _ask_about_lookalikes(session, plan)
         check_changes(plan)
+    keep_source_protected(session, plan)
     if options.refused is not None:
         save_refused_rows(options.refused, preview.header, plan.refused_rows, is_secret=bool(options.readers))
     with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start

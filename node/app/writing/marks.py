@@ -148,7 +148,9 @@ class StepMarker:
         else:
             refs = tuple(dict.fromkeys([*refs, *replaced]))[:REFS_MAX]
         with as_usage_error():
-            body = encode_step(target.record, correction.step, {**correction.fields, "set": values}, parse_step(body).saw)
+            body = encode_step(
+                target.record, correction.step, {**correction.fields, "set": values}, parse_step(body).saw
+            )
         marked = apply_step(target, (kind, body, refs), self._agency)
         return replace(correction, fields=marked.fields, draft=marked.draft, after=marked.after)
 

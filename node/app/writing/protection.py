@@ -92,7 +92,9 @@ class Protector:
         if tied and target.mine is not None:
             self.planner.check_sources(self.list_audiences(step), tied)
         marked = self._marker.mark(step, target, tied)
-        return marked.change, Protection(marked.change.fields, step.readers, (), marked.notices, lowering=marked.lowering)
+        return marked.change, Protection(
+            marked.change.fields, step.readers, (), marked.notices, lowering=marked.lowering
+        )
 
     def plan(
         self,
@@ -140,7 +142,9 @@ class Protector:
             return False
         if source.view is None or not change.is_sealed:
             return source.view is None
-        return not self.planner.list_further(self.list_audiences(change), source.view.opened.list_compartments(source.id))
+        return not self.planner.list_further(
+            self.list_audiences(change), source.view.opened.list_compartments(source.id)
+        )
 
     def list_audiences(self, change: RecordChange) -> "list[Definition]":
         """Return all who will read a new sealed record, or the sealed record that a step is on."""

@@ -74,5 +74,11 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         help=_("with --source: allow up to N records to be retracted or rewritten, even if that is much of the source"),
     )
     add_readers(parser)
+    parser.add_argument(
+        "--publish",
+        dest="publishes",
+        action="store_true",
+        help=_("write new rows openly, even if the last import of this source was sealed or stamped"),
+    )
     parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_key(parser)

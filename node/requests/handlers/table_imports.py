@@ -11,6 +11,7 @@ from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED
+from ledger.records.handling import strictest
 from ledger.records.imported import DIGEST_BYTES, absence_reason, content_digest, is_retracted_by_import
 from ledger.search.sqlite.import_notes import NOTES_FILE, ImportNotes, RowNote, open_import_notes
 from node.api.calls.imports import (
@@ -100,6 +101,8 @@ def look_up_notes(home: Home, request: ImportNotesRequest) -> ImportNotesAnswer:
         if request.origin is not None and request.after in _HANDLES:
             page = notes.of_origin(request.origin, request.after, _PAGE_ROWS)
             answer["origin"] = [{"handle": handle, "record": record} for handle, record in page]
+        if request.protection_of is not None and (protection := notes.protection_of(request.protection_of)):
+            answer["protection"] = {"is_sealed": protection[0], "mark": protection[1]}
     return answer
 
 
@@ -113,7 +116,7 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
         if len(row) in (_RECORD_END, _RECORD_END + DIGEST_BYTES)
     ]
     from_records = list(_notes_from_records(ledger, request.records))
-    if not (rows or from_records or request.detach or request.supersede):
+    if not any((rows, from_records, request.detach, request.supersede, request.protection_of)):
         return
     path = home.own_path / NOTES_FILE
     with _creation_lock:
@@ -126,6 +129,8 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
         notes.detach([handle for handle in request.detach if handle in _HANDLES])
         notes.detach([handle for handle in request.supersede if handle in _HANDLES], forget_content=True)
         notes.add(rows, are_sealed=request.are_sealed)
+        if request.protection_of is not None:
+            notes.protect(request.protection_of, strictest(request.mark), is_sealed=request.are_sealed)
         if from_records:
             notes.sort_in()
             existing_notes = [notes.find(note.id, b"", None) for note in from_records]

@@ -10,6 +10,7 @@ from starlette.responses import Response
 from keys.errors import UsageError
 from ledger.records.field_values import names
 from node.app.core.input_errors import parse_id_prefix
+from node.app.core.named_marks import list_edited_parts
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
@@ -17,12 +18,10 @@ from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
 from node.app.teamwork.alert_ends import load_chain
 from node.app.teamwork.alert_updates import list_kept_fields, list_replaced_alerts
-from node.app.core.named_marks import list_edited_parts
-from node.app.writing.target import Target
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience
 from node.app.writing.path import write_changes
-from node.app.writing.target import target_of
+from node.app.writing.target import Target, target_of
 from node.system.clock import wall_ms
 from node.web.core.form_view import parse_lines, refuse_open_line, render_form
 from node.web.core.lines import answers_from
@@ -94,7 +93,15 @@ def correct(call: PageCall, *, is_update: bool = False) -> Response:
 def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:
     """Replace an alert with one that differs in these fields, and add its id to `new_ids`."""
     to = names(changed.pop("to", None))
-    written = send_alert(call.session, "", audience=Audience.EVERY_AGENCY, to=to, replaces=alert.record.hex(), fields=changed, named_mark_parts=list_edited_parts(alert.values, changed))
+    written = send_alert(
+        call.session,
+        "",
+        audience=Audience.EVERY_AGENCY,
+        to=to,
+        replaces=alert.record.hex(),
+        fields=changed,
+        named_mark_parts=list_edited_parts(alert.values, changed),
+    )
     new_ids += [new_id.hex()[:20] for new_id in written.ids]
     return written
 

@@ -95,15 +95,18 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
     return column_map
 
 
+def mark_of_all_rows(table: Table) -> str:
+    """Return the mark that a stamp or the map gives to a whole table, or ""."""
+    constants = [source.value.upper() for source in table.map.sources if source.field.startswith("handling.")]
+    return strictest(table.stamped_mark, *constants)
+
+
 def check_markings_read(table: Table) -> None:
     """Raise UsageError if a column that restricts its rows would be left out, although the map does not say so.
 
     A stamp on the table counts as such a column, until a TLP stamp or the map says which mark it stands for.
     """
-    is_marked_by_map = any(
-        source.field.startswith("handling.") and strictest(source.value.upper()) for source in table.map.sources
-    )
-    if table.stamps and not table.stamped_mark and not is_marked_by_map:
+    if table.stamps and not mark_of_all_rows(table):
         raise UsageError(
             "nothing was written: line {line} restricts the table ({text}). Write its mark beside that stamp, "
             "such as TLP:AMBER or TLP:RED.",

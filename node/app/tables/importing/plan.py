@@ -106,6 +106,7 @@ class ImportPlan:
         self.table = table = source.table
         has_key = bool(table and table.map.option("key"))
         origin = ["source", options.source] if options.source else [] if has_key else sheet
+        self.sheet_origin = sheet
         self._origin, self._sources, self._agency = origin, source.sources, session.key[1].agency
         self.notes = NodeNotes(session, options, origin)
         self.reader = RecordReader(session, includes_sealed=bool(options.readers))
