@@ -107,7 +107,11 @@ CASES = {
         Case("case", f"T:amend {{id}} {ONLY_DATE}; accept {{id}}"),
     ],
     "conflicts": [Case("rfi", "conflicts {id} --take to=1", is_refused=True)],
-    "comment": [Case("case", "comment {id} {word}"), Case("case", "comment {plain} 'The same gang as {id:.7}'"), Case("case", "comment {plain} '{id:.7}dagi guruh'")],
+    "comment": [
+        Case("case", "comment {id} {word}"),
+        Case("case", "comment {plain} 'The same gang as {id:.7}'"),
+        Case("case", "comment {plain} '{id:.7}dagi guruh'"),
+    ],
     "attach": [
         Case("case", "attach {id} map.toml --name {word}.txt"),
         Case("case", "attach {plain} map.toml --name {id:.7}.txt"),
