@@ -81,7 +81,7 @@ def _find_last_protection(session: Session, plan: ImportPlan, noted: ImportProte
     latest = _find_latest_records(session, plan, reads_marked=noted is None or bool(plan.new_notes))
     if not latest or (noted is not None and _is_noted(session, plan, latest[0])):
         return noted or _OPEN
-    judged = _judge_records(session, latest)
+    judged = _judge_records(session, plan, latest)
     return noted if noted is not None and judged == _OPEN else judged
 
 
@@ -127,8 +127,8 @@ def _is_noted(session: Session, plan: ImportPlan, record: SearchMatch) -> bool:
     return import_id in plan.notes.look_up(session, [(import_id, b"")])[0]
 
 
-def _judge_records(session: Session, latest: Sequence[SearchMatch]) -> ImportProtection:
-    """Return the protection that the records of the latest file share, unless they took it from other records."""
+def _judge_records(session: Session, plan: ImportPlan, latest: Sequence[SearchMatch]) -> ImportProtection:
+    """Return the protection that the latest records share, unless they took it from other records."""
     newest = latest[0]
     fields: dict[str, Value] = {name: as_value(value) for name, value in newest["fields"].items()}
     sources = RecordFinder(session).list_sources(list_source_ids(newest["type"], fields))
@@ -136,7 +136,11 @@ def _judge_records(session: Session, latest: Sequence[SearchMatch]) -> ImportPro
     is_feed = fields.get("import_file") == fields.get("import_source")  # which has no stamp
     if is_feed or any(source.mark for source in sources):
         return {"is_sealed": is_sealed, "mark": ""}
-    marks = [record["marked"] for record in latest if record["fields"].get("import_file") == fields.get("import_file")]
+    # One import's records are signed at one time. But if rows have marks of their own, a few of them prove no stamp.
+    has_own_marks = plan.table is None or any(
+        source.field.startswith("handling") and source.columns for source in plan.table.map.sources
+    )
+    marks = [record["marked"] for record in latest if has_own_marks or record["time_ms"] == newest["time_ms"]]
     shared_words = [word for word in newest["marked"].split() if not any(is_weaker(mark, word) for mark in marks)]
     return {"is_sealed": is_sealed, "mark": " ".join(shared_words)}
 

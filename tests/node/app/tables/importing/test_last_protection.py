@@ -15,7 +15,7 @@ SOURCE = f"{IMPORT} --source 'car register'"
 def write_table(*numbers, stamp="", levels=()):
     Path("key.toml").write_text('[options]\nkey = "no"\n')
     rows = [f"{number},01A55{number}BC,Olimov,{'AMBER' * (number in levels)}" for number in numbers]
-    header = [f"{stamp},,,"] * bool(stamp) + ["no,plate,owner,TLP"]
+    header = [f"{stamp},,,"] * bool(stamp) + ["no,plate,owner," + "TLP" * bool(levels)]
     Path("cars.csv").write_text("\n".join([*header, *rows]) + "\n")
 
 
