@@ -34,6 +34,8 @@ def test_a_script_is_only_warned_for_a_new_record_and_for_a_correction(shared_to
     assert f"hamkor tell {record[:7]}" in shared_town.ok(f"amend {record.strip()} {name}=scc-hq", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_person_may_share_or_decline_and_the_step_is_written_either_way(town):
     asset = add("asset", {"serial": "R-1", "kind": "radio", "holder_unit": "mia-hq"}, readers=["mia-hq"])
     with answering("no"):

@@ -84,6 +84,8 @@ def test_a_feed_keeps_a_mark_that_its_rows_stop_mentioning(shared_town):
     assert feed(make="MAN", handling={"tlp": "GREEN", "codes": []}) == (1, True, "")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_tie_brings_its_mark_which_outlasts_it_until_the_sources_agency_asks(town):
     seizure, other = add_example(town, "seizure", MARKED), add_example(town, "seizure", "place=Denov")
     exhibit = add("evidence", {**EXHIBIT, "handling": {"review_at": "2036-01-01"}}, "Tosheva")

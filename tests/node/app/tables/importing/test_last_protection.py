@@ -72,6 +72,8 @@ def test_a_person_is_asked_about_a_table_that_comes_again_but_not_about_another_
     assert count_open(town) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marks_of_single_rows_bind_no_other_row_and_a_program_is_told_its_own_option(town):
     write_table(1, levels=[1])
     town.ok(f"{SOURCE} --yes", "Karimov")
