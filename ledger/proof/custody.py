@@ -29,13 +29,14 @@ def describe_custody(
     attested_ids: Collection[EntryId],
     describe_key: Callable[[bytes], Row],
     signers: ProofSigners,
-    state: ExhibitState,
-) -> list[Value]:
-    """Return the rows of the chain that the attested steps make, and then those that are "apart".
+) -> tuple[list[Value], ExhibitState]:
+    """Return the rows of the chain, and the state that all steps make.
 
-    `state` is that of all steps. A row of the first kind has only the findings that hold with and without the steps
-    that are not attested. It is repeated apart with the others, so that each finding is in one row.
+    The rows that the attested steps make come first, and then those that are "apart". A row of the first kind has only
+    the findings that hold with and without the steps that are not attested. It is repeated apart with the others, so
+    that each finding is in one row.
     """
+    state = trace_custody(creation, steps, signers)
     attested_hex = {entry_id.hex() for entry_id in (creation.id, *attested_ids)}
     attested = [step for step in steps if step.id in attested_ids]
     attested_state = state if len(attested) == len(steps) else trace_custody(creation, attested, signers)
@@ -55,11 +56,12 @@ def describe_custody(
         # An attested answer is repeated under a handover that is not attested, to which it belongs.
         if unsettled or (whole["give"] is not None and whole["give"] not in attested_hex):
             apart_rows.append({name: whole[name] for name in whole if name not in _FINDINGS or name in unsettled})
-    return [
+    all_rows: list[Value] = [
         row | {"is_apart": is_apart, "is_attested": bytes.fromhex(str(row["id"])) in attested_ids}
         for is_apart, part in ((False, [*rows.values()]), (True, apart_rows))
         for row in part
     ]
+    return all_rows, state
 
 
 class _Chain:

@@ -18,7 +18,6 @@ from ledger.proof.signers import ProofSigners
 from ledger.proof.verdict import Proved, Verdict, Witness
 from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary, writer_view
-from ledger.search.exhibit_state import trace_custody
 from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
 from protocol.codec import Value
@@ -56,8 +55,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     custody_rows: list[Value] = []
     if record.type == "evidence":
         signers = ProofSigners(acts, verdict.entries)
-        chain = trace_custody(creation, steps, signers)
-        custody_rows = describe_custody(creation, steps, attested_ids, partial(_describe_key, acts), signers, chain)
+        custody_rows, chain = describe_custody(creation, steps, attested_ids, partial(_describe_key, acts), signers)
         step_rows = chain.reorder(step_rows, lambda row: str(row["id"]))
     handlings = (said for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values())
     return {
