@@ -51,6 +51,10 @@ class PlaceName(NamedTuple):
     def is_region(self) -> bool:
         return all("/" not in concept for concept in self.concepts)
 
+    @property
+    def is_bare_region(self) -> bool:
+        return self.is_region and not self.is_stated
+
 
 def read_place_names(place: str) -> list[PlaceName]:
     """Return the names that say where a place is. «улица Навои», «из Термеза» and «кроме Навои» have none."""
@@ -58,11 +62,15 @@ def read_place_names(place: str) -> list[PlaceName]:
     names: list[PlaceName] = []
     for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
         words = _split_words(part)
-        if any(_JOURNEY.fullmatch(word) or (word != "no" and is_negation(word)) for word in words):
+        if any(map(_points_elsewhere, words)):
             continue
         is_street = _HOUSE.fullmatch(next_part) is not None  # «Навои, 12»
-        names += (name for name in _read_part(words) if name.is_stated or not (is_street and name.is_region))
+        names += (name for name in _read_part(words) if not (is_street and name.is_bare_region))
     return names
+
+
+def _points_elsewhere(word: str) -> bool:
+    return _JOURNEY.fullmatch(word) is not None or (word != "no" and is_negation(word))
 
 
 def _split_words(part: str) -> list[str]:
@@ -91,7 +99,7 @@ def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:
         own_words = [word for word in other_words if word and not _is_kind_in_any_case(word)]
         has_unknown_word = not all(_OF_A_TOWN.fullmatch(word) or _POST.fullmatch(word) for word in own_words)
         # No list has everything that is named after a region, so beside an unknown word such a name is none.
-        yield from (name for name in bare_names if not (has_unknown_word and name.is_region))
+        yield from (name for name in bare_names if not (has_unknown_word and name.is_bare_region))
         if not spans and (alike := _find_spelt_like(own_words)):
             yield PlaceName(alike, is_stated=False)
 

@@ -34,7 +34,7 @@ def find_regions(place: str) -> list[str]:
     if stated & bare or not stated:
         return sorted(stated & bare or bare)
     # A village may have the name of a district elsewhere, but «в Бухарской и Навоийской области» is two regions.
-    return sorted(stated.union(*(_regions_of(name) for name in names if name.is_region and not name.is_stated)))
+    return sorted(stated.union(*(_regions_of(name) for name in names if name.is_bare_region)))
 
 
 def _may_be_street(last_part: str, first_parts: str) -> bool:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any, Final
 
 from keys.errors import UsageError
@@ -25,30 +26,7 @@ _BIRTHPLACE_WORD: Final = re.compile(r"s|selo|pos|kishlak|aul|urojen[a-z]+|qishl
 def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tuple[dict[str, Any], list[str]]:
     """Return a row's fields with such values moved to `narrative`, and the lines that this has gained."""
     schema, fields, kept = type_schema(type_name), dict(row), list[str]()
-
-    def is_understood(name: str, value: Any) -> bool:
-        questions: list[Sequence[str]] = []
-
-        def choose_first(_question: str, options: Sequence[str]) -> int:
-            questions.append(options)
-            return 0
-
-        try:
-            fitted = fit(
-                schema,
-                move_words_to_text(schema, {name: value}, keep=lambda _words: None),
-                now_ms,
-                choose_first,
-                typed=False,
-            )
-        except UsageError:
-            return False
-        if name == "items":  # any word may be a form; a value with two readings stays a question
-            return not questions
-        return name in schema["properties"] and not any(
-            problem.field.startswith(name) for problem in record_problems(type_name, fitted)
-        )
-
+    is_understood = partial(_is_understood, type_name, now_ms)
     if "narrative" not in schema["properties"] or not isinstance(fields.get("narrative", ""), str):
         return fields, []
     own_names = {*schema["properties"], *([UNPAIRED_BIRTHS] if "suspects" in schema["properties"] else ())}
@@ -66,6 +44,31 @@ def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tup
             kept.append(f"form: {item['form']}")
             fields["items"] = [*fields["items"][:index], item | {"form": "unspecified"}, *fields["items"][index + 1 :]]
     return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept]).strip()}, kept
+
+
+def _is_understood(type_name: str, now_ms: int, name: str, value: Any) -> bool:
+    schema = type_schema(type_name)
+    questions: list[Sequence[str]] = []
+
+    def choose_first(_question: str, options: Sequence[str]) -> int:
+        questions.append(options)
+        return 0
+
+    try:
+        fitted = fit(
+            schema,
+            move_words_to_text(schema, {name: value}, keep=lambda _words: None),
+            now_ms,
+            choose_first,
+            typed=False,
+        )
+    except UsageError:
+        return False
+    if name == "items":  # any word may be a form; a value with two readings stays a question
+        return not questions
+    return name in schema["properties"] and not any(
+        problem.field.startswith(name) for problem in record_problems(type_name, fitted)
+    )
 
 
 def _is_birthplace(text: str) -> bool:
