@@ -16,16 +16,9 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
-from node.app.subjects.identity import Likeness, Subject, is_unlikely_name, mentions_in
+from node.app.subjects.identity import Likeness, Subject, is_only_a_name, is_unlikely_name, mentions_in
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
-from node.app.subjects.other_names import (
-    FollowedNames,
-    NameSource,
-    SubjectQuery,
-    describe_way,
-    follow_name,
-    is_only_a_name,
-)
+from node.app.subjects.other_names import FollowedNames, NameSource, SubjectQuery, describe_way, follow_name
 from node.app.subjects.person_groups import PersonGroup, load_group_among, load_groups
 from node.app.subjects.person_ties import PersonRow, is_standing_person
 from node.client import Node

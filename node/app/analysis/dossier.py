@@ -6,7 +6,7 @@ from functools import cached_property, partial
 from itertools import chain
 from typing import Final, NamedTuple
 
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import fold
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -23,7 +23,7 @@ from node.app.subjects.identity import (
     Mention,
     Subject,
     describe_likeness,
-    has_name_words,
+    is_only_a_name,
     is_same_name,
     judge_match,
     mentions_in,
@@ -220,7 +220,7 @@ def _is_standing(match: SearchMatch) -> bool:
 def _is_recorded_name(words: str, subject: Subject, mentions: _Mentions) -> bool:
     """Return whether a record's field names this person, and the search has no other words than such a name."""
     texts = [mention.text for mention in chain(*mentions.values()) if is_same_name(subject, mention.subject)]
-    return has_name_words(words_of(fold(words)), texts)
+    return is_only_a_name(words, texts)
 
 
 def _list_namesakes(subject: Subject, matches: Sequence[SearchMatch], mentions: _Mentions) -> list[Subject]:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 from typing import Final
 
+from ledger.search.language.birth_dates import find_birth, is_birth_word
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
@@ -19,29 +20,6 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
 )
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
-_BIRTH_WORDS: Final = frozenset(
-    map(
-        fold,
-        (
-            "born",
-            "dob",
-            "in",
-            "on",
-            "гр",
-            "год",
-            "года",
-            "рождения",
-            "род",
-            "yil",
-            "yilda",
-            "tug‘ilgan",
-            "йил",
-            "йилда",
-            "туғилган",
-        ),
-    )
-)
-_BIRTH: Final = re.compile(r"(?:\d\d?[./-]\d\d?[./-])?(?:19|20)\d\d(?:-\d\d-\d\d)?")
 _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
     r"grajdan(?:in|ka|stvo)|urojen(?:es|ka)|jitel(?:nisa)?|projiva[a-z]+|respublik[a-z]*|federa[sc]i[a-z]*|oblast[a-z]*"
     r"|rayon[a-z]*|fuqaro[a-z]*|viloyat[a-z]*|tuman[a-z]*|citizen|national|resident|native|republic|federation|region"
@@ -77,13 +55,16 @@ def split_at_commas(text: str) -> list[str]:
 
 def _is_birth(text: str) -> bool:
     """Return whether a text only says when somebody was born, as «1985 г.р.» does."""
-    rest, count = _BIRTH.subn(" ", text, 1)
-    return count == 1 and not _list_words(rest) and not re.search(r"\d", rest)
+    folded = fold(text)
+    if (birth := find_birth(folded)) is None:
+        return False
+    rest = f"{folded[: birth.start]} {folded[birth.end :]}"
+    return not _list_words(rest) and not re.search(r"\d", rest)
 
 
 def _list_words(text: str) -> list[str]:
     """Return the words of a text, apart from initials and those that go with a date of birth."""
-    return [word for word in _WORD.findall(text) if fold(word) not in _BIRTH_WORDS]
+    return [word for word in _WORD.findall(text) if not is_birth_word(word)]
 
 
 def _split_where(text: str, is_next: Callable[[str, str, str], bool]) -> list[str]:
@@ -109,8 +90,10 @@ def split_people(text: str, choose: Choose) -> list[str]:
         is_one_word = bool(before) and separator == "," and _WORD.fullmatch(so_far.strip())
         if is_one_word and _has_surname([*before, *after]):  # "Normatov, Sherzod"
             return _has_surname(after) and (_has_surname(before) or len(after) > 1)
+        if _is_birth(piece):
+            return False
         if not _WORD.search(text):  # only initials
-            return not _is_birth(piece)
+            return True
         is_remark = len(after) == 1 < len(_list_words(piece)) and not _has_surname(after)  # «житель Термеза»
         return bool(before and after) and not is_remark and not _describes_origin(piece)
 

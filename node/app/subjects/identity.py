@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
-from ledger.search.language.name_words import FILLERS, is_given_name, is_surname
+from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_comparison import (
     PersonDescription,
     PersonVerdict,
@@ -202,11 +202,14 @@ def describe_likeness(likeness: Likeness) -> str:
     return caveats.get(likeness, "")
 
 
-def has_name_words(typed_words: Iterable[str], texts: Sequence[str]) -> bool:
-    """Return whether there are recorded names, and each folded word of a search is in them, in any spelling."""
-    known_words = [*{*words_of(fold(" ".join(texts)))}]
-    words = [word for word in typed_words if word.isalpha() and word[1:] and word not in FILLERS]
-    return bool(texts) and all(compare_names([word], known_words) == NameAgreement.SAME for word in words)
+def is_only_a_name(words: str, recorded_names: Sequence[str]) -> bool:
+    """Return whether a search has no other words than these names, a patronymic and a date of birth."""
+    person = describe_person(words)
+    fathers_words = words_of(fold(" ".join(father.typed for father in person.fathers)))
+    known_words = [*{*words_of(fold(" ".join(recorded_names))), *fathers_words}]
+    return bool(recorded_names) and all(
+        compare_names([word], known_words) == NameAgreement.SAME for word in person.words
+    )
 
 
 def _is_fragment(plate: str) -> bool:

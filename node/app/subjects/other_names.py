@@ -4,8 +4,6 @@ from collections.abc import Container, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple, NotRequired, TypedDict
 
-from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import PATRONYMIC
 from ledger.search.query import join_query, split_query
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -13,7 +11,7 @@ from node.api.calls.states import StateRow
 from node.app.core.session import Session
 from node.app.reading.case_links import load_cases_with_members
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
-from node.app.subjects.identity import Likeness, Subject, has_name_words, read_subject
+from node.app.subjects.identity import Likeness, Subject, is_only_a_name, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
 from node.app.subjects.person_groups import OtherName, PersonGroup, list_names, load_groups
 from node.app.subjects.person_ties import PersonTie, TieLoader, is_standing_person
@@ -236,11 +234,6 @@ def is_name_of_group(words: str, group: PersonGroup) -> bool:
     """Return whether a search has no other words than a name in the records where the group's walks have begun."""
     members = [*group.members, *(group.similar.members if group.similar else ())]
     return is_only_a_name(words, [name.text for member in members for name in list_names(member.way[0]["fields"])])
-
-
-def is_only_a_name(words: str, recorded_names: Sequence[str]) -> bool:
-    """Return whether a search has no other words than these names. A passport adds a patronymic to them."""
-    return has_name_words([word for word in words_of(fold(words)) if not PATRONYMIC.fullmatch(word)], recorded_names)
 
 
 def _find_cases(search: DiscreetSearch, records: Sequence[LinkedRecord[SearchMatch]]) -> list[LinkedRecord[StateRow]]:
