@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from keys.errors import UsageError
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.records import ShowAnswer, ShowRequest
@@ -33,7 +32,7 @@ def read_link(session: Session, prefix: str, other: str, relation: str, *, remov
     if remove and (gone_id := find_gone_id(session, other)):
         removal: dict[str, Value] = {"to": gone_id, "relation": relation, "remove": True}
         return read_step(session, target_of(session, prefix, content=True), "link", removal)
-    source, target = _find_ends(session, prefix, other, relation, content=remove)
+    source, target = target_of(session, prefix, content=remove), target_of(session, other)
     fields: dict[str, Value] = {"to": target.record.hex(), "relation": relation} | ({"remove": True} if remove else {})
     if remove and source.members is not None and not any(slot.endswith(target.record.hex()) for slot in source.members):
         for error in list_other_links(target, source.record.hex()):
@@ -55,28 +54,10 @@ def find_remaining_end(session: Session, prefix: str, other: str) -> tuple[Targe
     return None
 
 
-def _find_ends(session: Session, prefix: str, other: str, relation: str, *, content: bool) -> tuple[Target, Target]:
-    """Return the two records of a link. Raises UsageError if they cannot be linked in this way."""
-    source, target = target_of(session, prefix, content=content), target_of(session, other)
-    if source.record == target.record:
-        raise UsageError("a record cannot be linked to itself")
-    check_relation(relation, source.type, target.type)
-    return source, target
-
-
-def _find_reports(session: Session, prefix: str, other: str, relation: str) -> tuple[Target, Target]:
+def _find_reports(session: Session, prefix: str, other: str) -> tuple[Target, Target]:
     """Return two seizures, first the one that gets the link. A plain one cannot name a sealed one."""
     reports = target_of(session, prefix), target_of(session, other)
-    if reports[0].record == reports[1].record:
-        raise UsageError("a record cannot be linked to itself")
-    check_relation(relation, reports[0].type, reports[1].type)
     return reports[::-1] if reports[0].mine is None and reports[1].mine is not None else reports
-
-
-def check_relation(relation: str, *type_names: str) -> None:
-    """Raise UsageError if records of these types cannot be related in this way."""
-    if relation == SAME_EVENT and set(type_names) != {"seizure"}:
-        raise UsageError("only seizures are counted, so only two seizures can be the same event")
 
 
 def removable_links(record: ShowAnswer, agency: str) -> set[tuple[str, str]]:
@@ -99,7 +80,7 @@ def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool
     takes the answer back. What other agencies have said is never touched.
     """
     relation, opposite = (OTHER_EVENT, SAME_EVENT) if no else (SAME_EVENT, OTHER_EVENT)
-    source, target = _find_reports(session, id_, other, relation)
+    source, target = _find_reports(session, id_, other)
     withdrawn = relation if remove else opposite
     # Only a yes changes a count, so a marked record is not read just to find an earlier no.
     reads_marked = no or remove
@@ -152,6 +133,6 @@ def answer_open_pairs(session: Session, pairs: Sequence[Sequence[SeizureBrief]])
     steps = []
     for (own_report, twin), relation in zip(pairs, relations, strict=True):
         if relation:
-            source, target = _find_reports(session, own_report["id"], twin["id"], relation)
+            source, target = _find_reports(session, own_report["id"], twin["id"])
             steps.append(read_step(session, source, "link", {"to": target.record.hex(), "relation": relation}))
     return write_changes(session, steps)

@@ -3,9 +3,8 @@
 from dataclasses import replace
 
 from keys.errors import UsageError
-from keys.translatable import translatable
 from ledger.records.document import FILE, WITHDRAWN, fold_steps
-from ledger.records.withdrawals import WITHDRAWABLE_STEPS, list_withdrawing_agencies
+from ledger.records.withdrawals import WITHDRAWABLE_STEPS
 from ledger.search.operations import step_operations
 from node.api.calls.records import RecordRequest
 from node.api.request import send
@@ -13,6 +12,7 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.writing.path import write_step
+from node.app.writing.rules.steps import check_withdrawal
 from node.app.writing.target import Target, target_of
 from node.requests.views.named_step import describe_named_step
 from node.text.i18n import _
@@ -37,16 +37,9 @@ def find_retraction_target(session: Session, id_: str) -> Target:
 
 
 def check_may_withdraw(session: Session, target: Target) -> None:
-    """Raise UsageError unless the officer's agency wrote the named step, or for a file owns the record."""
-    assert target.step is not None, "the target names a comment or a file"
-    agencies = list_withdrawing_agencies(target.step["type"], target.step["agency"], target.agency)
-    if session.key[1].agency not in agencies:
-        raise UsageError(
-            "only officers of {agency} can withdraw {id}",
-            agency=", ".join(sorted(agencies)),
-            id=target.named[:7],
-            hint=translatable("to object to it: hamkor comment {id}", id=target.record.hex()[:7]),
-        )
+    """Raise the rules' UsageError now, so that nobody types a reason for a step that they cannot withdraw."""
+    for error in check_withdrawal(target, session.key[1].agency):
+        raise error
 
 
 def withdraw(session: Session, target: Target, reason: str | None) -> WriteResult:

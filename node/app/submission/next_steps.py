@@ -10,15 +10,11 @@ from typing import Final
 from ledger.records.field_values import names
 from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_stale_mass
-from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.app.analysis.dossier import Dossier
-from node.app.core.session import Session
 from node.app.forms.questions import Answers
-from node.app.records.links import check_relation
 from node.app.submission.link_lines import link_text
-from node.app.writing.target import target_of
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item
@@ -78,24 +74,12 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     return start if is_exhibit else replace(start, source=record["id"])
 
 
-def complete_links(session: Session, answers: Answers, source: str) -> None:
-    """Add to a new record's links the one to `source`, from which it follows, if any. Then check them all.
-
-    Raises UsageError.
-    """
+def complete_links(answers: Answers, source: str) -> None:
+    """Add to a new record's links the one to `source`, from which it follows, if any."""
     source_link: Value = {"to": source, "relation": "mentions"}
     if source and source_link not in answers.values.get("links", ()):
         answers.values.setdefault("links", []).append(source_link)
         answers.lines.setdefault("links", []).append(link_text(source_link))
-    for relation, other in _typed_links(answers):
-        if relation == SAME_EVENT:
-            check_relation(relation, answers.type, target_of(session, other).type)
-
-
-def _typed_links(answers: Answers) -> list[tuple[str, str]]:
-    """Return (relation, id) for each link of a form."""
-    links = answers.values.get("links", ())
-    return [(str(link["relation"]), str(link["to"])) for link in links if isinstance(link, dict)]
 
 
 def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, UsageError
 from keys.translatable import translatable
 from ledger.records.document import ENDED
-from node.api.calls.members import WhoRequest
 from node.api.calls.records import ChainMember
 from node.api.calls.states import StatesRequest
 from node.api.request import send
@@ -84,14 +83,6 @@ def _list_linked_ids(session: Session, chain: AlertChain) -> set[str]:
             rows = send(node, StatesRequest(records=ended_ids))["rows"]
         ids.update(later["id"] for row in rows for later in row.get("followed_by", ()) if later["binding"])
     return ids
-
-
-def may_end(session: Session, alert: Target) -> bool:
-    """Return whether the officer is of the sending agency, or is a coordinator while nobody answers for the alert."""
-    owner = session.key[1]
-    if owner.agency == alert.agency or not alert.is_unattended:
-        return owner.agency == alert.agency
-    return any("coordinator" in chain[0]["roles"] for chain in send(session, WhoRequest(name=owner.public.hex())))
 
 
 def list_alerts_to_cancel(session: Session, chain: AlertChain) -> list[Target]:

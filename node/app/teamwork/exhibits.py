@@ -4,7 +4,7 @@ Each side has two actions. The first finds the handover, and stops or warns the 
 the seal and weigh the exhibit. The second signs. All checks are those of `node/app/writing/rules/evidence.py`.
 """
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from keys.errors import UsageError
@@ -19,6 +19,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
+from node.app.writing.change import RecordChange
 from node.app.writing.custody import (
     check_calling_off,
     check_holder,
@@ -34,7 +35,7 @@ from node.app.writing.custody import (
     warn_before_taking,
 )
 from node.app.writing.exhibit_condition import ExhibitCondition, last_condition
-from node.app.writing.path import preview, warn_of_plain_step, write_changes, write_step
+from node.app.writing.path import DeclinedError, notify_once, preview, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
 from node.text.changes import (
@@ -72,7 +73,7 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     """Return the exhibit with this id. Raises UsageError unless the officer's unit holds it."""
     exhibit = target_of(session, id_, "evidence")
     moves, for_dissolved = check_holder(session, exhibit)
-    _warn_early(session, warn_before_giving(moves, for_dissolved))
+    notify_once(session, warn_before_giving(moves, for_dissolved))
     return HeldExhibit(exhibit, last_condition(exhibit.values, moves, session.officer.unit))
 
 
@@ -88,15 +89,21 @@ def give_exhibit(
     """Hand an exhibit to a unit or a person. With `must_confirm`, show a summary and ask before signing."""
     typed = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     give = read_step(session, held.exhibit, "give", typed)
-    warn_of_plain_step(session, held.exhibit)
-    if must_confirm:
-        preview(session, [give])
-        summary = summarize_giving(give.fields)
-        if summary.text not in session.memory.shown:  # or the rules have asked already
-            notify(summary)
-            if not agreed(_("Hand it over?")):
-                return declined()
-    return write_changes(session, [give])
+    try:
+        if must_confirm and not _confirm_giving(session, give):
+            return declined()
+        return write_changes(session, [give])
+    except DeclinedError:
+        return declined()
+
+
+def _confirm_giving(session: Session, give: RecordChange) -> bool:
+    preview(session, [give])
+    summary = summarize_giving(give.fields)
+    if summary.text in session.memory.shown:  # the rules have asked already
+        return True
+    notify(summary)
+    return agreed(_("Hand it over?"))
 
 
 def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingHandover:
@@ -113,7 +120,7 @@ def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> Pendi
         handover = PendingHandover(exhibit, list_reclaimable(session, exhibit, named_id)[-1], "reclaim")
     else:
         move = check_taker(session, exhibit, named_id or _choose_takeable(moves))
-        _warn_early(session, warn_before_taking(move))
+        notify_once(session, warn_before_taking(move))
         handover = PendingHandover(exhibit, move["give"])
     warn_of_plain_step(session, exhibit)
     return handover
@@ -136,13 +143,6 @@ def _nothing_pending_error(called_off: Sequence[CustodyMove]) -> UsageError:
         return UsageError("no handover is pending")
     hint = translatable("if the exhibit has reached you all the same: hamkor evidence take {id}", id=gives[-1]["short"])
     return UsageError("no handover is pending: it was withdrawn or declined", hint=hint)
-
-
-def _warn_early(session: Session, warnings: Iterable[Notice]) -> None:
-    """Show now what the rules would show before signing, and keep them from repeating it."""
-    for warning in warnings:
-        notify(warning)
-        session.memory.shown.add(warning.text)
 
 
 def begin_calling_off(session: Session, id_: str, step: str) -> PendingHandover | None:
@@ -179,7 +179,10 @@ def take_exhibit(
 ) -> WriteResult:
     """Confirm a handover, or undo one that was written for the officer's unit."""
     take = stated_fields(give=handover.give["id"], seal_no=condition.seal_no, net_mass_g=condition.mass_g)
-    return write_step(session, handover.exhibit, handover.step, take | dict(fields))
+    try:
+        return write_step(session, handover.exhibit, handover.step, take | dict(fields))
+    except DeclinedError:
+        return declined()
 
 
 def list_exhibits(session: Session, seizure: Target | None = None) -> list[ExhibitRow]:

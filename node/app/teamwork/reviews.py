@@ -13,14 +13,11 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.teamwork.sending import stated_fields
-from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes, write_record
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
 from node.client import Node
 from node.system.clock import wall_ms
-from node.text.i18n import _
-from node.text.notices import Notice
 from protocol.schema import type_names
 
 
@@ -39,15 +36,11 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
     """Keep records of the officer's agency until the day `until`, or else for the review term of their type."""
     now_ms = wall_ms()
     until_ms = span("until", until, now_ms, "future")[0] if until else None
-    if until_ms is not None and until_ms <= now_ms:
-        raise UsageError("{day} is not in the future", day=until)
-    steps, days = list[RecordChange](), set[str]()
+    steps = []
     for target in (target_of(session, id_, steps=()) for id_ in ids):
         day = day_of(until_ms if until_ms is not None else now_ms + _load_term_months(session, target) * MONTH_MS)
-        days.add(day)
         steps.append(read_step(session, target, "review", {"reason": reason, "review_at": day}))
-    written = write_changes(session, steps)
-    return written.with_notices(Notice(_("next review on {days}").format(days=", ".join(sorted(days)))))
+    return write_changes(session, steps)
 
 
 def set_review_term(

@@ -9,6 +9,8 @@ from contextlib import suppress
 from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from node.api.calls.erasures import ReturningAlertRow
+from node.api.calls.members import WhoRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
@@ -39,3 +41,11 @@ def plan_ends(session: Session, returning: Iterable[ReturningAlertRow]) -> list[
 
 def list_end_steps(session: Session, plan: Sequence[tuple[Target, str]]) -> list[RecordChange]:
     return [read_step(session, alert, "end", {"cause": cause}) for alert, cause in plan]
+
+
+def may_end(session: Session, alert: Target) -> bool:
+    """Return whether the officer is of the sending agency, or is a coordinator while nobody answers for the alert."""
+    owner = session.key[1]
+    if owner.agency == alert.agency or not alert.is_unattended:
+        return owner.agency == alert.agency
+    return any("coordinator" in chain[0]["roles"] for chain in send(session, WhoRequest(name=owner.public.hex())))

@@ -183,7 +183,7 @@ def write(call: PageCall) -> Response:
     def sign() -> WriteResult:
         nonlocal record
         readers = _require_readers(call, answers)
-        complete_links(session, answers, source)
+        complete_links(answers, source)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files).written

@@ -100,7 +100,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
-    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "y", by="Tosheva").err
+    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
     (row,) = town.json("evidence list")["rows"]
     sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]

@@ -4,16 +4,17 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
+from node.app.core.session import Session
 from node.app.reading.returning import ask_what_returns
 from node.app.writing.change import RecordChange
-from node.app.writing.ended_alerts import list_end_steps, plan_ends
+from node.app.writing.ended_alerts import list_end_steps, may_end, plan_ends
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.rules.common import RuleFinding
-from node.app.writing.target import Target
+from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import stays_ended_notice
@@ -28,6 +29,23 @@ class AlertRules(AddressedRules):
         yield from super().check(change)
         if change.target is not None and change.assigned and not change.target.is_masked:
             yield from self._check_correction(change, change.target)
+        if not (change.step or change.is_imported or change.position):
+            yield from self._check_sequel(change)
+
+    def _check_sequel(self, change: RecordChange) -> Iterator[RuleFinding]:
+        """Check that a new alert can end the earlier ones that it updates or cancels."""
+        links = change.fields.get("links")
+        for link in links if isinstance(links, list) else ():
+            if not isinstance(link, dict) or link.get("relation") not in ENDING_RELATIONS:
+                continue
+            try:
+                earlier = target_of(self.session, str(link["to"]), "alert")
+            except HamkorError:  # a program may name an alert that has not arrived yet, or that it cannot read
+                continue
+            yield from map(RuleFinding, warn_of_foreign_alert(self.session, earlier))
+            if link["relation"] == "updates" and earlier.end_cause == "cancelled":
+                text = _("alert {id} is cancelled, so this update will not be in force").format(id=earlier.short)
+                yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Offer the other names of the people whom a new alert wants."""
@@ -108,6 +126,17 @@ class AlertRules(AddressedRules):
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")
             advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} targets={','.join(named_plates)}")
             yield Notice(text.format(plates=", ".join(named_plates)), advice)
+
+
+def warn_of_foreign_alert(session: Session, earlier: Target) -> Iterator[Notice]:
+    """Yield a warning if an alert will stay in force although the officer updates or cancels it."""
+    if may_end(session, earlier):
+        return
+    if earlier.is_unattended:
+        warning = _("only a coordinator can end this alert of {agency}; your message will be shown above it")
+    else:
+        warning = _("only {agency}, which sent the alert, can end it; your message will be shown above it")
+    yield Notice(warning.format(agency=earlier.agency), kind="proposal")
 
 
 def _replaced_error(alert: Target) -> UsageError:

@@ -16,6 +16,13 @@ from node.app.core.plain_text_rules import refuse_mark
 from node.app.core.session import Session
 from node.app.forms.value_doubts import ValueDoubts
 from node.app.writing.change import RecordChange, is_retraction_settled
+from node.app.writing.rules.steps import (
+    check_answer,
+    check_new_links,
+    check_proposal_answer,
+    check_review,
+    check_withdrawal,
+)
 from node.app.writing.target import Target
 from node.system.clock import wall_ms
 from node.text.i18n import _
@@ -34,6 +41,7 @@ class RuleFinding:
     error: UsageError | None = field(default=None, compare=False)  # it stops a person; a script is only warned
     misses_aim: bool = False  # the error stops a script too
     question: str = ""  # a person must answer it with yes
+    is_yes_usual: bool = False  # so that Enter gives that answer
 
     @classmethod
     def fault(cls, error: UsageError) -> "RuleFinding":
@@ -56,6 +64,8 @@ class RuleFinding:
 class Rules:
     """The rules for the changes of one command. The path calls the methods in the order in which they stand."""
 
+    announced_steps: Sequence[str] = ("reply",)  # before these, a person is told if every agency will read them
+
     def __init__(self, session: Session) -> None:
         self.session = session
         self.agency = session.key[1].agency
@@ -77,26 +87,19 @@ class Rules:
                 yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
         if change.target is not None:
             yield from self._check_step(change, change.target)
+        if not change.is_imported:
+            yield from map(RuleFinding.miss, check_new_links(self.session, change))
 
     def _check_step(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
         if not change.is_sealed:
             refuse_mark(change.before, change.assigned)
-        if change.step == "review" and self.agency != target.agency:
-            yield RuleFinding.miss(
-                UsageError(
-                    "{id} belongs to {agency}, and only that agency can review it",
-                    id=target.short,
-                    agency=target.agency or "–",
-                )
-            )
-        if change.step in ("accept", "decline") and self.agency != target.agency:
-            yield RuleFinding.miss(
-                UsageError(
-                    "only officers of {agency}, which owns the record, can answer proposals", agency=target.agency
-                )
-            )
-        elif change.step == "decline" and not target.is_masked and change.fields["proposal"] not in target.proposals:
-            yield RuleFinding.miss(UsageError("{id} is not an open proposal", id=str(change.fields["proposal"])[:10]))
+        if change.step == "review":
+            yield from map(RuleFinding.miss, check_review(change, target, self.agency, self.now_ms))
+        elif change.step in ("accept", "decline"):
+            yield from map(RuleFinding.miss, check_proposal_answer(self.session, change, target))
+        elif change.step == "withdraw" or change.fields.get("detach"):
+            yield from map(RuleFinding.miss, check_withdrawal(target, self.agency))
+        yield from map(RuleFinding, check_answer(change, target, self.now_ms))
         if change.assigned and target.cause not in ("", "expired"):
             text = _("{id} is {state}, and a correction does not change that")
             yield RuleFinding(Notice(text.format(id=target.short, state=target.state)))
@@ -171,6 +174,8 @@ class Rules:
                 text = _("this is a proposal, because the record belongs to {agency}")
                 advice = _("its officers can accept it with: hamkor accept {id}").format(id=entry_id.hex()[:7])
                 yield Notice(text.format(agency=change.target.agency), advice, kind="proposal")
+        if days := {str(change.fields["review_at"]) for change, _entry_id in signed if change.step == "review"}:
+            yield Notice(_("next review on {days}").format(days=", ".join(sorted(days))))
 
 
 def list_other_links(source: Target, other_id: str) -> Iterator[UsageError]:

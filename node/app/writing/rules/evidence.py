@@ -39,6 +39,7 @@ from node.text.labels import amount_text, describe_item
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.field_meanings import kind_of
 
 if TYPE_CHECKING:
     from node.app.writing.receivers import ReceiverCheck
@@ -47,6 +48,8 @@ _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a
 
 
 class ExhibitRules(Rules):
+    announced_steps: Sequence[str] = ("give", *ANSWER_STEPS)
+
     def __init__(self, session: Session) -> None:
         super().__init__(session)
         self._first_steps: dict[tuple[EntryId, Value], RecordChange] = {}  # by exhibit and the `give` that they answer
@@ -71,7 +74,8 @@ class ExhibitRules(Rules):
         elif step.step == "reclaim":
             [give] = list_reclaimable(self.session, exhibit, give_id)
             text = _("This undoes the handover {id}, and all that follow from it.").format(id=give["short"])
-            yield RuleFinding(Notice(text, kind="custody"), question=_("Does your unit still have the exhibit?"))
+            question = _("Does your unit still have the exhibit?")
+            yield RuleFinding(Notice(text, kind="custody"), question=question, is_yes_usual=True)
         elif step.step in (RECALL, REJECT) and not self._is_called_off_already(step):
             check_calling_off(self.session, exhibit, step.step, give_id)
         if step.step in ANSWER_STEPS and self._find_earlier_in_file(step, exhibit):
@@ -79,6 +83,9 @@ class ExhibitRules(Rules):
 
     def _check_giving(self, give: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         moves, for_dissolved = check_holder(self.session, exhibit)
+        for name, value in give.fields.items():
+            if kind_of("evidence", name, "give") == "filled" and value != for_dissolved.get(name):
+                raise UsageError("{field} is filled in by hamkor; leave it out", field=name)
         yield from map(RuleFinding, warn_before_giving(moves, for_dissolved))
         if earlier := self._find_earlier_in_file(give, exhibit):
             yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
@@ -165,7 +172,7 @@ def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding
     differences = describe_handover_differences(give, {**take.fields})
     for text in differences:
         question = _("Accept the exhibit and record this difference?") if text == differences[-1] else ""
-        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question)
+        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question, is_yes_usual=True)
     if not differences and can_ask():
         text = _("Seal and mass match the handover: {seal}, {mass}")
         mass = amount_text(str(give.get("net_mass_g", "")), "g")

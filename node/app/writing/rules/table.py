@@ -7,14 +7,15 @@ from node.app.core.session import Session
 from node.app.writing.rules.common import Rules
 
 RULES: Final = {  # each is loaded when it is needed, since a command writes one type
-    "alert": ("alert", "AlertRules"),
-    "asset": ("asset", "AssetRules"),
-    "evidence": ("evidence", "ExhibitRules"),
-    "operation": ("operation", "OperationRules"),
-    "person": ("person", "PersonRules"),
-    "rfi": ("addressed", "AddressedRules"),
-    "seizure": ("seizure", "SeizureRules"),
-    "sop": ("addressed", "AddressedRules"),
+    "alert": (".alert", "AlertRules"),
+    "asset": (".asset", "AssetRules"),
+    "case": ("node.app.cases.rules", "CaseRules"),  # they need the whole case file, which lies above this folder
+    "evidence": (".evidence", "ExhibitRules"),
+    "operation": (".operation", "OperationRules"),
+    "person": (".person", "PersonRules"),
+    "rfi": (".addressed", "AddressedRules"),
+    "seizure": (".seizure", "SeizureRules"),
+    "sop": (".addressed", "AddressedRules"),
 }
 
 
@@ -23,4 +24,4 @@ def rules_of(session: Session, type_name: str) -> Rules:
     if type_name not in RULES:
         return Rules(session)
     module, name = RULES[type_name]
-    return cast("type[Rules]", getattr(import_module(f"{__package__}.{module}"), name))(session)
+    return cast("type[Rules]", getattr(import_module(module, __package__), name))(session)

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from keys.errors import UsageError
-from node.app.teamwork.alert_ends import list_alerts_to_cancel, load_chain, may_end, restore_alert
+from node.app.teamwork.alert_ends import list_alerts_to_cancel, load_chain, restore_alert
+from node.app.writing.ended_alerts import may_end
 from node.app.writing.target import target_of
 from tests.support.alert_chains import READERS, add_alert, add_cancellation, add_update, keeping_store_open, list_causes
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV, listening, town

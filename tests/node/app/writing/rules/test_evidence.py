@@ -1,5 +1,7 @@
 """Which masses of an exhibit are doubted, and who may sign the steps of a handover."""
 
+from dataclasses import replace
+
 import pytest
 
 from keys.errors import UsageError
@@ -119,3 +121,15 @@ def test_only_a_person_who_adds_one_exhibit_is_told_how_to_hand_it_over():
     assert notice.with_advice() == "To hand it over: hamkor evidence give abababa"
     with listening():
         assert KARIMOV.follow_up(exhibit) == []
+
+
+def test_file_cannot_answer_a_handover_twice_and_is_warned_if_it_gives_twice():
+    exhibit = KARIMOV.add("evidence", **EXHIBIT)
+
+    def check_lines(officer, step, **fields):
+        rules, change = officer.rules("evidence"), officer.draft_step(exhibit, step, **PACKET, **fields)
+        return [[finding.notice.kind for finding in rules.check(replace(change, position=line))] for line in "12"]
+
+    assert check_lines(KARIMOV, "give", to="scc-hq") == [[], ["custody"]]
+    with pytest.raises(UsageError, match="no handover is pending"):
+        check_lines(TOSHEVA, "take", give=KARIMOV.step(exhibit, "give", to="scc-hq", **PACKET))
