@@ -27,12 +27,14 @@ def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net
         assert list_warnings(written) == dict.fromkeys(expected, (alert,)), suspect
 
 
-def test_a_persons_record_is_compared_with_its_date_of_birth(net):
+def test_a_persons_record_is_compared_with_its_date_of_birth_also_when_that_is_corrected(net):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам 1975"]}).id
     younger = {"names": [{"name": "Бобоев Рустам"}], "date_of_birth": "1991-02-03"}
     written = client.add("person", younger)
     assert list_warnings(written) == {}
+    assert list_warnings(client.fix(written.id, {"names": [{"name": "Boboyev Rustam"}]})) == {}
+    assert list_warnings(client.fix(written.id, {"date_of_birth": "1975-02-03"})) == {"wanted": (alert,)}
     fed = client.feed("person", {1: younger, 2: younger | {"date_of_birth": "1975"}}, source="register")
     assert list_warnings(fed) == {"wanted": (alert,)}
 
