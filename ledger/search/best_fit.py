@@ -106,10 +106,15 @@ def find_partial_matches(
         return find(narrow(clues), most)
 
     typed_clues = [*_find_clues(words), *numbers]
-    clues = [clue for clue in typed_clues if clue.term and search([clue])]
+    clues = _select_occurring(typed_clues, search)
+    absent = {clue for clue in typed_clues if clue.term}.difference(clues)
+
+    def search_alerts(group: Sequence[_Clue]) -> list[Hit]:
+        return find_alerts(narrow(group)) if absent.isdisjoint(group) else []
+
     if not clues and not full_matches:
         words = list(map(other_keyboard, words))
-        clues = [clue for clue in _find_clues(words) if clue.term and search([clue])]
+        clues = _select_occurring([*_find_clues(words)], search)
     groups: list[tuple[_Clue, ...]] = []
     for clue in sorted(clues, key=lambda clue: -clue.weight)[:_CLUES_MAX]:
         extended_groups = [
@@ -118,9 +123,9 @@ def find_partial_matches(
         groups += [(clue,), *filter(search, extended_groups)]
     fits: list[PartialMatch] = []
     seen_ids = {hit.id for hit in full_matches}
-    near_alerts = [*_find_doubtful_alerts(query, find_alerts, seen_ids)]
+    near_alerts = [] if absent.issuperset(typed_clues) else [*_find_doubtful_alerts(query, find_alerts, seen_ids)]
     if all(hit.is_earlier for hit in full_matches):
-        near_alerts += _find_near_alerts(typed_clues, lambda group: find_alerts(narrow(group)), seen_ids)
+        near_alerts += _find_near_alerts(typed_clues, search_alerts, seen_ids)
     for group in sorted(groups, key=_rank_group, reverse=True):
         strong, weight = _rank_group(group)
         all_words = sum(len(clue.places) for clue in group) >= len(words)
@@ -133,6 +138,16 @@ def find_partial_matches(
             seen_ids.update(hit.id for hit in hits)
             fits += [PartialMatch(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
     return [*near_alerts, *fits][:limit]
+
+
+def _select_occurring(clues: Sequence[_Clue], search: Callable[[Sequence[_Clue]], list[Hit]]) -> list[_Clue]:
+    """Return the clues that some record has. The words must come before the surnames with an initial."""
+    occurring: list[_Clue] = []
+    for clue in clues:
+        lacks_surname = clue.weight == _INITIAL_WEIGHT and not occurring
+        if clue.term and not lacks_surname and search([clue]):
+            occurring.append(clue)
+    return occurring
 
 
 def _find_doubtful_alerts(

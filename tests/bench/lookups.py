@@ -40,12 +40,13 @@ _EMPTY_SEARCHES: Final = {
 }
 # It runs under either program, and prints the processor seconds of each look-up that it is sent.
 _CALLER: Final = """
-import sys, time
+import logging, sys, time
 from pathlib import Path
 import hamkor
 from tests.support.page_world import PASSPHRASE, serving_officer, without_socket_table
 home, key = sys.argv[1:]
 client = hamkor.Client(home)
+logging.disable()
 with without_socket_table(), serving_officer(home, key.removesuffix(".key"), PASSPHRASE.encode()) as served:
     for line in sys.stdin:
         front_end, repeats, words = line.rstrip().split(" ", 2)
