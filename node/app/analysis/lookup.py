@@ -6,8 +6,7 @@ each passes a function that makes its list. What is found beyond that list is de
 
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar
 
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
@@ -29,8 +28,7 @@ _MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
 _TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")
 
 
-@dataclass(frozen=True)
-class MatchList(Generic[_Listing]):
+class MatchList(NamedTuple, Generic[_Listing]):
     """The matches of a query, in the form that one front end shows."""
 
     listing: _Listing
@@ -42,8 +40,7 @@ class MatchList(Generic[_Listing]):
     rows_max: int = MATCHES_MAX  # how many matches it would show
 
 
-@dataclass(frozen=True)
-class Lookup(Generic[_Listing]):
+class Lookup(NamedTuple, Generic[_Listing]):
     """All that is known about some words."""
 
     query: str
