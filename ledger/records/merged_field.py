@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, cast
 
 from keys.errors import FormatError
 from protocol.codec import Value, decode, encode
-from protocol.entry import EntryId
+from protocol.ids import EntryId
 from protocol.limits import BODY_BYTES_MAX
 
 ITEMS: Final = "items"
