@@ -20,11 +20,12 @@ def list_every_record(session: Session, node: Node, query: str) -> MatchList[lis
     # Only with filters can statistics, and so a selection, take a record that a search does not.
     is_surely_empty = found is not None and not found.matches and ":" not in query + phrase_query
     states = [] if is_surely_empty else load_selected(session, node, query, phrase_query)
+    is_empty = not states and not (found and found.matches)
     return MatchList(
         listing=states,
         rows=states,
         all_matches=AllMatches(query, states),
         search=found,
         phrase_query=phrase_query,
-        empty_query="" if states or (found and found.matches) else phrase_query or query,
+        empty_query=(phrase_query or query) if is_empty else "",
     )
