@@ -223,8 +223,8 @@ class _Fitter:
                 self._keep_time_words(name, str(fields[name]).strip(), fitted)
             elif words := _find_original_words(_as_list(name, schema, fields[name]), value):
                 fitted[words_field] = _merge_original_words(words, fields.get(words_field))
-                if isinstance(value, list) and any(QUALIFIERS in drug for drug in value if isinstance(drug, dict)):
-                    store_qualifiers(fitted)
+            if isinstance(value, list) and any(QUALIFIERS in drug for drug in value if isinstance(drug, dict)):
+                store_qualifiers(fitted)
         return fitted
 
     def _keep_time_words(self, name: str, text: str, fitted: dict[str, Value]) -> None:

@@ -9,7 +9,7 @@ from ledger.records.field_values import time_ms
 from ledger.records.handling import handling_level, is_weaker, keep_mark, list_stated_parts
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
-from ledger.records.qualifiers import AS_WRITTEN
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, store_qualifiers, with_qualifiers
 from ledger.records.seized_items import without_calculated_mass
 from node.app.forms.substances import known_substance, own_code
 from node.app.merging.three_way import ThreeWayMerge
@@ -171,9 +171,10 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
         lines = [line for line in str(fields.pop("narrative", "")).split("\n") if not is_kept_line(line)]
         lines += filter(is_kept_line, str(row.fields.get("narrative", "")).split("\n"))
         fields |= {"narrative": text} if (text := "\n".join(lines).strip()) else {}
-    drugs, old_drugs = fields.get("items"), facts.imported.get("items")
+    drugs, old_drugs = with_qualifiers(fields).get("items"), with_qualifiers(facts.imported).get("items")
     if isinstance(drugs, list) and isinstance(old_drugs, list):
-        parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")} | {"mass_g", "mass_from"}
+        parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")}
+        parts |= {"mass_g", "mass_from", QUALIFIERS}
         drug_columns = {
             known_substance(source.value) or own_code(source.value)
             for source in sources
@@ -191,6 +192,7 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
         if any(drug not in drugs for drug in items):
             fields["items"] = [*items, *new_drugs]
             fields.pop("items" + AS_WRITTEN, None)  # the words are by position, which may have changed
+            store_qualifiers(fields)
     return row._replace(fields=fields)
 
 

@@ -9,8 +9,9 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
-from ledger.records.qualifiers import AS_WRITTEN
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS
 from ledger.search.language.folding import fold
+from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.amounts import multiplied
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
@@ -67,6 +68,7 @@ class FieldPlan:
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
     factor: int = 1  # by which the name of its column says to multiply, as «тыс. шт.» does
     ends_with_birth: bool = False  # its last column says when the persons in the others were born
+    qualifiers: tuple[str, ...] = ()  # that the name of its column gives each amount, as «Вес брутто» does
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
@@ -117,6 +119,8 @@ def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: C
     is_converted = bool(indexes) if is_date else len(indexes) == 1 and bool(source.values)
     if is_converted and head + AS_WRITTEN in type_schema(type_name)["properties"]:
         plan.original_field = head + AS_WRITTEN + bracket + rest
+    if head == "items" and rest.endswith("].amount") and source.columns:
+        plan.qualifiers = split_amount_qualifiers(source.columns[0]).qualifiers
     if source.grams:
         plan.grams = plan_field(FieldSource(source.field, (source.grams,)), type_name, column_map, index_of)
     if (head, rest[:3]) == ("items", "0].") and rest[3:].isidentifier():
@@ -154,6 +158,8 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             first_item[plan.item_key] = value
         else:
             put_field(fields, plan.source.field, value)
+        if plan.qualifiers:
+            put_field(fields, plan.source.field.removesuffix("amount") + QUALIFIERS, [*plan.qualifiers])
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
     return fields

@@ -1,6 +1,7 @@
 """Kinds of words beside drugs, amounts and times are read, and what is not understood is never signed in silence."""
 
 from collections.abc import Sequence
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -12,10 +13,14 @@ from ledger.search.query import with_period
 from node.app.forms.normalize import fit, keep_words, record_filler
 from node.app.forms.parse_values import item_of
 from node.app.forms.questions import Answers, questions_of
+from node.app.tables.propose_map import likeliest
+from node.app.tables.sheet import sheet_of
+from node.app.tables.table_rows import Table
 from node.text.i18n import speaking
 from node.text.labels import describe_item, value_text
 from protocol.country import LANGUAGES
 from protocol.schema import record_problems, type_schema
+from tests.bench.wording import HALVES, read_half
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
 
 
@@ -81,6 +86,21 @@ def test_a_name_that_may_be_several_drugs_is_asked_about(name: str) -> None:
 def test_an_amount_or_a_drug_in_doubt_cannot_be_confirmed(line: str) -> None:
     with pytest.raises(UsageError):
         signed(agreeing, items=line)
+
+
+@pytest.mark.parametrize("half", HALVES)
+def test_the_wording_of_press_releases_is_read_and_never_wrongly(half: str) -> None:
+    results = [*read_half(half)]
+    assert [result for result in results if result.verdict == "wrong"] == []
+    assert sum(result.verdict == "right" for result in results) >= 99
+
+
+def test_the_name_of_a_column_qualifies_its_amounts(tmp_path: Path) -> None:
+    header = ["Дата", "Область", "Вид", "Вес брутто, г"]
+    (tmp_path / "t.csv").write_text(";".join(header) + "\n14.03.2025;Навои;opium;около 20\n", "utf-8")
+    proposal = likeliest(header, "", {})[0]
+    (row,) = Table(sheet_of(tmp_path / "t.csv", "t.csv"), proposal.map, proposal.type)
+    assert shown("items", row.fields["items"]) == "opium 20 g (approximate, gross)"
 
 
 def test_the_parts_of_an_item_keep_their_qualifiers_in_their_own_words() -> None:
