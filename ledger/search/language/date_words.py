@@ -8,7 +8,7 @@ from datetime import timedelta
 from typing import Final, NamedTuple, TypeAlias
 
 from ledger.search.language import word_kinds as kinds
-from ledger.search.language.folding import fold
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import empty_words_pattern
 
 _MONTHS: Final = (
@@ -77,8 +77,8 @@ _FILLERS: Final = re.compile(
 _LOCAL_TIME: Final = re.compile(
     r"po (?:mestnomu|tashkentskomu) vremeni|(?:ma[hx]alliy|toshkent) vaqti? bilan|(?:local|tashkent) time"
 )
-_ABOUT: Final = re.compile(rf"(?<![a-z])(?:{kinds.ABOUT})(?![a-z])\.?")
-_DAY_PART: Final = re.compile(
+_ABOUT: Final = rf"(?<![a-z])(?:{kinds.ABOUT})(?![a-z])\.?"
+_DAY_PART: Final = (
     "(?<![a-z])(?:" + "|".join(f"(?P<{part}>{words})" for part, words in kinds.DAY_PARTS.items()) + ")(?![a-z])"
 )
 _NEAR_YEAR: Final = re.compile(
@@ -91,22 +91,17 @@ _NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
 _NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
-_CLOCKS: Final = tuple(  # the first that matches counts
-    map(
-        re.compile,
-        (
-            r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
-            r"(?<![^\s,(])(?P<hour>\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(?P<minute>\d\d?) ?m(?:in[a-z]*)?(?![a-z])\.?",
-            r"soat (?P<hour>\d{1,2}) ?dan (?P<minute>\d\d?) (?:daqiqa|minut) otganda",
-            rf"(?<![^\s,(])(?P<hour>\d{{1,2}}):(?P<minute>\d\d)(?: ?(?P<half>[ap])m| ?{_HOURS}| min\.?)?(?![\d:])",
-            rf"(?<![^\s,(])(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d) ?{_HOURS}",
-            rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",
-            rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # alone, «2 часа» is a length of time
-            r"(?<!\S)soat (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",
-        ),
-    )
+_CLOCKS: Final = (  # the first that matches counts. Few commands read a time in words, so they are compiled late
+    r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
+    r"(?<![^\s,(])(?P<hour>\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(?P<minute>\d\d?) ?m(?:in[a-z]*)?(?![a-z])\.?",
+    r"soat (?P<hour>\d{1,2}) ?dan (?P<minute>\d\d?) (?:daqiqa|minut) otganda",
+    rf"(?<![^\s,(])(?P<hour>\d{{1,2}}):(?P<minute>\d\d)(?: ?(?P<half>[ap])m| ?{_HOURS}| min\.?)?(?![\d:])",
+    rf"(?<![^\s,(])(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d) ?{_HOURS}",
+    rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",
+    rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # alone, «2 часа» is a length of time
+    r"(?<!\S)soat (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",
 )
-_HOUR_OF_DAY_PART: Final = re.compile(  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
+_HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
     rf"(?:{_AT}|(?<!\S)(?!\d+ dnya))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
     rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
 )
@@ -167,7 +162,7 @@ def month_number(word: str) -> int | None:
 
 def distance_from_now(text: str) -> timedelta | None:
     """Return the offset from now that "now", "+8h", «2 часа назад» or "3 kundan keyin" means; None for other texts."""
-    words = " ".join(_ABOUT.sub(" ", fold(text[:_CHARS_MAX])).split())
+    words = " ".join(re.sub(_ABOUT, " ", fold(text[:_CHARS_MAX])).split())
     if words in _NOW:
         return timedelta()
     match = _DISTANCE.fullmatch(words)
@@ -178,12 +173,12 @@ def distance_from_now(text: str) -> timedelta | None:
 
 def says_about(text: str) -> bool:
     """Return whether the text of a time says that it is approximate, as «около 23:30» and "23:30 larda" do."""
-    return _ABOUT.search(fold(text)) is not None
+    return re.search(_ABOUT, fold(text)) is not None
 
 
 def is_day_part(text: str) -> bool:
     """Return whether a text only names a part of the day, as «рано утром» does."""
-    return _DAY_PART.fullmatch(fold(text).strip(" ,")) is not None
+    return re.fullmatch(_DAY_PART, fold(text).strip(" ,")) is not None
 
 
 def date_parts(text: str) -> list[DateParts]:
@@ -191,9 +186,9 @@ def date_parts(text: str) -> list[DateParts]:
 
     "About" and a part of the day are known only beside an hour. The numbers may be out of range.
     """
-    if len(text) > _CHARS_MAX:
+    if len(text) > _CHARS_MAX or not _may_be_date(fold(text)):
         return []
-    words, is_about = _ABOUT.subn(" at ", _LOCAL_TIME.sub(" ", fold(text)))
+    words, is_about = re.subn(_ABOUT, " at ", _LOCAL_TIME.sub(" ", fold(text)))
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)
@@ -211,9 +206,16 @@ def date_parts(text: str) -> list[DateParts]:
     return readings
 
 
+def _may_be_date(words: str) -> bool:
+    """Return whether folded words have a digit, a month, a day or noon. Most parts of a query have none."""
+    if any(map(str.isdigit, words)) or _NOON.search(words):
+        return True
+    return any(word in _MONTH_OF or word in _DAYS_AHEAD or word in _WEEKDAY_OF for word in words_of(words))
+
+
 def _is_after_midnight_of_yesterday(words: str, parts: DateParts) -> bool:
     """Return whether a text is like «вчера ночью в 2:00», which people also say of the night that has just ended."""
-    day_part = _DAY_PART.search(words)
+    day_part = re.search(_DAY_PART, words)
     if day_part is None or day_part[0] not in ("nochyu", "kechasi", "tunda", "night"):
         return False
     return parts.days_ahead == -1 and parts.month is None and (parts.clock or (0, 0))[0] < 6
@@ -229,9 +231,9 @@ def _without_fillers(words: str) -> str:
 
 def _split_clock(words: str) -> tuple[list[_Clock] | None, str]:
     """Return each time of day that the words may give, or None if they give none, and the words for the day."""
-    day_part = _DAY_PART.search(words)
+    day_part = re.search(_DAY_PART, words)
     patterns = (*_CLOCKS, _HOUR_OF_DAY_PART) if day_part else _CLOCKS
-    match = next(filter(None, (pattern.search(words) for pattern in patterns)), None)
+    match = next(filter(None, (re.search(pattern, words) for pattern in patterns)), None)
     if match is None:
         rest = _without_fillers(words)
         last = _LAST_CLOCK.search(rest)
@@ -240,7 +242,7 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str]:
     hour, minute = int(match["hour"]), groups.get("minute")
     if groups.get("half") and hour <= 12:
         hours = [hour % 12 + 12 * (groups["half"] == "p")]
-    elif day_part := _DAY_PART.search(rest):
+    elif day_part := re.search(_DAY_PART, rest):
         rest = _without(day_part)
         # «12:30 ночи» is 00:30, but «12 ночи» may begin or end its day.
         candidates = (hour, (hour + 12) % 24) if 0 < hour < 12 + bool(int(minute or 0)) else (hour,)
@@ -268,10 +270,16 @@ def _read_day(words: str, years_ahead: int | None, *, has_clock: bool) -> list[D
     rest = " ".join(word for word in words.split() if word not in _DAYS_AHEAD and word not in _WEEKDAY_OF)
     if not rest:
         return [named] if years_ahead is None else []
+    return _read_calendar_day(rest, named, years_ahead, has_clock=has_clock)
+
+
+def _read_calendar_day(words: str, named: DateParts, years_ahead: int | None, *, has_clock: bool) -> list[DateParts]:
+    """Return each way to read the words as a day or a month. `named` has what other words say of that day."""
     readings = []
     for pattern in (*_DAYS, _SHORT_DAY, *_SLASHED_DAYS) if has_clock else _DAYS:
-        match = pattern.fullmatch(rest)
-        year, name, day = (match.groupdict().get(part) or "" if match else "" for part in ("year", "month", "day"))
+        if (match := pattern.fullmatch(words)) is None:
+            continue
+        year, name, day = (match.groupdict().get(part) or "" for part in ("year", "month", "day"))
         month = int(name) if name.isdecimal() else _MONTH_OF.get(name)
         if not month or (year and years_ahead is not None):
             continue

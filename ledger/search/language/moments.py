@@ -160,7 +160,7 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
     """
     hour, minute = parts.clock or (0, 0)
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
-    today, times = now.replace(hour=0, minute=0), []
+    times = []
     for offset in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
         with suppress(ValueError, OverflowError):  # such as 29 February
             candidate = now.replace(hour=hour, minute=minute)
@@ -176,9 +176,14 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
     if not times:
         return ""
     nearest = min(times, key=lambda candidate: abs(candidate - now))
-    if parts.weekday not in (None, nearest.weekday()) or parts.days_ahead not in (None, (nearest - today).days):
-        return ""  # the text names its day twice, and differently
+    if not _agrees_with_words(parts, nearest.date(), now.date()):
+        return ""
     return nearest.isoformat() if parts.clock else nearest.date().isoformat()
+
+
+def _agrees_with_words(parts: DateParts, day: date, today: date) -> bool:
+    """Return whether a day is the weekday, or the "yesterday", that its text also calls it."""
+    return parts.weekday in (None, day.weekday()) and parts.days_ahead in (None, (day - today).days)
 
 
 def moments(text: str) -> list[str]:

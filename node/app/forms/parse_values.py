@@ -39,6 +39,7 @@ from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of
 from node.app.forms.past_dates import possible_date
 from node.app.forms.substances import (
     STRENGTHS,
+    NamedDrug,
     judge_drug,
     read_drug,
     resembles_a_drug,
@@ -186,18 +187,26 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     ]
     named_strays = [word for word in strays if not _is_unit(word)] or strays  # in "5 xyz g", the unit is not at fault
     accept_reading(WordReading(name, tuple(named_strays)), "item", line)
-    counted: list[str] = [form for form in COUNTED if form in drug.value.forms]
     if unit.code == PIECES:
-        if not drug.value.forms and (usual := counted_form(drug.value.code or "", name)):
-            counted = [usual]
-        code = counted[0] if len(counted) == 1 else _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
-    elif (
-        not unit.code and counted == ["tablet"] and digits.isdecimal() and not unknown_unit
-    ):  # "1200 tramadol tabletka"
+        code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
+    elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value):
         code = "tablet"
     else:
         code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
     return unit._replace(code=code), name
+
+
+def _find_counted_unit(drug: NamedDrug, name: str) -> str:
+    """Return what «шт.» counts by the forms in a drug's name, or else by its only usual form; "" if that is unclear."""
+    if not drug.forms:
+        return counted_form(drug.code or "", name)
+    counted = [form for form in COUNTED if form in drug.forms]
+    return counted[0] if len(counted) == 1 else ""
+
+
+def _counts_tablets(digits: str, drug: NamedDrug) -> bool:
+    """Return whether a number without a unit counts tablets, as in "1200 tramadol tabletka"."""
+    return digits.isdecimal() and [form for form in COUNTED if form in drug.forms] == ["tablet"]
 
 
 def substance_written(

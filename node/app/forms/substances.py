@@ -80,14 +80,19 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
     bracketed = _BRACKETED.fullmatch(name)
     if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):
         return reading
+    return _read_with_remark(bracketed, words, reading.value.forms)
+
+
+def _read_with_remark(bracketed: re.Match[str], words: Sequence[str], forms: tuple[str, ...]) -> WordReading[NamedDrug]:
+    """Read a name with a bracket, of which one side may be a listed drug and the other a remark."""
     outer, inner = (_read_words(_WORD.findall(part)) for part in bracketed.groups())
     codes = {outer.value.code, inner.value.code} - {None, "other"}
     main, remark = (outer, inner) if outer.value.code in codes else (inner, outer)
     is_longer_name = main is inner and fold(bracketed[1].strip()).endswith(fold(bracketed[2].strip()))
     is_longer_name = is_longer_name or _may_name_another(remark.unused, bracketed[1] if main is outer else bracketed[2])
     if len(codes) != 1 or is_longer_name or judge(main.unused, "drug") != "ignore":
-        return WordReading(NamedDrug(None, reading.value.forms), tuple(word for word in words if not form_of(word)))
-    return WordReading(NamedDrug(codes.pop(), reading.value.forms, is_remark=True), remark.unused)
+        return WordReading(NamedDrug(None, forms), tuple(word for word in words if not form_of(word)))
+    return WordReading(NamedDrug(codes.pop(), forms, is_remark=True), remark.unused)
 
 
 def _may_name_another(remark: Sequence[str], name: str) -> bool:
@@ -114,11 +119,18 @@ def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
     forms = [*filter(None, map(form_of, others))] or [*filter(None, map(form_of, words))]
     if len(codes) != 1:
         codes, unused = [], [word for word in words if not form_of(word)]
-    elif unused and unused[-1] in STRENGTHS and codes[0] not in NEVER_IN_TABLETS:  # «Трамадол-225»
-        unused.pop()
-    if codes and codes[0] not in _FROM_PLANTS:  # «синтетический наркотик мефедрон» is no other drug
-        unused = [word for word in unused if _product_of(word) != "synthetic"]
+    else:
+        unused = _without_restating_words(unused, codes[0])
     return WordReading(NamedDrug(codes[0] if codes else None, tuple(dict.fromkeys(forms))), tuple(unused))
+
+
+def _without_restating_words(unused: list[str], code: str) -> list[str]:
+    """Return the unused words of a name, apart from those that make no other drug of this one."""
+    if unused and unused[-1] in STRENGTHS and code not in NEVER_IN_TABLETS:  # «Трамадол-225»
+        unused = unused[:-1]
+    if code not in _FROM_PLANTS:  # «синтетический наркотик мефедрон»
+        unused = [word for word in unused if _product_of(word) != "synthetic"]
+    return unused
 
 
 def _find_whole_name(words: Sequence[str], others: Sequence[str]) -> tuple[str, list[str]] | None:

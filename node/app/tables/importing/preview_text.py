@@ -190,7 +190,7 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
     cell_warnings = {
         errors: preview.error_cells,
         merged: preview.merged_cells,
-        _("not understood, and kept as written in the record's text, by line: {cells}"): preview.kept_values,
+        _("qualified or not understood, and kept as written in the record, by line: {cells}"): preview.kept_values,
         _('texts with "?" in place of a letter, by line: {cells}'): preview.lost_letters,
     }
     yield from (Notice(text.format(cells=_cells_text(cells))) for text, cells in cell_warnings.items() if cells.count)
