@@ -10,10 +10,11 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final
 
-from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from protocol.codec import Value
 
 AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the words given for another one's codes
+_ITEMS: Final = "items"
+_ITEM_WORDS: Final = _ITEMS + AS_WRITTEN
 QUALIFIED_PARTS: Final = {"suspected": "substance", "approximate": "amount", "gross": "amount"}  # of a seized item
 QUALIFIERS: Final = "qualifiers"  # the member that lists them in an item that is shown or edited; never signed
 QUALIFIED_TIMES: Final = ("seized_at", "activity_at", "at")
@@ -43,7 +44,7 @@ def in_order(qualifiers: Iterable[Value]) -> list[str]:
 
 def qualifiers_of_item(fields: Mapping[str, Value], index: int) -> list[str]:
     """Return the qualifiers of one item of a record."""
-    all_words = fields.get(ITEM_WORDS)
+    all_words = fields.get(_ITEM_WORDS)
     words = all_words[index] if isinstance(all_words, list) and index < len(all_words) else None
     if not isinstance(words, dict):
         return []
@@ -67,9 +68,9 @@ def add_qualifiers(item: dict[str, Value], qualifiers: Collection[str]) -> dict[
 
 def with_qualifiers(fields: Mapping[str, Value]) -> dict[str, Value]:
     """Return a record's fields for showing or editing: an item lists its qualifiers, and a time ends with its own."""
-    shown, items = dict(fields), fields.get(ITEMS)
-    if isinstance(items, list) and ITEM_WORDS in fields:
-        shown[ITEMS] = [
+    shown, items = dict(fields), fields.get(_ITEMS)
+    if isinstance(items, list) and _ITEM_WORDS in fields:
+        shown[_ITEMS] = [
             add_qualifiers(dict(item), qualifiers_of_item(fields, index)) if isinstance(item, dict) else item
             for index, item in enumerate(items)
         ]
@@ -87,11 +88,11 @@ def store_qualifiers(fields: dict[str, Value]) -> dict[str, Value]:
         if qualifiers:
             fields[name] = time
             fields[name + AS_WRITTEN] = tagged(str(fields.get(name + AS_WRITTEN) or time), qualifiers)
-    items, old_words = fields.get(ITEMS), fields.get(ITEM_WORDS)
+    items, old_words = fields.get(_ITEMS), fields.get(_ITEM_WORDS)
     if isinstance(items, list) and any(map(listed_qualifiers, items)):
         padded = [*(old_words if isinstance(old_words, list) else ()), *[None] * len(items)]
-        fields[ITEM_WORDS] = [*map(_tag_item_words, items, padded)]
-        fields[ITEMS] = [*map(_without_qualifiers, items)]
+        fields[_ITEM_WORDS] = [*map(_tag_item_words, items, padded)]
+        fields[_ITEMS] = [*map(_without_qualifiers, items)]
     return fields
 
 
@@ -112,5 +113,5 @@ def _without_qualifiers(item: Value) -> Value:
 def list_requalified(before: Mapping[str, Value], after: Mapping[str, Value]) -> list[str]:
     """Return the fields that keep their value from one version of a record to another, but not their qualifiers."""
     shown_before, shown_after = with_qualifiers(before), with_qualifiers(after)
-    kept = [name for name in (ITEMS, *QUALIFIED_TIMES) if before.get(name) == after.get(name)]
+    kept = [name for name in (_ITEMS, *QUALIFIED_TIMES) if before.get(name) == after.get(name)]
     return [name for name in kept if shown_before.get(name) != shown_after.get(name)]

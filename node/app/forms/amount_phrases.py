@@ -83,7 +83,7 @@ def is_per_package(text: str) -> bool:
 def _with_digits(text: str) -> str:
     """Write the number in «два килограмма» in digits, unless the text has another."""
     numbers = [] if any(map(str.isdigit, text)) else _find("number word", text)
-    if len(numbers) != 1 or not read_unit(tuple(numbers[0].after[:2])).value.code:
+    if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
         return text
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
 
@@ -94,8 +94,7 @@ def _without_gross_beside_net(text: str) -> str:
     if not net_labels or len(gross_labels) != 1:
         return text
     first_label = min(net_labels[0], gross_labels[0])
-    labels_follow = any(word[0].isdigit() for word in first_label.before[-2:])
-    rest = _cut(text, _find("mass, then gross" if labels_follow else "gross, then its mass", text))
+    rest = _cut(text, _find("mass, then gross" if _follows_amount(first_label) else "gross, then its mass", text))
     return rest if any(map(str.isdigit, rest)) and _find("net label", rest) else text
 
 
@@ -128,13 +127,19 @@ def _has_total(packages: _Phrase) -> bool:
     following = [word for word in after if word != "of"]
     if _unit_of_amount(following) and not is_inside:
         return False
-    if _unit_of_amount(before[-2:]) and before[-1].isalpha():
+    if _follows_amount(packages):
         return False
     tokens = [*before, *after]
     units = {_unit_of_amount(tokens[index : index + 3]) for index in range(len(tokens))} - {""}
     if units & {"tablet", PIECES}:  # «2 пачки трамадола 20 таблеток» may be 40
         return is_inside or not _TOTAL_MARKS.isdisjoint(tokens)
     return bool(units)
+
+
+def _follows_amount(phrase: _Phrase) -> bool:
+    """Return whether a number and its unit stand directly before a phrase."""
+    *_earlier, number, unit = "_", "_", *phrase.before
+    return bool(_unit_of_amount([number, unit]))
 
 
 def _unit_of_amount(tokens: Sequence[str]) -> str:
