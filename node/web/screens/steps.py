@@ -116,11 +116,12 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
 
     Every action of a form that follows a schema passes all of these on, so that no answer is dropped.
     """
-    return {
-        question.name: _read_field(call, question)
-        for question in step_questions(type_name, step)
-        if call.field(question.name) or (question.needed and kind_of(type_name, question.name, step) != "filled")
-    }
+    fields: dict[str, Value] = {}
+    for question in step_questions(type_name, step):
+        is_required = question.needed and kind_of(type_name, question.name, step) != "filled"
+        if is_required or call.field(question.name):
+            fields[question.name] = _read_field(call, question)
+    return fields
 
 
 def _read_field(call: PageCall, question: Question) -> str:
