@@ -30,6 +30,7 @@ from ledger.search.language.sounds import respellings, spell_hard_signs
 
 _YO_OR_YE: Final = re.compile("y[oe]")  # ё and е are one letter
 _INITIAL: Final = re.compile(r"(?<![^\W\d_])(?:[^\W\d_]|Sh|Ch|Kh|Zh|Y[aoue])(?![^\W\d_])")
+_ALIKE_INITIALS: Final = ("aou", "hxkqg", "eiy", "jdz", "vw")  # Алим is Olim, and Джамшид is Jamshid
 _CACHED_PERSONS_MAX: Final = 64  # the records of one person repeat a few names, which are slow to read
 _PARTIAL_WORDS_MAX: Final = 3  # of a text that may be a part of a name
 
@@ -216,8 +217,8 @@ def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVe
 
 def _may_begin(word: str, initial: str) -> bool:
     """Return whether a given name, which may be unknown, can have this initial in some spelling."""
-    groups = ("aou", "hxkqg", "eiy", "jdz", "vw")
-    return not word or word[0] == initial[0] or any(word[0] in group and initial[0] in group for group in groups)
+    letters = next((group for group in _ALIKE_INITIALS if initial[0] in group), initial[0])
+    return not word or word[0] in letters
 
 
 def _is_among(word: str, others: Sequence[str]) -> bool:
