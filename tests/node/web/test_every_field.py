@@ -102,7 +102,8 @@ def test_every_part_of_every_field_is_set_and_corrected(
     window.send("/purpose", {"why": "case 7", ":back": address})
     screen = window.get(f"{address}/correct")
     assert "nothing was changed" in window.post(f"{address}/correct", form_inputs(screen)).json["dialog"]
-    window.send(f"{address}/correct", fill_in(type_name, screen, 1, seizures) | {"handling.codes": []})
+    unmarked = fill_in(type_name, screen, 1, seizures) | {"handling.codes": []}
+    window.send(f"{address}/correct", unmarked, press=["Yes"])  # to "Lower the mark?"
     corrected = show()
     unchanged = {path for path in paths if value_at(corrected, path) == value_at(written, path)}
     assert unchanged == {*STEP_FIELDS, "links.to", "links.relation", *(["kind"] if type_name == "alert" else [])}
