@@ -38,6 +38,7 @@ NO_SHARED_RULES = {
     "6.8": "an example",
     "6.9": "a summary of other sections",
     "10.2.1": "which records a program shows for a name; it changes no slot and no figure",
+    "10.2.2": "how a program shows a value; it changes no slot and no total",
     "11.5": "what a program shows of an asset; it changes no slot",
     "20": "it introduces its subsections",
     "21": "it introduces its subsections",

@@ -4,6 +4,7 @@ import re
 from typing import Final
 
 from ledger.records.imported import IMPORT_FIELDS
+from ledger.search.language.selectors import plates
 from protocol.codec import Value
 
 ID_DIGITS: Final = 64
@@ -27,7 +28,13 @@ def find_ids(value: Value) -> list[str]:
             values += part
         elif isinstance(part, dict):
             values += [element for name, element in part.items() if name not in _HASH_FIELDS]
-    return [id_ for digits in _ID_IN_TEXT.findall("\n".join(texts)) for id_ in _list_without_endings(digits)]
+    words = [digits for digits in _ID_IN_TEXT.findall("\n".join(texts)) if not _is_plate(digits)]
+    return [id_ for digits in words for id_ in _list_without_endings(digits)]
+
+
+def _is_plate(digits: str) -> bool:
+    """Return whether hexadecimal digits are a plate, as "01A777BC" is. No output shows an id in capitals."""
+    return digits.isupper() and plates(digits) == [digits]
 
 
 def _list_without_endings(digits: str) -> list[str]:

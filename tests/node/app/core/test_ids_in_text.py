@@ -24,3 +24,7 @@ def test_id_is_found_with_an_ending_even_if_that_begins_with_hexadecimal_digits(
 
 def test_longer_number_is_not_taken_for_the_id_with_which_it_begins():
     assert find_ids("640602012 " + "1" * 65) == ["640602012"]
+
+
+def test_plate_of_hexadecimal_digits_is_no_id():
+    assert find_ids({"vehicles": ["01A777BC"], "narrative": "01B204CA, see 01a777b"}) == ["01a777b"]

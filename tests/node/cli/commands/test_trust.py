@@ -280,7 +280,7 @@ def test_authority_at_an_entry_is_what_its_writer_could_know(network: Network) -
     assert [act["note"].split(" key ")[0] for act in after["missed"]] == ["revokes"]
     assert (before["acts_not_known"], after["acts_not_known"]) == (2, 1)
     text = network.text("--home", "scc", "authority", "--at", later[:10])
-    assert "did not know" in text
+    assert "does not show that its author knew" in text
     status, out, _ = network.shell.here("--home", "scc", "authority", "--at", "00" * 8, "--json")
     assert (status, out) == (1, "")
 
