@@ -17,7 +17,7 @@ TYPED = {
     "agency": ("scc", "mia"), "time": ("14.03.2025 22:40", "15.03.2025 21:10"), "date": ("2019-05-17", "2020-06-18"),
     "region": ("Buxoro", "Andijon"), "country": ("Tajikistan", "Kazakhstan"), "amount": ("250", "260"),
     "phone": ("90 123 45 67", "91 765 43 21"), "plate": ("01 A 777 BC", "30 K 923 EN"), "count": ("0", "50"),
-    "position": ("38.41, 67.96", "Denov"), "radius_m": ("2000", "3000"), "counts": ("cars 40", "cars 41"),
+    "position": ("39.77, 64.42", "Asaka"), "radius_m": ("2000", "3000"), "counts": ("cars 40", "cars 41"),
     "valid_until": ("+5h", "+6h"),
     "window.to": ("+3h", "+4h"), "window.from": ("+1h", "+2h"), "period.to": ("16.03.2025 08:00", "17.03.2025 08:00"),
     "imei": ("490154203237518", "356938035643809"), "imsi": ("434051234567890", "434071234567890"),
