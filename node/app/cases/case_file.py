@@ -28,7 +28,7 @@ from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
 from node.text.i18n import _
-from node.text.labels import describe_item, step_label, value_text
+from node.text.labels import describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 
@@ -184,9 +184,10 @@ def _count_once(seizures: Sequence[StateRow]) -> list[StateRow]:
 def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:
     """Return the total of each drug as text."""
     lines = []
-    for total in sorted(add_up_drugs(seizure["fields"].get("items") for seizure in seizures)):
+    for total in sorted(add_up_drugs(seizure["fields"] for seizure in seizures)):
         amount, unit = total.for_reader()
-        lines.append(describe_item({"substance": total.substance, "amount": amount, "unit": unit}))
+        text = describe_item({"substance": total.substance, "amount": amount, "unit": unit})
+        lines.append(text + qualifiers_text(total.qualifiers))
     return lines
 
 

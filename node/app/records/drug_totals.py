@@ -1,10 +1,11 @@
 """Adds up the seized items of some records by drug, for the preview of an import and for a case."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import Final, NamedTuple
 
 from ledger.records.field_values import decimal
+from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import mass_of
 from protocol.codec import Value
 
@@ -18,6 +19,7 @@ class DrugTotal(NamedTuple):
     unit: str
     amount: Decimal
     item_count: int
+    qualifiers: tuple[str, ...] = ()  # what is only suspected, or weighed gross, is added up apart
 
     def for_reader(self) -> tuple[str, str]:
         """Return the exact amount as text, and its unit. From 1,000 g on, that is the kilogram."""
@@ -26,18 +28,20 @@ class DrugTotal(NamedTuple):
         return f"{self.amount.normalize():f}", self.unit
 
 
-def add_up_drugs(item_lists: Iterable[Value]) -> list[DrugTotal]:
-    """Return the totals of the `items` fields of seizures, in the order in which each drug and unit first occurs.
+def add_up_drugs(seizures: Iterable[Mapping[str, Value]]) -> list[DrugTotal]:
+    """Return the totals of the items in the fields of seizures, in the order in which each drug and unit first occurs.
 
     What is not a list of maps is skipped, and an amount that is not a number counts as nothing.
     """
-    totals: dict[tuple[str, str], tuple[Decimal, int]] = {}
-    for items in item_lists:
+    totals: dict[tuple[str, str, tuple[str, ...]], tuple[Decimal, int]] = {}
+    for fields in seizures:
+        items = with_qualifiers(fields).get("items")
         for drug in items if isinstance(items, list) else ():
             if isinstance(drug, dict):
                 grams = decimal(mass_of(drug))
-                key = str(drug.get("substance")), "g" if grams is not None else str(drug.get("unit"))
+                unit = "g" if grams is not None else str(drug.get("unit"))
+                key = str(drug.get("substance")), unit, tuple(listed_qualifiers(drug))
                 amount = grams if grams is not None else decimal(drug.get("amount"))
                 total, count = totals.get(key, (Decimal(), 0))
                 totals[key] = total + (amount or 0), count + 1
-    return [DrugTotal(*key, *total) for key, total in totals.items()]
+    return [DrugTotal(name, unit, *total, qualifiers) for (name, unit, qualifiers), total in totals.items()]

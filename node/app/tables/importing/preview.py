@@ -267,14 +267,14 @@ def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugTotal, ...], int]:
     """Return the sums by drug of the new rows, and how many of them have no known region."""
     unknown_regions = 0
 
-    def item_lists() -> Iterator[Value]:
+    def list_seizures() -> Iterator[Mapping[str, Value]]:
         nonlocal unknown_regions
         for new in plan.new_rows() if plan.options.type in ("seizure", None) else ():
             unknown_regions += new.row.fields.get("region") == UNKNOWN_REGION
             if new.row.type == "seizure":
-                yield new.row.fields["items"]
+                yield new.row.fields
 
-    sums = sorted(add_up_drugs(item_lists()), key=lambda total: (total.unit != "g", -total.amount))
+    sums = sorted(add_up_drugs(list_seizures()), key=lambda total: (total.unit != "g", -total.amount))
     return tuple(sums), unknown_regions
 
 

@@ -20,7 +20,7 @@ from node.app.tables.rows.row_kinds import RowKind
 from node.text.field_lines import lines_of
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _, language, noted
-from node.text.labels import amount_text, code_label, is_bookkeeping, label, page_lines, type_label
+from node.text.labels import amount_text, code_label, is_bookkeeping, label, page_lines, qualifiers_text, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -128,7 +128,8 @@ def _shortened(text: str, chars_max: int) -> str:
 
 
 def _sum_text(total: DrugTotal) -> str:
-    return f"{substance_name(total.substance, language())} {amount_text(*total.for_reader())} ({total.item_count})"
+    amount = amount_text(*total.for_reader()) + qualifiers_text(total.qualifiers)
+    return f"{substance_name(total.substance, language())} {amount} ({total.item_count})"
 
 
 def _encoding_name(encoding: str) -> str:
