@@ -131,10 +131,7 @@ def test_a_lost_key_is_found_at_any_depth() -> None:
     assert [*find_lost_keys(then, today)] == ["/rows/a/gone/by", "/rows/b/tags", "/total"]
 
 
-_IN_CI = ("70a128e7", RELEASES[-1])
-
-
-@pytest.mark.parametrize("commit", [pytest.param(c, marks=pytest.mark.ci) if c in _IN_CI else c for c in RELEASES])
+@pytest.mark.parametrize("commit", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.ci)])
 def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     release = released_program(tmp_path_factory.getbasetemp(), commit)
     ids = run(release, tmp_path, WRITE, "sealing" if commit != RELEASES[0] else "plain")

@@ -310,7 +310,12 @@ def list_undoable_work(town):
     ("commands", "protection"),
     [
         pytest.param(QUICK, "kept from the addressee", id="quick"),
-        *(pytest.param(CASES, name, id=name, marks=[pytest.mark.slow, pytest.mark.ci]) for name in PROTECTIONS),
+        *(
+            pytest.param(CASES, name, id=name, marks=[pytest.mark.slow, pytest.mark.ci])
+            for name in PROTECTIONS
+            if name != "told"
+        ),
+        pytest.param(CASES, "told", id="told", marks=pytest.mark.slow),  # it takes longer than the others together
     ],
 )
 def test_a_careless_write_is_refused_or_reaches_its_addressee_and_no_outsider(town, commands, protection):
