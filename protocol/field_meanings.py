@@ -10,11 +10,13 @@ an object without `holds` is judged by its parts. Three more keywords declare th
 | `tie`              | how the person or thing relates to the record on a chart, if not by the field's name |
 | `matched: true`    | a desk compares its values with those of other agencies (SPEC.md 20.3)               |
 | `looked_up: false` | its values are not looked up before the record is signed                             |
+
+A type's `never_matched` names the values, such as the role of a witness, that keep a whole record from the desks.
 """
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
@@ -73,7 +75,7 @@ class FieldText(NamedTuple):
     text: str
 
 
-@cache
+@lru_cache(maxsize=512)  # a peer's records may name any number of unknown types
 def field_meanings(type_name: str, step: str = "") -> Mapping[str, FieldMeaning]:
     """Return the fields of a type, or of one of its steps, by path. An unknown type or step has none."""
     if step:
