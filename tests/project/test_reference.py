@@ -65,7 +65,8 @@ def test_common_arguments_and_fields_are_described_once() -> None:
     commands, types = ((DOCS / name).read_text("utf-8") for name in ("reference.md", "record-types.md"))
     for option, meaning in (("--json", "print JSON\n"), ("--clock-is-right", "sign with")):
         assert commands.count(f"\n- `{option}`: {meaning}") == 1
-        assert f"[{option}]" in commands, "usage lines still show who accepts it"
+    assert "[--clock-is-right]" in commands, "usage lines still show who accepts it"
+    assert "which only these commands lack: `completion`, `help`, `metrics`, `run`." in " ".join(commands.split())
     for field in ("handling.tlp", "import_key"):
         assert types.count(f"\n- `{field}`: ") == 1
 

@@ -75,6 +75,7 @@ EXIT_STATUSES: Final = {
 _USAGE_WIDTH: Final = 72  # man indents it by 7 columns
 _PARAGRAPH_WIDTH: Final = 120
 _COMMON_USES_MIN: Final = 3  # an argument that so many commands share is described once, for all of them
+_JSON_OPTION = "--json"
 _SIGNING = "[SIGNING]"
 _SIGNING_OPTIONS = ("[--key FILE]", "[--passphrase-fd N]", "[--clock-is-right]")
 _COMMANDS_NAMED_MAX: Final = 15  # if more share it, they are not named; their usage lines show it
@@ -152,7 +153,7 @@ def _overview() -> Iterator[Block]:
     )
     yield Paragraph(
         "The usage lines below show what a script must give. At a terminal, many commands ask for what is missing. "
-        "Options cannot be abbreviated. Every command accepts `--help`. `hamkor types` lists the record types."
+        "Options cannot be abbreviated. Every command accepts `--help`."
     )
     yield Heading(2, "Options")
     yield Terms([_argument_row(action) for action in _arguments(build_parser(whole=False))])
@@ -161,10 +162,12 @@ def _overview() -> Iterator[Block]:
 def _commands() -> Iterator[Block]:
     parsers = {name: _subcommands(build_parser([name], whole=False))[name] for name in sorted(COMMANDS)}
     common = _common_arguments([parser for top in parsers.values() for parser in _with_subcommands(top)])
+    without_json = _name_commands_without_json(parsers)
     yield Heading(2, "Common arguments")
     yield Paragraph(
         "Several commands share these arguments. A command's usage line shows which of them it accepts, and its "
-        f"section describes only the others. `{_SIGNING}` stands for `{' '.join(_SIGNING_OPTIONS)}`."
+        f"section describes only the others. `{_SIGNING}` stands for `{' '.join(_SIGNING_OPTIONS)}`. "
+        f"Usage lines leave out `{_JSON_OPTION}`, which only these commands lack: {without_json}."
     )
     meanings = Counter(name for name, _meaning in common)
     rows = [
@@ -180,10 +183,21 @@ def _commands() -> Iterator[Block]:
             yield Paragraph(" ".join((parser.description or "").split()))
             if parser is top and COMMANDS[name].main_way:
                 yield Paragraph(f"See also `hamkor {COMMANDS[name].main_way}`.")
-            yield Code(usage(parser))
+            if not _subcommands(parser) or _has_own_arguments(parser):  # or the headings below say as much
+                yield Code(usage(parser))
             if own_rows := [row for row in _described_arguments(parser) if row not in common]:
                 yield Terms(own_rows)
             yield from _examples(parser)
+
+
+def _has_own_arguments(parser: argparse.ArgumentParser) -> bool:
+    return any(_spelling(action) != _JSON_OPTION for action in _arguments(parser))
+
+
+def _name_commands_without_json(parsers: Mapping[str, argparse.ArgumentParser]) -> str:
+    commands = [parser for top in parsers.values() for parser in _with_subcommands(top) if not _subcommands(parser)]
+    lacking = [parser for parser in commands if _JSON_OPTION not in map(_spelling, _arguments(parser))]
+    return ", ".join(f"`{parser.prog.removeprefix('hamkor ')}`" for parser in lacking)
 
 
 def _common_arguments(parsers: Sequence[argparse.ArgumentParser]) -> dict[Row, list[str]]:
@@ -205,6 +219,9 @@ def _with_commands(meaning: str, commands: Sequence[str]) -> str:
 
 def _examples(parser: argparse.ArgumentParser) -> Iterator[Block]:
     label, _colon, examples = (parser.epilog or "").partition(": ")
+    is_subcommand = parser.prog.count(" ") > 1
+    if is_subcommand and examples in (parser.prog, f"{parser.prog} FIELD=VALUE"):  # it only repeats the usage line
+        return
     if label in ("example", "examples"):
         yield Examples(re.split("; (?=hamkor )", examples))
 
@@ -241,6 +258,7 @@ def usage(parser: argparse.ArgumentParser) -> str:
         if action is alternatives[0]:
             text = " | ".join(map(_spelling, alternatives))
             parts.append(f"({text})" if group.required else f"[{text}]")
+    parts = [part for part in parts if part != f"[{_JSON_OPTION}]"]
     if set(_SIGNING_OPTIONS) <= set(parts):
         parts = [*(part for part in parts if part not in _SIGNING_OPTIONS), _SIGNING]
     if subcommands := _subcommands(parser):
