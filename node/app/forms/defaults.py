@@ -97,9 +97,7 @@ def _find_recent_seizures(session: Session) -> list[SearchMatch]:
     matches: list[SearchMatch] = []
     for period in ("since:30d", "since:365d", ""):  # `find` does not sort by the time of the seizure
         found = find_all(session, FindRequest(words=f"type:seizure {owner_filter} {period}"))["hits"]
-        matches = [
-            match for match in found if not (match.get("masked") or match.get("sealed") or match.get("retracted"))
-        ]
+        matches = [match for match in found if _may_be_offered(match)]
         if len(matches) >= list_limits.OFFERED_SEIZURES:
             break
     return sorted(matches, key=_seized_ms, reverse=True)[: list_limits.OFFERED_SEIZURES]
@@ -108,6 +106,10 @@ def _find_recent_seizures(session: Session) -> list[SearchMatch]:
 def _describe_seizure(match: SearchMatch) -> str:
     """Return a seizure's line in a menu. The id and the agency tell two reports of one seizure apart."""
     return f"{match['id'][:7]} {match['author']['agency']} {event_and_writing_days(match)[0]}  {summary_text(match)}"
+
+
+def _may_be_offered(match: SearchMatch) -> bool:
+    return not (match.get("masked") or match.get("sealed") or match.get("retracted"))
 
 
 def _seized_ms(match: SearchMatch) -> int:

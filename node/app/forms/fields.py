@@ -4,7 +4,7 @@ import copy
 import json
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from functools import lru_cache
 from itertools import takewhile
@@ -138,14 +138,17 @@ def _check_depth(value: Value) -> None:
     """Raise FormatError if objects and lists are nested more deeply than any record needs."""
     level = [value]
     for _depth in range(_DEPTH_MAX):
-        level = [
-            child
-            for parent in level
-            for child in (parent.values() if isinstance(parent, dict) else parent if isinstance(parent, list) else ())
-            if isinstance(child, dict | list)
-        ]
+        children = (child for parent in level for child in _list_children(parent))
+        level = [child for child in children if isinstance(child, dict | list)]
     if level:
         raise _too_deep()
+
+
+def _list_children(value: Value) -> Iterable[Value]:
+    """Return the values of an object or the elements of a list. Any other value has none."""
+    if isinstance(value, dict):
+        return value.values()
+    return value if isinstance(value, list) else ()
 
 
 def _too_deep() -> FormatError:

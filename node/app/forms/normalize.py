@@ -273,11 +273,10 @@ def _find_original_words(original: Value, fitted: Value) -> Value:
 
 def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Value]) -> Value:
     """Return the words of a seized item that were replaced. An unlisted drug always keeps its name."""
-    words: dict[str, Value] = {
-        name: word
-        for name in _CODED
-        if name in original and (word := _find_original_words(original[name], fitted[name]))
-    }
+    words: dict[str, Value] = {}
+    for part in _CODED:
+        if part in original and (word := _find_original_words(original[part], fitted[part])):
+            words[part] = word
     name, code = original.get("substance"), fitted.get("substance")
     if isinstance(name, str) and isinstance(code, str) and name.strip() != code and code not in _listed_substances():
         words["substance"] = name.strip()
@@ -577,6 +576,27 @@ class _FitContext:
                 refuse_words_beside_time(text, now_ms)
         return possible_date(path, time, text, self.now_ms)
 
+    def _date(self, text: str, path: str) -> str:
+        """Do `text` for a date without a time."""
+        earlier = self.old_texts.get(path, "")
+        may_omit_year = self.typed and (earlier or path not in _NEED_A_YEAR)
+        now_ms = self.now_ms if may_omit_year else None
+        day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past"), earlier)
+        if day is None:
+            refuse_words_beside_time(text, now_ms)
+        return possible_date(path, day or text, text, self.now_ms)
+
+    def _code_for_words(self, vocabulary: Any, text: str, path: str) -> str | None:
+        """Return the code that a text stands for, or None. `vocabulary` is the `words` of the field's schema."""
+        if vocabulary == "substance":
+            is_own_code = self.is_export and _STORED_CODE.fullmatch(text) and not known_substance(text)
+            return None if is_own_code else substance_written(text, self.about(path), typed=self.typed, keep=self.keep)
+        if vocabulary == "form" and text:
+            return form_written(text, self.about(path))
+        if isinstance(vocabulary, Mapping):
+            return _find_code(vocabulary, text)
+        return None
+
     def text(self, schema: Schema, reference: str, text: str, path: str) -> str:
         """Return a text in the canonical form for its field, or unchanged.
 
@@ -592,19 +612,8 @@ class _FitContext:
         if path.endswith((".latitude", ".longitude")):
             return text.replace(",", ".")
         if reference == "date" and text:
-            earlier = self.old_texts.get(path, "")
-            now_ms = self.now_ms if self.typed and (earlier or path not in _NEED_A_YEAR) else None
-            day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past"), earlier)
-            if day is None:
-                refuse_words_beside_time(text, now_ms)
-            return possible_date(path, day or text, text, self.now_ms)
-        words: Any = schema.get("words")
-        code = None
-        if words == "substance" and not (self.is_export and _STORED_CODE.fullmatch(text) and not known_substance(text)):
-            code = substance_written(text, self.about(path), typed=self.typed, keep=self.keep)
-        code = form_written(text, self.about(path)) if words == "form" and text else code
-        code = _find_code(words, text) if isinstance(words, Mapping) else code
-        if code is not None:
+            return self._date(text, path)
+        if (code := self._code_for_words(schema.get("words"), text, path)) is not None:
             return code
         if allowed := schema.get("enum") or (type_names() if path == "record_type" else ()):
             codes: dict[str, str] = {code_label(path, code).casefold(): code for code in allowed}

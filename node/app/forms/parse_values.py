@@ -178,15 +178,9 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
         unknown_unit, other_words = "".join(other_words[:1]), other_words[1:]
     name = " ".join([before, *other_words]).strip(" ,;:-")
     drug = read_drug(name)
-    words_after = {part for word in other_words for part in re.findall(r"[\w'‘’ʻʼ`]+", word)}
-    is_misplaced = is_named_before and not (drug.value.code and not name_before.value.code)
-    strays = [
-        word
-        for word in meaningful_words(drug.unused, "drug")
-        if changes_meaning(word) or (is_misplaced and word in words_after) or (word in words_after and _is_unit(word))
-    ]
-    named_strays = [word for word in strays if not _is_unit(word)] or strays  # in "5 xyz g", the unit is not at fault
-    accept_reading(WordReading(name, tuple(named_strays)), "item", line)
+    needs_words_after = bool(drug.value.code) and not name_before.value.code
+    strays = _find_stray_words(drug.unused, other_words, is_named_before=is_named_before and not needs_words_after)
+    accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
     elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value):
@@ -194,6 +188,20 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     else:
         code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
     return unit._replace(code=code), name
+
+
+def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_named_before: bool) -> list[str]:
+    """Return the words that cannot be part of a drug's name, among those that reading the name left `unused`.
+
+    If the drug `is_named_before` its amount, no word after the amount belongs to the name.
+    """
+    words_after = {part for word in after_amount for part in re.findall(r"[\w'‘’ʻʼ`]+", word)}
+
+    def is_misplaced(word: str) -> bool:
+        return word in words_after and (is_named_before or _is_unit(word))
+
+    strays = [word for word in meaningful_words(unused, "drug") if changes_meaning(word) or is_misplaced(word)]
+    return [word for word in strays if not _is_unit(word)] or strays  # in "5 xyz g", the unit is not at fault
 
 
 def _find_counted_unit(drug: NamedDrug, name: str) -> str:

@@ -25,7 +25,9 @@ from protocol.field_meanings import texts_holding
 def read_dialled_digits(text: str) -> WordReading[str]:
     """Return the digits of the phone in a text, or "", and the words and signs beside it."""
     digits, unused = read_among_words(text, dialled_digits)
-    return WordReading(digits, unused or tuple(sign for sign in SIGNS if digits and sign in text))
+    if digits and not unused:
+        unused = tuple(sign for sign in SIGNS if sign in text)
+    return WordReading(digits, unused)
 
 
 def split_phone_and_words(text: str) -> tuple[str, str]:

@@ -127,7 +127,8 @@ def _find_posts(words: Sequence[str]) -> list[str]:
     """Return the border posts that are named. Beside a word for a post, a district of that name is not meant."""
     if not any(map(_POST.fullmatch, words)):
         return []
-    return [name for word in words if word for name in concepts(["post", word]) if name.endswith("posti")]
+    names = (name for word in words if word for name in concepts(["post", word]))
+    return [name for name in names if name.endswith("posti")]
 
 
 def _find_spelt_like(own_words: Sequence[str]) -> list[str]:

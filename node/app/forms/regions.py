@@ -59,11 +59,18 @@ def _regions_of(name: PlaceName) -> set[str]:
 def is_abroad(place: str) -> bool:
     """Return whether a text names a foreign town or province, or is just the name of another country."""
     words = words_of(fold(place))
-    return any(
-        name[:2].isupper() and name[:2] != COUNTRY and ("/" in name or end - start == len(words))
-        for start, end, names in named(words)
-        for name in names
-    )
+    for start, end, concepts in named(words):
+        is_whole_text = end - start == len(words)
+        for concept in filter(_is_foreign, concepts):
+            is_town_or_province = "/" in concept
+            if is_town_or_province or is_whole_text:
+                return True
+    return False
+
+
+def _is_foreign(concept: str) -> bool:
+    """Return whether a concept of the gazetteer begins with the code of another country."""
+    return concept[:2].isupper() and concept[:2] != COUNTRY
 
 
 def parse_region(place: str, choose: Choose) -> str:

@@ -82,8 +82,11 @@ def _split_where(text: str, is_next: Callable[[str, str, str], bool]) -> list[st
 def split_people(text: str, choose: Choose) -> list[str]:
     """Split a line into people. If it may name several, ask the officer whether it does."""
 
+    def may_be_name(word: str) -> bool:
+        return word[0].isupper() or text.islower() or _has_surname([word])
+
     def name_words(piece: str) -> list[str]:
-        return [word for word in _list_words(piece) if word[0].isupper() or text.islower() or _has_surname([word])]
+        return [word for word in _list_words(piece) if may_be_name(word)]
 
     def is_next(so_far: str, separator: str, piece: str) -> bool:
         before, after = name_words(so_far), name_words(piece)
