@@ -19,6 +19,17 @@ def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
     return f"{text} ({', '.join(targets)})" if targets else text
 
 
+def request_kind(fields: Mapping[str, Value]) -> str:
+    """Return "task" or "question" for a request (`rfi`). One without a kind, or of an unknown one, is a question."""
+    return "task" if fields.get("kind") == "task" else "question"
+
+
+def named_officer(fields: Mapping[str, Value]) -> str:
+    """Return the name of the officer for whom a request is meant, or "" if it is for whole units."""
+    officer = fields.get("officer")
+    return officer if isinstance(officer, str) else ""
+
+
 def names(value: Value) -> list[str]:
     """Return the strings in a list, a single string as a list of one, or an empty list for anything else."""
     if isinstance(value, str):

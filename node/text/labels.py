@@ -74,6 +74,7 @@ LABELS: Final[Mapping[str, str]] = {
     "score": noted("score"), "script": noted("script"), "seal_no": noted("seal"), "seized_at": noted("seized on"),
     "seized_at_as_written": noted("seized on, as written"), "serial": noted("serial number"),
     "source_grade": noted("reliability of the source"), "status": noted("status"), "substance": noted("substance"),
+    "substance_as_written": noted("substance, as written"), "used_g": noted("used up, g"),
     "suspects": noted("suspects"), "synopsis": noted("synopsis"), "tags": noted("tags"), "targets": noted("targets"),
     "title": noted("title"), "tlp": noted("TLP"), "to": noted("to"), "transport": noted("carried by"),
     "unit": noted("unit"), "urgency": noted("urgency"), "valid_until": noted("valid until"),
@@ -126,6 +127,7 @@ _STEPS: Final[Mapping[str, str]] = {
     "reclaim": noted("reclaimed"),
     "recall": noted("handover withdrawn"),
     "reject": noted("handover declined"),
+    "result": noted("laboratory result"),
     "move": noted("move"),
     "service": noted("service"),
     "grade": noted("grade"),
@@ -172,6 +174,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "controlled_delivery": noted("controlled delivery"), "surveillance": noted("surveillance"),
     "search": noted("search operation"), "checkpoint": noted("road checkpoint"), "scanner": noted("scanner"),
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
+    "question": noted("question"), "task": noted("task"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
     "cancelled": noted("cancelled"), "replaced": noted("replaced"),
 }  # fmt: skip
@@ -267,7 +270,7 @@ def code_label(field: str, value: Value) -> str:
     field = field.rpartition(".")[2]
     if field == "region" and isinstance(value, str) and (value in region_codes() or value == UNKNOWN_REGION):
         return region_name(value, language())
-    if field == "net_mass_g" and isinstance(value, str):
+    if field in ("net_mass_g", "used_g") and isinstance(value, str):
         return format_amount_for_reader(value)
     if (field, value) == ("status", "closed") and language() != "en":
         return _("concluded")  # a case is not closed in the sense in which a record is

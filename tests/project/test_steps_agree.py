@@ -33,6 +33,7 @@ from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, PAST, TOSHEV
 Ids = dict[str, str]
 SAME = {"seal_no": "A1", "net_mass_g": "100"}
 LIGHTER = {"seal_no": "B7", "net_mass_g": "30"}
+RESULT = {"substance": "heroin", "net_mass_g": "95", "used_g": "5", "report_no": "X-17"}
 UNKNOWN = "ab" * 32
 WAYS_MAX = 5
 # What a way in says about itself, and not about the step: where the entry is now, and the text that is being answered.
@@ -173,6 +174,7 @@ CASES = {
     "reject one's own handover": Case(
         "evidence reject", GIVEN, {"give": "{give}", "reason": "x"}, "evidence decline {give} --reason x",
         refusal="only the receiver can decline"),
+    "report a result": Case("evidence result", TAKEN, RESULT, by="Tosheva"),
     "acknowledge a retracted alert": Case(
         "alert ack", then(ALERT, TOSHEVA, "retract", reason="wrong"), {"text": "Seen"}, "alert ack {id} text=Seen",
         **ENDED),

@@ -64,6 +64,9 @@ class RfiRow(BoardRow):
 
     question: FieldValue
     urgency: FieldValue
+    # A node of an older release leaves out the next two keys.
+    kind: NotRequired[str]  # "question" or "task"
+    officer: NotRequired[str]  # for whom it is meant, as the sender wrote it; "" if it is for the whole unit
     units: list[RfiUnit]
     amendments: list[str]  # that an answer to this text must name
     open: bool  # some unit has not answered
