@@ -852,6 +852,20 @@ def test_heads_of_unknown_keys_are_kept_for_one_peer_up_to_a_bound() -> None:
     assert dropped(wire) == []
 
 
+def test_a_node_that_hears_of_a_revocation_first_still_gets_the_last_record_that_the_officer_wrote() -> None:
+    wire, officer = Wire(), OFFICERS[0]
+    earlier = records(wire.ledgers[0], officer, 4)
+    for ledger in wire.ledgers:
+        put(ledger, (earlier,))
+    put(wire.ledgers[0], (records(wire.ledgers[0], officer, 1, "written on her last day"),))
+    last = wire.ledgers[0].heads.get(officer.public)
+    put(wire.ledgers[1], (revoke(wire.ledgers[0], officer, Place(officer.public, last.size, last.id)),))
+    wire.link()
+    wire.pump()
+    assert wire.ledgers[1].entry(last.id) == wire.ledgers[0].entry(last.id)
+    assert len(wire.roots()) == 1
+
+
 def revoke(ledger: Ledger, subject: SigningKey, last: Place) -> Run:
     """The agency says that of the log only what stands before `last` counts."""
     root = key_of(NETWORK, "mia")
