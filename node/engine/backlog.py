@@ -29,6 +29,7 @@ class BacklogEstimate:
     entries: int
     seconds: int | None
     is_linked: bool  # with a peer that has some of them
+    is_in_node_logs: bool = False  # all of them are known to be
 
 
 class PeerHolding(NamedTuple):
@@ -87,7 +88,7 @@ class Backlog:
         self._logs[key] = expected
 
     def progressed(self, peer: PublicKey, mono_ns: int) -> None:
-        """Note that a peer is sending what it was asked for."""
+        """Note that a peer is sending what it was asked for, or has only now been asked."""
         if peer in self._progress_ns:
             self._progress_ns[peer] = mono_ns
 
@@ -146,7 +147,10 @@ class Backlog:
         # A hello also counts the logs that were not compared yet, or whose certificates have not arrived.
         entries = max([in_logs, *(count for expected, count in missing if expected.holding.log is None)])
         is_linked = any(expected.holding.source in self._peers for expected, _ in missing)
-        return BacklogEstimate(entries, self._estimate_seconds(entries, mono_ns) if is_linked else None, is_linked)
+        seconds = self._estimate_seconds(entries, mono_ns) if is_linked else None
+        logs = [expected.holding.log for expected, _ in missing if expected.holding.log is not None]
+        is_in_node_logs = entries == in_logs and all(map(self._ledger.authority.is_or_was_node, logs))
+        return BacklogEstimate(entries, seconds, is_linked, is_in_node_logs)
 
     def _missing(self, mono_ns: int) -> Iterator[tuple[_Expected, int]]:
         """Yield each believed holding that goes beyond this node's ledger, with the number of missing entries."""
@@ -165,6 +169,8 @@ class Backlog:
         source = expected.holding.source
         if source not in self._progress_ns:
             return self._ledger.awaited or self._ledger.authority.is_node(source)
+        if expected.holding.log is not None and self._sync.is_postponed(expected.holding.log):
+            return True  # the source has not been asked yet
         is_finding = expected.holding.log is None and not self._sync.is_wanting(source)
         quiet_ns = mono_ns - max(expected.told_ns, self._progress_ns[source])
         return quiet_ns < (_FINDING_NS if is_finding else _STALLED_NS)

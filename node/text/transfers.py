@@ -33,6 +33,8 @@ def describe_download(coming: "IncomingEntries") -> str:
     progress = _("{count} of {all} entries received").format(
         count=coming["here"], all=coming["here"] + coming["entries"]
     )
+    if coming.get("only_node_logs"):
+        progress += "; " + _("only the nodes' own logs are missing")
     if coming["seconds"] is not None:
         return f"{progress}; " + _("the rest takes about {time}").format(time=duration_text(coming["seconds"]))
     return f"{progress}; " + (

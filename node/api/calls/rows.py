@@ -254,3 +254,4 @@ class IncomingEntries(TypedDict):
     entries: int  # still to come
     seconds: int | None  # the estimated time left
     linked: bool
+    only_node_logs: NotRequired[bool]  # people's logs are here. The answer is still incomplete
