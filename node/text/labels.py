@@ -272,7 +272,7 @@ def code_label(field: str, value: Value) -> str:
         return region_name(value, language())
     if field in ("net_mass_g", "used_g") and isinstance(value, str):
         return format_amount_for_reader(value)
-    if (field, value) == ("status", "closed") and language() != "en":
+    if (field, value) == ("status", "closed") and (language() != "en" or not shows_codes()):
         return _("concluded")  # a case is not closed in the sense in which a record is
     if field in _CODED_FIELDS and isinstance(value, str):
         return _(_CODE_LABELS.get(value, value))
@@ -371,11 +371,8 @@ def describe_set_fields(fields: Mapping[str, Value]) -> str:
     )
 
 
-def describe_tag_or_link(kind: str, name: str, *, gone: bool, titles: Mapping[str, str] | None = None) -> str:
-    """Say that a tag or link was added, or with `gone` removed.
-
-    A link's `name` is "relation:id". `titles` says, by id, what linked records are about.
-    """
+def describe_tag_or_link(kind: str, name: str, *, gone: bool) -> str:
+    """Say that a tag or link was added, or with `gone` removed. A link's `name` is "relation:id"."""
     relation, _colon, other_id = name.partition(":")
     other = other_id[:_ID_DIGITS]
     if shows_codes():
@@ -383,8 +380,6 @@ def describe_tag_or_link(kind: str, name: str, *, gone: bool, titles: Mapping[st
         return f"{kind}: {'−' if gone else '+'} {text}"
     if kind != "link":
         return (_("tag removed: {text}") if gone else _("tag added: {text}")).format(text=name)
-    if titles and titles.get(other_id):
-        other += f" «{titles[other_id]}»"
     text = _(_LINK_SENTENCES.get(relation, _LINK_SENTENCES["related"])).format(other=other)
     if relation and relation not in _LINK_SENTENCES:
         text += f" ({relation_label(relation)})"

@@ -29,6 +29,7 @@ class Notice:
     is_alarm: bool = False
     kind: NoticeKind = field(default="", kw_only=True)
     records: tuple[str, ...] = field(default=(), kw_only=True)  # the ids of the other records that it is about
+    is_detail: bool = field(default=False, kw_only=True, compare=False)  # it warns of nothing, so it may be folded away
 
     def with_advice(self) -> str:
         """Return the text followed by the command and the advice, as a terminal shows them."""

@@ -58,6 +58,7 @@ def test_case_is_opened_and_filled(officer: Officer) -> None:
 
 
 def test_question_from_the_case_is_open_until_its_answer_comes(units: Units, officer: Officer) -> None:
+    officer.open_menu()
     officer.follow("#new-rfi")
     officer.click("[name=to][value=oct]")
     officer.fill("[name=question]", "Who sold 01B204CA?")
@@ -74,11 +75,12 @@ def test_question_from_the_case_is_open_until_its_answer_comes(units: Units, off
 
 
 def test_case_is_closed_after_a_warning_and_printed(officer: Officer) -> None:
+    officer.click("#record-actions .primary", "Conclude the case")
     officer.fill("#close input", "Passed to the prosecutor")
     officer.click("#close button")
     officer.see("dialog", "E-17 has not been accepted by imt-4")
     officer.follow("dialog button", "Yes")
-    officer.see("#status", "closed")
+    officer.see("#status", "concluded")
     officer.click("#paper")
     script = "document.querySelector('#viewer iframe').contentDocument.body?.innerText ?? ''"
     until(lambda: "Outcome: Passed to the prosecutor" in officer.do("run", script), 60, "the case file")

@@ -72,7 +72,7 @@ def test_all_that_waits_is_settled_on_the_first_screen(units: Units, officer: Of
     assert "24.35 → 24.04" in officer.see("[id^=proposal]")
     officer.follow("[id^=proposal] button", "Accept")
     officer.follow("[id^=procedure] .button")
-    officer.follow("#step-ack button")
+    officer.follow("#record-actions .primary", "Acknowledge")
     officer.follow("nav [href='/']")
     officer.follow("[id^=operation] .button", "Ask oct")
     officer.follow("#writing .primary")

@@ -86,6 +86,7 @@ def test_exhibit_starts_from_the_seizure_and_is_listed_there(officer: Officer) -
 
 
 def test_new_alert_rings_and_shows_its_text_over_a_form(units: Units, officer: Officer) -> None:
+    officer.open_menu()
     officer.follow("#new-alert")
     officer.click("#all-units")
     officer.fill("[name=valid_until]", "ertaga")

@@ -46,19 +46,17 @@ async function search(words) {
 
 async function typeSeizure() {
   await arrive(() => press("F4"));
-  await see("[name=place]:focus");
-  for (const line of ["Сариосиё пости", "01 b 204 ca", "", "Saidov Rustam", "", "geroin 24,35 kg"]) {
-    if (line) await type(line);
-    await press("Enter");
-  }
+  await see("[name=items]:focus");
+  await type("geroin 24,35 kg");
+  await press("Enter");
   await see("[data-choice]:focus");
 }
 
 async function address(kind, field, text) {
   await follow(`#write [href='/new/${kind}']`);
-  await use("[name=to][value=oct]", "Space");
-  await use(`[name=${field}]`);
+  await see(`[name=${field}]:focus`);
   await type(text);
+  await use("[name=to][value=oct]", "Space");
   await follow("#writing .primary");
   await see(`h1:has-text("${text}")`);
 }
@@ -81,6 +79,12 @@ const TASKS = {
   async "write a seizure"() {
     await typeSeizure();
     await press("Enter");
+    await see(".line + .line > [name=items]:focus");
+    for (const line of ["", "Сариосиё пости", "", "01 b 204 ca", ""]) {
+      if (line) await type(line);
+      await press("Enter");
+    }
+    await type("Saidov Rustam");
     await arrive(() => press("Control+Enter"));
     await see("h1:has-text('24.35')");
     mine = new URL(page.url()).pathname;
@@ -89,6 +93,7 @@ const TASKS = {
   "a record's history": () => follow("#answers a").then(() => see("#history :text('2-114')")),
   async "correct mine"() {
     await open(mine);
+    await use("#more-actions > summary", "Enter");
     await follow("#correct");
     await use("[name=items]", null, { clickCount: 3 });
     await type("geroin 24,41 kg kukun");

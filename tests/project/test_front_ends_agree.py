@@ -22,7 +22,7 @@ from node.cli.toplevel.parser import parse
 from node.text.notices import Notice, notice_of
 from node.text.prompter import Prompter, prompting
 from tests.support.cluster import seeded
-from tests.support.page_world import OFFICERS, Units, Window, buttons, running_units, serving
+from tests.support.page_world import OFFICERS, Units, Window, buttons, running_units, serving, with_ids
 
 pytestmark = pytest.mark.live
 
@@ -245,11 +245,12 @@ def on_the_page(window: Window, task: Task, ids: list[str], officer: Officer) ->
         form[":answer"].append(tokens[officer.pick([*tokens])])
     assert "line" not in reply, reply
     if "go" in reply:
-        officer.shown += paragraphs(window.get(reply["go"]), '<p class="notice screen-only')
+        officer.shown += paragraphs(window.get(reply["go"]), '<p class="sentence')
 
 
 def paragraphs(html: str, start: str) -> list[str]:
-    return [unescape(re.sub("<[^>]*>", "", text)) for text in re.findall(f"{start}[^>]*>(.*?)</p>", html, re.DOTALL)]
+    texts = re.findall(f"{start}[^>]*>(.*?)</p>", with_ids(html), re.DOTALL)
+    return [unescape(re.sub("<[^>]*>", "", text)) for text in texts]
 
 
 def perform(units: Units, task: Task, window: Window | None) -> Outcome:

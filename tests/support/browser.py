@@ -61,6 +61,10 @@ class Officer:
         self.see(selector, text)
         self._leave_by("click", selector, text, None)
 
+    def open_menu(self) -> None:
+        """Open the menu with a record's other actions."""
+        self.click("#more-actions > summary")
+
     def press_on(self, keys: str) -> None:
         """Press keys that lead to another screen, and wait for that."""
         self._leave_by("press", keys)

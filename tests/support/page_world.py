@@ -200,6 +200,11 @@ def buttons(html: str) -> dict[str, str]:
     return {unescape(words): token for token, words in re.findall(r'"([0-9a-f]{16}\.\d+)"[^>]*>([^<]*)</button', html)}
 
 
+def with_ids(html: str) -> str:
+    """The HTML with plain ids in place of the names of records, as a terminal has them."""
+    return re.sub(r'<(a|span) [^>]*data-id="(\w+)">.*?</\1>', r"\2", html)
+
+
 def form_inputs(html: str) -> dict[str, list[str]]:
     """The form of a record as a browser would send it untouched."""
     fields: dict[str, list[str]] = {}

@@ -101,6 +101,11 @@ class Dossier:
         return [event for event in self.events if event.likeness > Likeness.SIMILAR]
 
     @property
+    def similar_events(self) -> list[SubjectEvent]:
+        """The other events. They are not counted as the subject's."""
+        return [event for event in self.events if event.likeness <= Likeness.SIMILAR]
+
+    @property
     def certain(self) -> list[SearchMatch]:
         """Those of `named_in` that cannot be about a namesake."""
         ids = {event.row["id"] for event in self.events if event.likeness == Likeness.SAME}

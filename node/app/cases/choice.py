@@ -1,10 +1,11 @@
 """Lets the officer choose a case for some records, or a record for a case."""
 
 import re
+from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
-from node.api.calls.search import FindRequest
+from node.api.calls.search import FindRequest, SearchMatch
 from node.app.cases.listing import case_status, case_title, list_cases
 from node.app.core.interaction import Unranked, choose, offer_first
 from node.app.core.session import Session
@@ -15,22 +16,35 @@ from node.app.subjects.likely_pairs import describe_person_record
 from node.app.subjects.person_ties import is_standing_person
 from node.text.formatting import fit
 from node.text.i18n import _
+from node.text.record_state import sender_name
 
 _OPTION_CHARS_MAX: Final = 90
 _ID: Final = re.compile("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}")
 
 
-def choose_case(session: Session, question: str) -> str:
-    """Ask for one of the latest open cases, the own agency's first, and return its id. Raises UsageError if none is."""
+def choose_case(session: Session, question: str) -> str | None:
+    """Ask for one of the latest open cases, the own agency's first, and return its id.
+
+    Returns None if the officer wants a new case, or if none is open.
+    """
     with open_reading(session) as node:
         cases = list_cases(session, node).cases
     agency = session.key[1].agency
     open_cases = [case for case in cases if case_status(case["fields"]) == "open"]
     options = offer_first(sorted(open_cases, key=lambda case: case["author"]["agency"] != agency))
     if not options:
-        raise UsageError("there is no open case; open one first, under Cases")
-    labels = Unranked(fit(f"{case['short']} {case_title(case)}", _OPTION_CHARS_MAX) for case in options)
-    return options[choose(question, labels)]["id"]
+        return None
+    index = choose(question, Unranked([*_label_cases(options), _("Open a new case")]))
+    return options[index]["id"] if index < len(options) else None
+
+
+def _label_cases(cases: Sequence[SearchMatch]) -> list[str]:
+    """Return the title and unit of each case, and its id if these do not tell it from another."""
+    labels = [f"{fit(case_title(case), _OPTION_CHARS_MAX)} ({sender_name(case)})" for case in cases]
+    return [
+        f"{label} {case['short']}" if labels.count(label) > 1 else label
+        for label, case in zip(labels, cases, strict=True)
+    ]
 
 
 def choose_record(session: Session, words: str, *, with_cases: bool = False) -> str:

@@ -20,7 +20,8 @@ def add_all_to_case(
     present_ids = {case_id, *load_member_ids(session, case_id)}
     new_ids = [record_id for record_id in is_by_name if record_id not in present_ids]
     steps = [step for id_ in new_ids for step in add_to_case(session, id_, case_id, is_by_name=is_by_name[id_]).ids]
-    text = _("Added to the case: {count}. Already in it: {present}.")
-    return WriteResult(tuple(steps)).with_notices(
-        Notice(text.format(count=len(new_ids), present=len(is_by_name) - len(new_ids)))
-    )
+    present_count = len(is_by_name) - len(new_ids)
+    text = _("Added to the case: {count}.")
+    if present_count:
+        text = _("Added to the case: {count}. Already in it: {present}.")
+    return WriteResult(tuple(steps)).with_notices(Notice(text.format(count=len(new_ids), present=present_count)))

@@ -31,6 +31,12 @@ def member_ids(case: ShowAnswer) -> list[str]:
     return [*dict.fromkeys([*parts, *(link["to"] for link in case.get("links") or () if link["relation"] == INCLUDES)])]
 
 
+def is_in_a_case(record: ShowAnswer) -> bool:
+    """Return whether a record is known to be in a case, whichever of the two has the link."""
+    is_part = any(link["relation"] == PART_OF and not link.get("ended") for link in record.get("links") or ())
+    return is_part or any(link["relation"] == INCLUDES for link in record.get("linked_from") or ())
+
+
 def ids_added_by_name(case: ShowAnswer) -> set[str]:
     """Return the ids of the records that were added to a case although they may be about a namesake."""
     ids = {link["from"] for link in case.get("linked_from") or () if link["relation"] == NAME_ONLY}

@@ -1,6 +1,6 @@
 """Load what happened to a record, and describe it step by step."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -50,12 +50,9 @@ def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
     return HistoryResult(answer)
 
 
-def history_sentences(row: HistoryRow, titles: Mapping[str, str] | None = None) -> list[str]:
-    """Say what one operation wrote or changed. If it does not simply apply, its state comes first.
-
-    `titles` says, by id, what linked records are about.
-    """
-    first, *rest = [_describe_creation(row, titles)] if row["step"] == "created" else _describe_changes(row, titles)
+def history_sentences(row: HistoryRow) -> list[str]:
+    """Say what one operation wrote or changed. If it does not simply apply, its state comes first."""
+    first, *rest = [_describe_creation(row)] if row["step"] == "created" else _describe_changes(row)
     return [f"[{_(row['state'])}] {first}" if row["state"] else with_caveat(row, first), *rest]
 
 
@@ -80,14 +77,14 @@ def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
     }
 
 
-def _describe_creation(row: HistoryRow, titles: Mapping[str, str] | None) -> str:
+def _describe_creation(row: HistoryRow) -> str:
     """Return the line for a record's creation: its summary, then the other fields that matter to a reader."""
     summary_fields: dict[str, Value] = {}
     other_texts = []
     for name, value in with_qualifiers({change["field"]: change.get("value") for change in row["changes"]}).items():
         kind, blank, tie = name.partition(" ")
         if blank:
-            other_texts.append(describe_tag_or_link(kind, tie, gone=False, titles=titles))
+            other_texts.append(describe_tag_or_link(kind, tie, gone=False))
         elif name in GIST:
             summary_fields[name] = value
         elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
@@ -97,7 +94,7 @@ def _describe_creation(row: HistoryRow, titles: Mapping[str, str] | None) -> str
     return f"{_('written')}: {content}" if content else _("written")
 
 
-def _describe_changes(row: HistoryRow, titles: Mapping[str, str] | None) -> list[str]:
+def _describe_changes(row: HistoryRow) -> list[str]:
     """Return a line for each field, tag, link or file that a step changed; if it changed none, what the step says."""
     if row["fields"]:
         return [step_sentence(row["step"], row["fields"])]
@@ -113,7 +110,7 @@ def _describe_changes(row: HistoryRow, titles: Mapping[str, str] | None) -> list
             return [_("no longer retracted")]
         kind, blank, tie = name.partition(" ")
         if blank and kind in ("tag", "link"):
-            tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None, titles=titles))
+            tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None))
             continue
         old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
         before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None

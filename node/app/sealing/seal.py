@@ -199,7 +199,7 @@ def _confirm_audience(
     sentence = describe_audiences(sealed, audiences)
     is_shown = sentence == session.memory.readers_shown
     if not is_shown and (can_ask() or not is_familiar or len(audiences) > 1):
-        notify(Notice(sentence))
+        notify(Notice(sentence, is_detail=True))
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
     if session.yes or not (is_warned or are_new):
         return

@@ -132,7 +132,7 @@ def notify_of_sharing(
     session: Session, node: Node, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
 ) -> None:
     """Say who the new readers of these records are, and what they get."""
-    notify(Notice(describe_audiences(decrypted.sealed, audiences)))
+    notify(Notice(describe_audiences(decrypted.sealed, audiences), is_detail=True))
     for record in records:
         for notice in describe_shown_ties(session, node, decrypted, record):
             notify(notice)

@@ -8,12 +8,16 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ledger.records.field_values import names
+from ledger.records.handling import strictest, with_mark
 from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_stale_mass
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.app.analysis.dossier import Dossier
+from node.app.core.session import Session
 from node.app.forms.questions import Answers
+from node.app.reading.linked import load_linked
+from node.app.reading.reader import open_reading
 from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
@@ -33,6 +37,8 @@ class FormStart:
     is_marked: bool = False
     case: str = ""  # the id of the case to add it to
     source: str = ""  # the id of the record to link it to
+    members: Sequence[str] = ()  # of a case: the ids of the records to add to it
+    members_by_name: Sequence[str] = ()  # further ones, which may be about a namesake
 
 
 def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
@@ -72,6 +78,16 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     if record["type"] == "case":
         return replace(start, case=record["id"])
     return start if is_exhibit else replace(start, source=record["id"])
+
+
+def start_case(session: Session, ids: Sequence[str], by_name_ids: Sequence[str] = ()) -> FormStart:
+    """Return the start of a case for these records. It is sealed if one of them is, and has their strictest mark."""
+    with open_reading(session) as node:
+        records = load_linked(session, node, [*ids, *by_name_ids])
+    mark = strictest(*(record["marked"] for record in records))
+    texts = _handling_texts({"handling": with_mark(None, mark)}) if mark else {}
+    is_sealed = any(record.get("sealed") for record in records)
+    return FormStart(texts, is_sealed, is_marked=bool(mark), members=ids, members_by_name=by_name_ids)
 
 
 def complete_links(answers: Answers, source: str) -> None:

@@ -75,13 +75,13 @@ def warn_of_readers(session: Session, units: Sequence[str], command: str, *, wil
     if not can_ask():
         return
     if units:
-        notify(Notice(_("To {units}.").format(units=", ".join(units))))
+        notify(Notice(_("To {units}.").format(units=", ".join(units)), is_detail=True))
     session.memory.readers_shown = _("Every agency will read it.")
     if will_ask:
         advice = _("To seal it for these units only, answer no.")
     else:
         advice = _("For these units only: {command}").format(command=f"\n  hamkor {command} --sealed")
-    notify(Notice(session.memory.readers_shown, advice.replace(" \n", "\n")))
+    notify(Notice(session.memory.readers_shown, advice.replace(" \n", "\n"), is_detail=True))
 
 
 def settle_audience(
@@ -127,7 +127,7 @@ def quote_answered(session: Session, target: Target) -> None:
     if target.state:
         text = f"[{target.state}] {text}"
     units = ", ".join(target.to) if is_from_own_unit(session, target) else target.unit or target.agency
-    notify(Notice(_("To {unit}, in reply to: {text}").format(unit=units, text=text)))
+    notify(Notice(_("To {unit}, in reply to: {text}").format(unit=units, text=text), is_detail=True))
 
 
 def is_from_own_unit(session: Session, target: Target) -> bool:

@@ -71,7 +71,7 @@ def _is_sharing_agreed(session: Session, protector: Protector, change: RecordCha
         return False
     if target is not None and target.mine is not None:
         return ask_to_share(session, target.mine, target.record, audience)
-    notify(Notice(protector.planner.describe([audience])))
+    notify(Notice(protector.planner.describe([audience]), is_detail=True))
     return agreed(_("Share it with them?"), default=False)
 
 

@@ -50,7 +50,8 @@ def take_marks(
         handling = keep_mark(handling, source_mark, named_parts if source.agency in agencies else ())
         mark = handling_level(handling)
         if mark != own_mark:
-            notices.append(Notice(_("It is marked {mark}, because {id} is.").format(mark=mark, id=source.short)))
+            text = _("It is marked {mark}, because {id} is.").format(mark=mark, id=source.short)
+            notices.append(Notice(text, is_detail=True))
         if is_weaker(mark, source_mark):
             notices.append(_weaker_notice(source))
     return handling, notices

@@ -175,7 +175,7 @@ class Protector:
         """
         memory, sentence = self._session.memory, self.describe_readers(type_name, protection)
         if protection.is_sealed and sentence != memory.readers_shown:
-            notify(Notice(sentence))
+            notify(Notice(sentence, is_detail=True))
             if not confirmed(yes=self._session.yes):
                 raise UsageError("nothing was signed")
         memory.readers_shown = sentence

@@ -111,7 +111,8 @@ class ReaderPlanner:
             )
             raise LocalError("you are no longer a reader of {id}", id=source.short, hint=hint)
         told = tuple(where for where in compartments if where != home)
-        return PlannedReaders(home, told, (Notice(_("It is sealed for the readers of {id}.").format(id=source.short)),))
+        text = _("It is sealed for the readers of {id}.").format(id=source.short)
+        return PlannedReaders(home, told, (Notice(text, is_detail=True),))
 
     def _reach_addressees(
         self, type_name: str, fields: Mapping[str, Value], planned: PlannedReaders, sources: Sequence[RecordSource]

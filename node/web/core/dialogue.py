@@ -6,6 +6,7 @@ the exact text that was shown: if the readers of a sealed record change meanwhil
 """
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from hashlib import sha256
 
 from node.app.core.interaction import Unranked
@@ -61,18 +62,23 @@ class Dialogue(PagePrompter):
         self._tokens = set(tokens)
         self._texts = dict(texts or {})
         self._text_questions = 0
-        self._lines: list[str] = []
+        self._notices: list[Notice] = []
+
+    def take_notices(self) -> list[Notice]:
+        """Return the notices that were given since the last call, each of one line."""
+        notices, self._notices = self._notices, []
+        return notices
 
     def take_lines(self) -> list[str]:
-        """Return the notices that were given since the last call."""
-        lines, self._lines = self._lines, []
-        return lines
+        """Return the texts of `take_notices`."""
+        return [notice.text for notice in self.take_notices()]
 
     def is_present(self) -> bool:
         return True
 
     def notify(self, notice: Notice) -> None:
-        self._lines += filter(None, map(str.strip, notice.text.splitlines()))
+        lines = filter(None, map(str.strip, notice.text.splitlines()))
+        self._notices += (replace(notice, text=line) for line in lines)
 
     def ask_text(self, question: str, initial: str = "") -> str:
         """Return the text that the form carries for this question; without one, stop and ask for it."""

@@ -17,21 +17,33 @@ from node.web.core.point_map import draw_point_map
 from node.web.core.rendering import render
 from node.web.core.request import PageCall
 
-_UNFOLDED_FIELDS: Final = {  # what a long form shows at once; the other fields are folded away
-    "alert": ("to", "instruction", "targets", "valid_until"),
-    "rfi": ("to", "question", "urgency"),
-    "intel": ("narrative", "report_no", "source_grade", "info_grade", "vehicles", "phones", "persons"),
+_UNFOLDED_FIELDS: Final = {  # what a long form shows at once, what and where first; the other fields are folded away
+    "seizure": ("items", "place", "seized_at", "vehicles", "suspects", "narrative", "phones"),
+    "alert": ("instruction", "targets", "valid_until", "to"),
+    "rfi": ("question", "urgency", "to"),
+    "intel": (
+        "narrative",
+        "place",
+        "activity_at",
+        "vehicles",
+        "phones",
+        "persons",
+        "source_grade",
+        "info_grade",
+        "report_no",
+    ),
     "operation": (
         "kind",
-        "window.from",
-        "window.to",
         "area.point",
         "area.radius_m",
+        "window.from",
+        "window.to",
         "lead_unit",
         "targets",
         "narrative",
     ),
-    "evidence": ("record", "object", "exhibit_no", "seal_no", "net_mass_g", "place", "narrative"),
+    "evidence": ("object", "place", "record", "exhibit_no", "seal_no", "net_mass_g", "narrative"),
+    "case": ("title", "region", "narrative", "lead_unit", "deadline"),
 }
 FormLines = Mapping[str, Sequence[FormLine]]
 

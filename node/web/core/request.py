@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Final, TypeAlias
+from typing import Final, TypeAlias, cast
 from urllib.parse import parse_qsl
 
 from starlette.datastructures import FormData
@@ -14,6 +14,7 @@ from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, R
 from keys.errors import HamkorError, UsageError, is_kept
 from keys.locked_memory import seconds_since_boot
 from ledger.records.handling import strictest
+from node.api.calls.rows import EntryView
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.incomplete import FAULTS, REASONS, Claim
 from node.api.masking import content_rows
@@ -23,6 +24,7 @@ from node.app.core.session import Session
 from node.app.network.overview import unreachable_units
 from node.app.reading.delivery import delivery_notice
 from node.app.reading.reader import ReadingNode
+from node.app.reading.record_names import load_record_names
 from node.app.reading.status import status_notice, trouble_notices
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
@@ -33,10 +35,11 @@ from node.text.coverage import explain_doubts, summarize_doubts
 from node.text.formatting import exercise_banner
 from node.text.i18n import _, translate
 from node.text.labels import label
-from node.text.notices import notice_of
+from node.text.notices import Notice, notice_of
 from node.text.record_state import clock_time
 from node.web.core.dialogue import Dialogue, UnansweredError
 from node.web.core.gate import framed
+from node.web.core.names import put_names
 from node.web.core.rendering import render
 from node.web.core.shift import Shift, Workplace
 from node.web.core.signing import NoPassphraseError, PageSession
@@ -164,11 +167,11 @@ class PageCall:
 
     def screen(self, name: str, *, renews: bool = True, **values: object) -> Response:
         """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
-        purpose, notices = self.session.why, []
+        purpose = self.session.why
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False
-            notices = self._take_notices()
+            values["notices"], values["notice_details"] = self._take_notices()
             self.shift.purpose_address = self.shift.purpose_address if purpose else ""
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
         coverage = self.session.coverage
@@ -184,7 +187,6 @@ class PageCall:
             key_warnings=[*self._warn_of_key(), *self.workplace.warnings()],
             renews=renews and not purpose,
             purpose=purpose,
-            notices=notices,
             doubt=summarize_doubts(coverage, _NAMED_REASONS, _DOUBT_CHARS_MAX),
             doubt_details=self.doubts(),
             is_doubt_grave=bool(coverage.stale or FAULTS & coverage.reasons().keys()),
@@ -195,15 +197,17 @@ class PageCall:
             **values,
         )
 
-    def _take_notices(self) -> list[tuple[str, bool]]:
-        """Return the notices for this screen. The result of a search gets only those of an action that led to it.
+    def _take_notices(self) -> tuple[list[tuple[str, bool]], list[str]]:
+        """Return this screen's notices and their details. A search result gets only those of an action that led to it.
 
         The others were meant for a screen that did not open, or that another window opens. They wait for it.
         """
         if self.path.startswith("/found/") and self.path != self.shift.notices_path:
-            return []
-        notices, self.shift.notices, self.shift.notices_path = self.shift.notices, [], ""
-        return notices
+            return [], []
+        banner = self.shift.notices, self.shift.notice_details
+        self.shift.announce([])
+        self.shift.notices_path = ""
+        return banner
 
     def doubts(self) -> list[str]:
         """Return a sentence for each reason to doubt the answers so far."""
@@ -232,22 +236,30 @@ class PageCall:
         return [(status_notice(status).text, not status["peers"]), *((line, True) for line in alarms)]
 
     def bare(self, name: str, status: int, mark: str = "", /, **values: object) -> Response:
-        """Render a template with this HTTP status, without asking the node. `mark` goes into the banner."""
-        query, exercise = self.request.url.query, exercise_banner(self.workplace.exercise)
-        return HTMLResponse(
-            render(
-                name,
-                shift=self.workplace.shift,
-                is_device=self.workplace.is_device,
-                ringer=self.workplace.ringer,
-                changes=self._changes,
-                path=self.path,
-                address=f"{self.path}?{query}" if query else self.path,
-                banner=" · ".join(filter(None, (exercise, mark))),
-                **values,
-            ),
-            status,
+        """Render a template with this HTTP status. `mark` goes into the banner."""
+        query = self.request.url.query
+        html = self.render(
+            name,
+            shift=self.workplace.shift,
+            is_device=self.workplace.is_device,
+            ringer=self.workplace.ringer,
+            changes=self._changes,
+            path=self.path,
+            address=f"{self.path}?{query}" if query else self.path,
+            exercise=exercise_banner(self.workplace.exercise),
+            banner=mark,
+            **values,
         )
+        return HTMLResponse(html, status)
+
+    def render(self, template: str, /, **values: object) -> str:
+        """Return the HTML of a template. If an officer is logged in, it has the names of records in place of ids."""
+        html = render(template, **values)
+        return put_names(html, self._load_names) if hasattr(self, "session") else html
+
+    def _load_names(self, prefixes: Sequence[str]) -> dict[str, str]:
+        rows = [row for op, answer in self._answers for row in content_rows(op, answer)]
+        return load_record_names(self.session, prefixes, cast("list[EntryView]", rows))
 
     def go(self, address: str) -> Response:
         """Return a response that sends the browser to another screen. It shows any doubt about a file or a verdict."""
@@ -261,7 +273,7 @@ class PageCall:
     def problem(self, text: str, status: int, lines: Sequence[str] = ()) -> Response:
         """Return a response that says why the request failed, in the form that the browser expects."""
         if self.wants_json:
-            return JSONResponse({"dialog": render("dialog", problem=text, lines=lines)}, status)
+            return JSONResponse({"dialog": self.render("dialog", problem=text, lines=lines)}, status)
         if self.request.headers.get("sec-fetch-dest") == "iframe":
             return PlainTextResponse(text, status, framed("default-src 'none'"))
         return self.bare("problem", status, problem=text)
@@ -281,7 +293,7 @@ class PageCall:
         """Run an action that signs and then go to `address`, or show its question. A repeated form runs only once."""
         if earlier := self.shift.sent_forms.get(self.field(":once")):
             return self.go(earlier)
-        self.session.is_writing, alarms, written = True, [], WriteResult()
+        self.session.is_writing, outcome, written = True, list[Notice](), WriteResult()
         try:
             written = action()
         except (UnansweredError, NoPassphraseError, HamkorError) as stop:
@@ -289,22 +301,23 @@ class PageCall:
                 address = lambda: "/"  # noqa: E731
             elif not self.session.has_written:
                 return self._respond_to_stop(stop)
-            alarms.append((translate(stop.told) if isinstance(stop, HamkorError) else str(stop), True))
+            outcome.append(Notice(translate(stop.told) if isinstance(stop, HamkorError) else str(stop), is_alarm=True))
         self.shift.status_moment = None
         self.shift.sent_forms.add(address(), self.field(":once"))
         if written.ids:
-            delivery = delivery_notice(self.session, written)
-            alarms.insert(0, (delivery.text, delivery.is_alarm))
-        outcome = [(notice.text, False) for notice in written.notices if notice.text]
+            outcome.insert(0, delivery_notice(self.session, written))
+        outcome += (notice for notice in written.notices if notice.text)
         if self.field(":stay"):  # the screen may be about another plate, so nothing quotes the record
-            return JSONResponse({"go": address(), "receipt": [*alarms, *outcome]})
-        self.shift.notices = [*alarms, *((line, False) for line in self.dialogue.take_lines()), *outcome]
+            return JSONResponse({"go": address(), "receipt": [(notice.text, notice.is_alarm) for notice in outcome]})
+        notices = [*outcome, *self.dialogue.take_notices()]
+        shown = [(notice.text, notice.is_alarm) for notice in notices if not notice.is_detail]
+        self.shift.announce(shown, [notice.text for notice in notices if notice.is_detail])
         return self.go(address())
 
     def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
         """Return the dialog for what stopped an action: a question, a missing passphrase or a refusal."""
         if isinstance(stop, UnansweredError):
-            return JSONResponse({"dialog": render("dialog", asked=stop, lines=stop.lines)})
+            return JSONResponse({"dialog": self.render("dialog", asked=stop, lines=stop.lines)})
         if isinstance(stop, NoPassphraseError):
             return JSONResponse({"dialog": render("dialog", signer=self.shift, problem=str(stop))})
         return JSONResponse({}) if self.dialogue.declined else self.refusal(stop)

@@ -19,11 +19,14 @@ from node.app.cases.paper import render_case_file
 from node.app.core.results import WriteResult
 from node.app.records.show import load_entry
 from node.app.subjects.events import describe_event
+from node.app.submission.next_steps import start_case
+from node.app.writing.target import target_of
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.gate import PRINTABLE_POLICY, framed
 from node.web.core.rendering import render
 from node.web.core.request import PageCall, Responder
+from node.web.screens.form import prepare_form
 from protocol import list_limits
 
 
@@ -67,12 +70,18 @@ def add_record(call: PageCall) -> Response:
 
 def put_into_case(call: PageCall) -> Response:
     """Add this record to the case that the officer chooses, or take it out of the one that the form names."""
+    record_id = call.part("id")
+    destination = call.back(f"/r/{record_id}")
 
     def sign() -> WriteResult:
-        case_id = call.field("leave") or choose_case(call.session, _("Add it to which case?"))
-        return add_to_case(call.session, call.part("id"), case_id, remove=bool(call.field("leave")))
+        nonlocal destination
+        if case_id := call.field("leave") or choose_case(call.session, _("Add it to which case?")):
+            return add_to_case(call.session, record_id, case_id, remove=bool(call.field("leave")))
+        whole_id = target_of(call.session, record_id).record.hex()
+        destination = prepare_form(call, "case", start_case(call.session, [whole_id]))
+        return WriteResult()
 
-    return call.run(sign, lambda: call.back(f"/r/{call.part('id')}"))
+    return call.run(sign, lambda: destination)
 
 
 def add_records_to_case(call: PageCall, ids: Sequence[str], by_name: Sequence[EntryView] = ()) -> Response:
@@ -80,17 +89,20 @@ def add_records_to_case(call: PageCall, ids: Sequence[str], by_name: Sequence[En
     if by_name and not call.field(":picked"):
         events = sorted(map(describe_event, by_name), key=lambda event: -event.at_ms)
         return JSONResponse({"dialog": render("namesakes", events=events, certain_count=len(ids))})
-    case_id, picked_ids = "", [row["id"] for row in by_name if row["id"] in call.fields(":by-name")]
+    destination, picked_ids = "", [row["id"] for row in by_name if row["id"] in call.fields(":by-name")]
 
     def sign() -> WriteResult:
-        nonlocal case_id
+        nonlocal destination
         if not ids and not picked_ids:
             raise UsageError("Select some records first.")
         question = _("Add these records ({count}) to which case?").format(count=len(ids) + len(picked_ids))
-        case_id = choose_case(call.session, question)
-        return add_all_to_case(call.session, ids, case_id, picked_ids)
+        if case_id := choose_case(call.session, question):
+            destination = f"/r/{case_id[:20]}"
+            return add_all_to_case(call.session, ids, case_id, picked_ids)
+        destination = prepare_form(call, "case", start_case(call.session, ids, picked_ids))
+        return WriteResult()
 
-    return call.run(sign, lambda: f"/r/{case_id[:20]}")
+    return call.run(sign, lambda: destination)
 
 
 def close(call: PageCall) -> Response:

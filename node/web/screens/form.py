@@ -13,6 +13,7 @@ from starlette.responses import JSONResponse, Response
 from keys.errors import HamkorError, UsageError
 from keys.translatable import TranslatableMessage
 from node.api.calls.search import SearchMatch
+from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
@@ -99,11 +100,17 @@ def new_from_record(call: PageCall) -> Response:
 
 def open_form(call: PageCall, type_name: str, start: FormStart) -> Response:
     """Lead to a new form that is filled in as `start` says."""
+    return call.go(prepare_form(call, type_name, start))
+
+
+def prepare_form(call: PageCall, type_name: str, start: FormStart) -> str:
+    """Return the address of a new form that is filled in as `start` says."""
     began_ms, owner = _begin(call), call.shift.owner
     texts = _default_texts(call, Answers(type_name, began_ms=began_ms)) | {
         name.replace("handling.tlp", ":tlp"): [*lines] for name, lines in start.texts.items()
     }
     texts |= {":case": [start.case], ":source": [start.source], ":link": ["1"]}
+    texts |= {":member": [*start.members], ":member-by-name": [*start.members_by_name]}
     texts[":origin"] = ["sealed" if start.is_sealed else "marked" if start.is_marked else ""]
     if start.is_sealed and type_name in ADDRESSED:
         texts[":sealed"] = ["on"]
@@ -112,7 +119,7 @@ def open_form(call: PageCall, type_name: str, start: FormStart) -> Response:
     address = _address(type_name, began_ms)
     fields = [(name, text) for name, lines in texts.items() for text in lines]
     call.shift.typed.keep(address, TypedForm(address, fields, wall_ms(), is_touched=False))
-    return call.go(address)
+    return address
 
 
 def read_line(call: PageCall) -> Response:
@@ -193,9 +200,19 @@ def write(call: PageCall) -> Response:
             raise
         record, session.has_written = written.ids[0].hex(), True
         close_form(record)
-        return written.with_notices(*add_to_case(session, record, case).notices) if case else written
+        if case:
+            return written.with_notices(*add_to_case(session, record, case).notices)
+        return written.with_notices(*_add_members(call, record).notices)
 
     return refuse_open_line(answers, questions, lines) or call.run(sign, lambda: f"/r/{case or record}")
+
+
+def _add_members(call: PageCall, case_id: str) -> WriteResult:
+    """Add to a new case the records for which it was opened, if any."""
+    ids, by_name_ids = call.fields(":member"), call.fields(":member-by-name")
+    if not (ids or by_name_ids) or not call.field(":link"):
+        return WriteResult()
+    return add_all_to_case(call.session, ids, case_id, by_name_ids)
 
 
 def _begin(call: PageCall) -> int:

@@ -125,7 +125,7 @@ def export(call: PageCall) -> Response:
         banners += [notice.text for notice in explain_doubts(call.session.coverage)]
         with saving(call, "figures", f".{format_}") as (path, name):
             save_figures(path, shown, titles, banners)
-        call.shift.notices = [(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)]
+        call.shift.announce([(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)])
     else:
         save_export(call, format_, f"type:seizure {period.query}")
     return call.go(f"/picture?{_parameters_of(period)}")

@@ -28,11 +28,11 @@ def ring_test(call: PageCall) -> Response:
         return call.not_found()
     if ringer.is_connected:
         ringer.ring_test()
-        call.shift.notices = [
-            (_("The test is sent. If nothing rings, check the phone's sound and notifications."), False)
-        ]
+        call.shift.announce(
+            [(_("The test is sent. If nothing rings, check the phone's sound and notifications."), False)]
+        )
     else:
-        call.shift.notices = [(_("No test was sent, because the app is not connected."), True)]
+        call.shift.announce([(_("No test was sent, because the app is not connected."), True)])
     return call.go("/pocket")
 
 

@@ -1,6 +1,5 @@
 """The screen of one record: its current state, its history, and the steps that the officer can take."""
 
-from collections.abc import Sequence
 from itertools import groupby
 from operator import attrgetter
 from typing import Final
@@ -11,28 +10,28 @@ from ledger.records.field_values import names
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ExhibitRow, ProgressRequest
+from node.api.calls.teamwork import ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
-from node.app.cases.listing import case_title
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.reading.linked import load_linked
+from node.app.records.actions import RecordSituation, load_owing_units, offer_actions
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
 from node.app.records.steps import list_withdrawable_steps, removable_tags
 from node.app.subjects.identity import mentions_in
 from node.app.submission.link_lines import USUAL_RELATIONS
-from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
+from node.app.teamwork.waiting import own_unit
 from node.app.writing.duplicates import TwinCheck
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
 from node.web.screens.same_person import load_same_person
-from node.web.screens.steps import offered_steps
+from node.web.screens.steps import build_step_forms
 from protocol import list_limits
 from protocol.schema import type_names, type_schema
 
@@ -50,15 +49,10 @@ def record(call: PageCall) -> Response:
         return call.screen("entry", view=view, asks_purpose=True, renews=False)
     if "history" not in view:  # it is erased, sealed for other people, or not a record
         return call.screen("entry", view=view, warnings=outcome.notices)
-    is_ours = view["author"]["agency"] == call.shift.owner.agency
     progress = ProgressRequest(records=[bytes.fromhex(view["id"])])
-    is_case, linked = view["type"] == "case", _load_linked(call, view)
-    exhibits, steps = _load_exhibits(call, view), offered_steps(call, view)
-    if view["type"] == "evidence" and exhibits:
-        impossible = {"give": not can_give(call.session, exhibits[0]), "take": not takeable_gives(exhibits)}
-        impossible["reclaim"] = not any(move.get("may_reclaim") for move in exhibits[0].get("moves") or ())
-        impossible |= {step: not list_gives_to_call_off(exhibits[0], step) for step in ("recall", "reject")}
-        steps = [step for step in steps if not impossible.get(step.name)]
+    situation = _load_situation(call, view)
+    actions = offer_actions(call.session, situation)
+    is_case, is_ours = view["type"] == "case", situation.is_ours
     return call.screen(
         "case" if is_case else "record",
         renews=True,
@@ -70,10 +64,10 @@ def record(call: PageCall) -> Response:
         history=[row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS],
         handover_warnings=handover_warnings(view["steps"]),
         files=listed_files(call, view),
-        steps=steps,
-        exhibits=exhibits,
-        linked=linked,
-        linked_titles={id_: case_title(row) for id_, row in linked.items() if row["type"] == "case"},
+        actions=actions,
+        steps=build_step_forms(call, view, actions.steps),
+        exhibits=situation.exhibits,
+        linked=_load_linked(call, view),
         subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
         relation_to_case=relation_to_case,
         usual_relations=USUAL_RELATIONS,
@@ -84,7 +78,6 @@ def record(call: PageCall) -> Response:
         twin=_find_twin(call, view) if is_ours else None,
         same=load_same_person(call, view),
         progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
-        has_form=view["type"] in type_names(),
         **(case_values(call, view) if is_case else {}),
     )
 
@@ -96,13 +89,15 @@ def give_purpose(call: PageCall) -> Response:
     return call.go(call.back())
 
 
-def _load_exhibits(call: PageCall, view: ShowAnswer) -> Sequence[ExhibitRow]:
-    """Return a seizure's exhibits, or an exhibit's own row unless that would be a second reading of a marked one."""
-    if view["type"] != "seizure" and (view["type"] != "evidence" or view["marked"]):
-        return []
+def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
+    """Load all on which the record's actions depend. Its exhibits are shown too."""
+    unit = own_unit(call.session, call.status)
     with call.reading() as node:
-        ids = find_exhibit_ids(call.session, node, view) if view["type"] == "seizure" else [view["id"]]
-        return load_exhibits(call.session, node, ids)
+        exhibit_ids = [view["id"]] if view["type"] == "evidence" else []
+        if view["type"] == "seizure":
+            exhibit_ids = find_exhibit_ids(call.session, node, view)
+        exhibits = load_exhibits(call.session, node, exhibit_ids)
+        return RecordSituation(view, call.shift.owner, unit, exhibits, load_owing_units(call.session, node, view))
 
 
 def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:
@@ -118,6 +113,8 @@ def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:
 def _order_fields(view: ShowAnswer) -> Fields:
     """Return the fields that an officer needs, in the order of their type's schema."""
     fields = displayed_fields(view)
+    if view["type"] == "case":  # its heading has these
+        fields = {name: value for name, value in fields.items() if name not in ("title", "status")}
     order = type_schema(view["type"])["properties"] if view["type"] in type_names() else ()
     return {name: fields[name] for name in (*order, *fields) if name in fields}
 

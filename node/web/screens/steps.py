@@ -29,8 +29,7 @@ from node.app.teamwork.exhibits import (
 from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
-from node.app.teamwork.steps import acknowledge, available_steps
-from node.app.teamwork.waiting import own_unit
+from node.app.teamwork.steps import acknowledge
 from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers
@@ -85,12 +84,16 @@ class StepForm(NamedTuple):
     questions: list[Question]
     receivers: Sequence[tuple[str, str]] = ()  # (name, label) of those who are offered for the field `to`
 
+    @property
+    def is_immediate(self) -> bool:
+        """Whether the step is signed by one tap if it is the main action."""
+        return self.name in ("ack", "restore")
 
-def offered_steps(call: PageCall, record: ShowAnswer) -> list[StepForm]:
-    """Return a form for each step that the officer is offered on a record."""
-    steps = available_steps(record, unit=own_unit(call.session, call.status), agency=call.shift.owner.agency)
+
+def build_step_forms(call: PageCall, record: ShowAnswer, steps: Sequence[str]) -> dict[str, StepForm]:
+    """Return the form of each of these steps on a record, by the step's name."""
     receivers = list_receivers(call.session) if "give" in steps else []
-    return [StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step), receivers) for step in steps]
+    return {step: StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step), receivers) for step in steps}
 
 
 def take_step(call: PageCall) -> Response:

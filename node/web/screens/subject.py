@@ -34,9 +34,10 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         cases = load_cases_of(call.session, node, dossier.under_own_name)
         check_freshness(call.session, node)
     search_result = dossier.search
-    groups = {name: [one for one in dossier.events if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
+    counted = dossier.sure_events
+    groups = {name: [one for one in counted if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
-    events = groups[_group_of(group)] if group else dossier.events
+    events = groups[_group_of(group)] if group else counted
     call.session.coverage.claims(Claim.ALL)  # the screen counts all records of the subject
     return call.screen(
         "subject",
@@ -46,6 +47,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         cases=cases,
         followed_cases=dossier.followed.without({case["id"] for case in cases}).cases,
         events=cut_list(events, None if shows_all else list_limits.PAGE_EVENTS),
+        similar_events=cut_list(dossier.similar_events, None if shows_all else list_limits.PAGE_EVENTS),
         group=group,
         shows_all=shows_all,
         group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},

@@ -34,7 +34,7 @@ def keep_typed(call: PageCall) -> Response:
     unsent.keep(call.field(":key"), TypedForm(call.back(), [] if is_signed else fields, wall_ms()))
     if call.field(":restarted") and call.field(":once") and (shift := call.workplace.shift) is not None:
         text = _("You sent this before the station restarted. Check whether it is on record before you send it again.")
-        shift.notices = [(text, True)]
+        shift.announce([(text, True)])
     return Response(status_code=204)
 
 

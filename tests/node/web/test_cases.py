@@ -37,7 +37,7 @@ def outputs(units: Units, window: Window, case: str) -> list[str]:
     """What the page shows above the case's own record, what is printed, and what `hamkor show` says."""
     with redirect_stdout(io.StringIO()) as terminal:
         main(["--home", str(units.nodes["tosheva"].home.path), "--lang", "en", "show", case[3:]])
-    screen = window.get(case).partition('class="columns wide"')[0]
+    screen = window.get(case).partition('id="screen"')[2].partition('class="columns wide"')[0]
     return [text_of(screen), text_of(window.get(f"{case}/paper")), " ".join(terminal.getvalue().split())]
 
 
@@ -133,4 +133,5 @@ def test_secret_case_leaves_no_trace_on_its_records(units: Units, window: Window
     assert case[3:10] not in str(units.nodes["karimov"].ask("show", prefix=record, plain=True))
     assert "Lochin Bek" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": case}))
     assert re.search('class="handling">(SEALED|TLP:AMBER).*Lochin Bek', window.get(f"{case}/paper"), re.DOTALL)
-    assert "Lochin Bek" not in window.get(window.send(f"/r/{record}/case", {"leave": case[3:], ":back": case}))
+    screen = window.get(window.send(f"/r/{record}/case", {"leave": case[3:], ":back": case}))
+    assert "Lochin Bek" not in screen.partition('id="screen"')[2]

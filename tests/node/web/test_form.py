@@ -85,10 +85,8 @@ def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, win
     assert "ends before it begins" in window.post("/new/operation", backwards).json["dialog"]
     options = ("--kind=surveillance", "--from=now", "--to=+8h", "--at=38.41,67.96", "--radius=500")
     other_id = units.write("karimov", "op", "add", *options)
-    assert re.search(
-        f'overlaps <a href="/r/{other_id[:7]}">{other_id[:7]}</a> of oct',
-        window.get(window.send("/new/operation", OPERATION)),
-    )
+    screen = window.get(window.send("/new/operation", OPERATION))
+    assert re.search(f'overlaps <a href="/r/{other_id[:7]}"[^<]*«<bdi>operation: [^<]*</bdi>»</a> of oct', screen)
 
 
 def test_unit_that_does_not_exist_is_refused_at_its_line(window: Window) -> None:

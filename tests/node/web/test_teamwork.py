@@ -6,7 +6,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
+from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units, with_ids
 
 pytestmark = pytest.mark.live
 
@@ -113,8 +113,8 @@ def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units
     now = window.get("/")
     assert ours[:7] in waiting_ids(now)
     assert sorted(waiting_ids(window.get("/frame"))) == sorted(waiting_ids(now))
-    assert f"{theirs[:7]}</a> of imt-4 in place and time · " in now
-    assert f"{theirs[:7]}</a> of imt-4 (according to oct)" in window.get(f"/r/{ours}")
+    assert f'{theirs[:20]}">overlaps an operation of imt-4 in place and time</a> · ' in now
+    assert f"{theirs[:7]} of imt-4 (according to oct)" in with_ids(window.get(f"/r/{ours}"))
 
 
 def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Units, window: Window) -> None:

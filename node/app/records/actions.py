@@ -1,0 +1,153 @@
+"""What an officer is offered to do with a record, and which of that is the main action.
+
+An action is a step (see `available_steps`), "new-TYPE" for a record that follows from this one, or one of "decide",
+"conclude", "paper", "to-case", "correct" and "comment". Each action still checks whether it is allowed.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final, TypeAlias
+
+from keys.keyfile import KeyOwner
+from node.api.calls.records import ShowAnswer
+from node.api.calls.teamwork import ExhibitRow, RfisRequest
+from node.api.request import send
+from node.api.row_duties import pending_gives, units_owing
+from node.app.cases.listing import case_status
+from node.app.cases.membership import is_in_a_case
+from node.app.core.session import Session
+from node.app.subjects.identity import mentions_in
+from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
+from node.app.teamwork.steps import available_steps
+from node.client import Node
+from node.text.record_state import has_ended, sender_name
+from protocol.schema import type_names
+
+
+@dataclass(frozen=True, slots=True)
+class RecordSituation:
+    """A readable record's state, and an officer's part in it."""
+
+    record: ShowAnswer
+    officer: KeyOwner
+    unit: str
+    exhibits: Sequence[ExhibitRow] = ()  # those of a seizure, or an exhibit's own row
+    owing_units: Sequence[str] = ()  # that have yet to answer a request
+
+    @property
+    def is_ours(self) -> bool:
+        return self.record["author"]["agency"] == self.officer.agency
+
+
+@dataclass(frozen=True, slots=True)
+class OfferedActions:
+    main: str
+    steps: Sequence[str]  # the likeliest first
+    others: Sequence[str]  # the actions that are no steps. `main` is in one of the two lists
+
+
+def _always(_situation: RecordSituation) -> bool:
+    return True
+
+
+def _has_not_ended(situation: RecordSituation) -> bool:
+    return not has_ended(situation.record)
+
+
+def _is_answer_owed(situation: RecordSituation) -> bool:
+    return situation.unit in situation.owing_units
+
+
+def _is_unread_procedure(situation: RecordSituation) -> bool:
+    """Each officer acknowledges a procedure for themselves, except the one who published it."""
+    record = situation.record
+    acks = [step for step in record["steps"] if step["type"] == "ack" and not step.get("caveat")]
+    signers = {entry["author"]["key"] for entry in (record, *acks)}
+    return situation.officer.public.hex() not in signers
+
+
+def _is_not_on_its_way(situation: RecordSituation) -> bool:
+    return not any(map(pending_gives, situation.exhibits))
+
+
+def _lacks_own_exhibit(situation: RecordSituation) -> bool:
+    return sender_name(situation.record) == situation.unit and not situation.exhibits
+
+
+def _is_ours(situation: RecordSituation) -> bool:
+    return situation.is_ours
+
+
+def _is_in_no_case(situation: RecordSituation) -> bool:
+    return not is_in_a_case(situation.record)
+
+
+_Rows: TypeAlias = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
+# The main action is the first that is offered and whose condition holds. What is wrong with a record comes first.
+_REPAIRS: Final[_Rows] = (("restore", _always), ("decide", _always))
+_MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
+    "alert": (("ack", _has_not_ended), ("cancel", _always)),
+    "rfi": (("reply", _is_answer_owed),),
+    "sop": (("ack", _is_unread_procedure),),
+    "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),
+    "case": (("conclude", _is_ours), ("paper", _always)),
+    "seizure": (("new-evidence", _lacks_own_exhibit), ("to-case", _is_in_no_case)),
+    "asset": (("move", _always),),
+}
+_OF_OTHER_TYPES: Final[_Rows] = (("to-case", _is_in_no_case),)
+
+
+def load_owing_units(session: Session, node: Node, record: ShowAnswer) -> list[str]:
+    """Return the units that have yet to answer a request; none for another record."""
+    if record["type"] != "rfi":
+        return []
+    rows = send(node, RfisRequest(only=[bytes.fromhex(record["id"])], **session.purpose()))["rows"]
+    return [unit for row in rows if row["id"] == record["id"] for unit in units_owing(row)]
+
+
+def offer_actions(session: Session, situation: RecordSituation) -> OfferedActions:
+    """Return the actions that make sense in a situation. If none of them is due, the main one is a comment."""
+    record = situation.record
+    steps = available_steps(record, unit=situation.unit, agency=situation.officer.agency)
+    if record["type"] == "evidence" and situation.exhibits:
+        possible = _judge_custody_steps(session, situation.exhibits[0])
+        steps = [step for step in steps if possible.get(step, True)]
+    others = [*_list_own_actions(situation), *_list_following_records(record), *_list_common_actions(record)]
+    rows = _REPAIRS if record["retracted"] else (*_REPAIRS, *_MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES))
+    due = (name for name, is_due in rows if name in (*steps, *others) and is_due(situation))
+    return OfferedActions(next(due, "comment"), steps, others)
+
+
+def _judge_custody_steps(session: Session, exhibit: ExhibitRow) -> dict[str, bool]:
+    """Return for each step of a handover whether the officer can take it now."""
+    return {
+        "give": can_give(session, exhibit),
+        "take": bool(takeable_gives([exhibit])),
+        "reclaim": any(move.get("may_reclaim") for move in exhibit.get("moves") or ()),
+        "recall": bool(list_gives_to_call_off(exhibit, "recall")),
+        "reject": bool(list_gives_to_call_off(exhibit, "reject")),
+    }
+
+
+def _list_own_actions(situation: RecordSituation) -> list[str]:
+    record, actions = situation.record, []
+    if situation.is_ours and (record["proposals"] or record["conflicts"]):
+        actions.append("decide")
+    if record["type"] == "case" and case_status(record["fields"]) != "closed":
+        actions.append("conclude")
+    return actions
+
+
+def _list_following_records(record: ShowAnswer) -> list[str]:
+    if record["type"] == "case":
+        return ["new-seizure", "new-evidence", "new-rfi"]
+    if record["retracted"] or record["type"] == "alert":
+        return []
+    if record["type"] == "seizure":
+        return ["new-evidence", "new-alert", "new-rfi"]
+    return ["new-alert", "new-rfi"] if any(mentions_in(record["fields"])) else []
+
+
+def _list_common_actions(record: ShowAnswer) -> list[str]:
+    actions = ["paper" if record["type"] == "case" else "to-case", "comment"]
+    return [*actions, "correct"] if record["type"] in type_names() else actions
