@@ -20,3 +20,9 @@ def has_own_agency_code(mark: str) -> bool:
 def limits_sharing(mark: str) -> bool:
     """Return whether a mark limits with whom a reader from another agency may share the record."""
     return bool(sealed_level(mark)) or has_own_agency_code(mark)
+
+
+def forbids_sharing(mark: str, *, stays_in_agency: bool) -> bool:
+    """Return whether a mark forbids a reader from another agency to share the record, within their agency or beyond."""
+    level = sealed_level(mark)
+    return has_own_agency_code(mark) or level == "RED" or (level == "AMBER+STRICT" and not stays_in_agency)

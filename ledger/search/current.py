@@ -20,6 +20,7 @@ from ledger.records.state import RecordState
 from ledger.search.alert_chain import find_end, find_later_alerts, relation_of
 from ledger.search.index import Index
 from ledger.search.likeness import SAME_EVENT
+from ledger.search.operations import find_cause_of_absence
 from ledger.search.reviews import Terms, review_ms
 from ledger.search.same_event import find_counted_reports
 from protocol.entry import Entry, EntryId
@@ -63,7 +64,7 @@ class CurrentStates:
         while batch := list(islice(remaining, _BATCH_RECORDS)):
             entries = [entry for entry in self._ledger.entries_of(batch) if entry.kind in ("record", "sealed")]
             # The ledger is asked first, because the index may not have followed an erasure or a revocation yet.
-            causes = {entry.id: cause for entry in entries if (cause := self._find_cause_of_absence(entry))}
+            causes = {entry.id: cause for entry in entries if (cause := find_cause_of_absence(self._ledger, entry))}
             documents = self._index.documents_of(self._ledger, [entry for entry in entries if entry.id not in causes])
             seizures = [record for record, (type_name, _document) in documents.items() if type_name == "seizure"]
             link_targets = self._index.link_targets(seizures, SAME_EVENT) if seizures else set()
@@ -105,14 +106,6 @@ class CurrentStates:
             else None,
             end=end,
         )
-
-    def _find_cause_of_absence(self, entry: Entry) -> str:
-        """Return why an entry's text is missing or does not count, or "" if it is here and counts."""
-        if entry.body is None and (text_state := self._ledger.text_state(entry)) != "kept":
-            return text_state
-        if (status := self._ledger.status(entry)) != "ok":
-            return status
-        return "withheld" if entry.body is None else ""
 
     def _compute_closes_ms(self, type_name: str, document: Document) -> int:
         """Return when a record is closed to searches, unless somebody reviews it (SPEC.md 10.3)."""

@@ -80,6 +80,15 @@ def list_uncounted(ledger: Ledger, ids: Iterable[EntryId]) -> list[tuple[Operati
     return uncounted
 
 
+def find_cause_of_absence(ledger: Ledger, entry: Entry) -> str:
+    """Return why an entry's text is missing or does not count, or "" if it is here and counts."""
+    if entry.body is None and (text_state := ledger.text_state(entry)) != "kept":
+        return text_state
+    if (status := ledger.status(entry)) != "ok":
+        return status
+    return "withheld" if entry.body is None else ""
+
+
 def entry_at(ledger: Ledger, entry_id: bytes) -> Entry | None:
     """Return the entry with this id, or None if it is missing or damaged, so that the index can go on without it."""
     try:

@@ -36,6 +36,10 @@ def is_pending(move: CustodyMove) -> bool:
     return move["take"] is None and move.get("doubt") != "reclaimed" and not move.get("called_off")
 
 
+def has_uncounted_take(move: CustodyMove) -> bool:
+    return any(step["step"] == "take" for step in move.get("uncounted", ()))
+
+
 def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
     """Return the steps by which an exhibit was given and that nobody has taken yet."""
     return [move["give"] for move in row.get("moves") or () if is_pending(move)]

@@ -67,6 +67,8 @@ _EXHIBIT_FIELDS: Final = ("exhibit_no", "object", "seal_no", "net_mass_g")
 _DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
 _STEPS: Final = {  # in other words than elsewhere
     "amend": noted("correction"),
+    "transfer": noted("case handed over"),
+    "takeover": noted("case taken over"),
     "recall": noted("handover withdrawn"),
     "reject": noted("handover declined"),
 }

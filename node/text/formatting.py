@@ -12,7 +12,7 @@ from protocol.zone import written
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyAuthoredRow
     from node.api.calls.heard import QuietLink
-    from node.api.calls.rows import EntryView, Maskable, SilentNode
+    from node.api.calls.rows import EntryView, Maskable, SilentNode, TransferRow
     from node.api.calls.teamwork import AlertUnit, CustodyMove, ExhibitRow, RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
@@ -87,7 +87,7 @@ def span(time_ms: int) -> str:
     return message.format(hours=hours, minutes=minutes)
 
 
-def obstacle_text(addressee: "AlertUnit | CustodyMove | RfiUnit") -> str:
+def obstacle_text(addressee: "AlertUnit | CustodyMove | RfiUnit | TransferRow") -> str:
     """Say why nothing will come back from an addressee, or return "" if nothing is known to prevent it."""
     texts = {"cannot_read": _("CANNOT READ IT"), "no_officers": _("NO OFFICERS LEFT")}
     return texts.get(addressee.get("obstacle", ""), "")

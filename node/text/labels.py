@@ -83,6 +83,7 @@ LABELS: Final[Mapping[str, str]] = {
     "chunks": noted("digest of the parts"), "detach": noted("withdrawal"), "for_unit": noted("on behalf of"),
     "give": noted("handover"), "hide": noted("hidden from other agencies"), "key": noted("key"),
     "media": noted("media type"), "readers": noted("readers"), "remove": noted("removed"), "set": noted("correction"),
+    "transfer": noted("handover"), "case": noted("case file"),
     "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {
@@ -128,6 +129,8 @@ _STEPS: Final[Mapping[str, str]] = {
     "recall": noted("handover withdrawn"),
     "reject": noted("handover declined"),
     "result": noted("laboratory result"),
+    "transfer": noted("case handed over"),
+    "takeover": noted("case taken over"),
     "move": noted("move"),
     "service": noted("service"),
     "grade": noted("grade"),
@@ -143,12 +146,14 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "part_of": noted("part of"),
     "includes": noted("includes"),
     "name_only": noted("name only"),
+    "continues_case": noted("continues the case"),
+    "left_out": noted("left out of the case"),
     "mentions": noted("mentions"),
     "related": noted("related"),
 }
 _INCOMING_RELATIONS: Final[Mapping[str, str]] = {  # as they read at the record that a link leads to
     **_RELATIONS, "cancels": noted("cancelled by"), "updates": noted("updated by"), "mentions": noted("mentioned in"),
-    "part_of": "includes", "includes": "part of",
+    "part_of": "includes", "includes": "part of", "continues_case": noted("continued as"),
 }  # fmt: skip
 _LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come last in every language
     "cancels": noted("cancels record {other}"),
@@ -158,6 +163,7 @@ _LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come 
     "other_person": noted("another person than in record {other}"),
     "part_of": noted("part of record {other}"),
     "includes": noted("includes record {other}"),
+    "continues_case": noted("continues case {other}"),
     "mentions": noted("mentions record {other}"),
     "related": noted("related to record {other}"),
 }
@@ -176,7 +182,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
     "question": noted("question"), "task": noted("task"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
-    "cancelled": noted("cancelled"), "replaced": noted("replaced"),
+    "cancelled": noted("cancelled"), "replaced": noted("replaced"), "handed_over": noted("handed over"),
 }  # fmt: skip
 _ID_DIGITS: Final = 7  # shown of a linked record's id
 GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
@@ -287,7 +293,7 @@ def _text_for_person(field: str, text: str) -> str:
     """Put what a field stores as a code, an id or a decimal number into the reader's words."""
     if field in _COUNTRY_FIELDS:
         return country_name(text, language())
-    if field in ("record", "proposal", "comment") and re.fullmatch("[0-9a-f]{64}", text):
+    if field in ("record", "proposal", "comment", "case", "transfer") and re.fullmatch("[0-9a-f]{64}", text):
         return text[:_ID_DIGITS]
     if field == "mass_from" and has_calculated_mass({field: text}):
         return _("the amount")
@@ -329,7 +335,7 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         code_label(name, value) if len(fields) == 1 else _labelled_value(name, value)
         for name, value in fields.items()
         if (name != "give" or step not in ("take", "reclaim", "recall", "reject"))
-        and (name != "after" or shows_codes())  # the ids of earlier steps
+        and (name not in ("after", "transfer") or shows_codes())  # the ids of earlier steps
     ]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
 

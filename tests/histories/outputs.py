@@ -462,6 +462,7 @@ def contentless_requests(view):
         "who": {"name": "Karimov"},
         "knowledge": {"record": next(iter(view.records))},
         "removed": {},
+        "transfers": {"agency": "mia"},  # no case is handed over here; `test_case_handover_laws.py` does that
         "cannot": {"can": "sealed", "keys": [key]},
         "prepare": None,  # every action sends it
         "imported": {"ids": ["0" * 32]},

@@ -108,6 +108,8 @@ def list_handed_on() -> list[Ids]:
 CASE = record("case", title="Burgut")
 OTHERS_CASE = record("case", TOSHEVA, title="Lochin")
 COMMENTED = then(CASE, TOSHEVA, "comment", text="Seen")
+TRANSFERRED = then(CASE, KARIMOV, "transfer", to="scc-hq", reason="inquiry")
+WITHDRAWN_CASE = then(TRANSFERRED, KARIMOV, "recall", transfer="{transfer}")
 EXHIBIT = record("evidence", exhibit_no="1", object="bag", **SAME)
 GIVEN = then(EXHIBIT, KARIMOV, "give", to="scc-hq", **SAME)
 TAKEN = then(GIVEN, TOSHEVA, "take", give="{give}", **SAME)
@@ -175,6 +177,17 @@ CASES = {
         "evidence reject", GIVEN, {"give": "{give}", "reason": "x"}, "evidence decline {give} --reason x",
         refusal="only the receiver can decline"),
     "report a result": Case("evidence result", TAKEN, RESULT, by="Tosheva"),
+    "hand a case over": Case("case transfer", CASE, {"to": "scc-hq", "reason": "x"}, says="stays yours"),
+    "hand another agency's case over": Case(
+        "case transfer", OTHERS_CASE, {"to": "sss-hq", "reason": "x"}, refusal="only officers of scc"),
+    "hand a case over to no unit": Case("case transfer", CASE, {"to": "scc-9", "reason": "x"}, refusal="no unit"),
+    "take a case over": Case("case takeover", TRANSFERRED, {}, by="Tosheva", says="its own", kinds={"taken_over"}),
+    "take a case over in the receiver's place": Case(
+        "case takeover", TRANSFERRED, {}, by="Umarov", refusal="only officers of scc-hq"),
+    "take a withdrawn case over": Case("case takeover", WITHDRAWN_CASE, {}, by="Tosheva", refusal="has withdrawn"),
+    "withdraw a case": Case("case recall", TRANSFERRED, {"reason": "x"}),
+    "withdraw a case twice": Case("case recall", WITHDRAWN_CASE, {"reason": "x"}, says="already", signs=False),
+    "decline a case": Case("case reject", TRANSFERRED, {"reason": "x"}, by="Tosheva"),
     "acknowledge a retracted alert": Case(
         "alert ack", then(ALERT, TOSHEVA, "retract", reason="wrong"), {"text": "Seen"}, "alert ack {id} text=Seen",
         **ENDED),

@@ -7,6 +7,7 @@ from dataclasses import replace
 from math import cos, isqrt, radians
 from typing import Final, TypeAlias
 
+from ledger.records.case_words import HANDED_OVER
 from ledger.records.workflow import distance_m
 from ledger.search.index import MatchKind
 from ledger.search.query import Query
@@ -93,6 +94,8 @@ def build_filters(
         values.append(now_ms)
     require_any("d.region = ?", query.regions)
     require_any("EXISTS (SELECT 1 FROM items i WHERE i.doc = d.arrival AND i.substance = ?)", query.substances)
+    if query.statuses:
+        db.create_function("is_handed_over", 1, query.handed_over.__contains__)
     for statuses in query.statuses:
         alternatives = [_build_status_condition(status, now_ms) for status in statuses.split(",") if status]
         where.append("(" + (" OR ".join(sql for sql, _values in alternatives) or "1") + ")")
@@ -133,9 +136,13 @@ def _build_status_condition(status: str, now_ms: int) -> Condition:
     if status == "overdue":
         return "d.due_ms < ?", [now_ms]
     if status == "open":
-        sql = f"iif(d.type = 'case', NOT ({_HAS_STATUS} OR {_HAS_STATUS} OR d.retracted), {_HAS_STATUS})"
-        return sql, ["suspended", "closed", status]
-    if status in ("suspended", "closed"):
+        is_not_open = f"{_HAS_STATUS} OR {_HAS_STATUS} OR d.retracted OR is_handed_over(d.record)"
+        return f"iif(d.type = 'case', NOT ({is_not_open}), {_HAS_STATUS})", ["suspended", "closed", status]
+    if status == HANDED_OVER:
+        return f"(is_handed_over(d.record) AND NOT ({_HAS_STATUS} OR d.retracted))", ["closed"]
+    if status == "suspended":
+        return f"({_HAS_STATUS} AND NOT (d.retracted OR is_handed_over(d.record)))", [status]
+    if status == "closed":
         return f"({_HAS_STATUS} AND NOT d.retracted)", [status]
     return _HAS_STATUS, [status]
 

@@ -8,6 +8,7 @@ from node.api.calls.rows import (
     Author,
     Fields,
     FieldVersion,
+    HandoverRow,
     HeldLog,
     IncomingEntries,
     LinkRow,
@@ -42,6 +43,7 @@ class ChangedRecord(TypedDict):
     sealed: NotRequired[bool]
     until_ms: NotRequired[int]  # it will then expire or be closed to searches, and will come again
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
+    handover: NotRequired[HandoverRow]  # of a case. The feed leaves it out, since it changes with other records
 
 
 class _FeedAnswer(TypedDict):

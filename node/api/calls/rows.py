@@ -73,6 +73,46 @@ class AlertEndRow(TypedDict):
     author: Author
 
 
+class TransferAnswerRow(TypedDict):
+    """A step that answers the transfer of a case, by somebody who may."""
+
+    id: str
+    time_ms: int
+    author: Author
+    step: str  # "takeover", "reject" or "recall"
+    case: str  # of a takeover: the id of the case that continues this one
+    cause: str  # why that case does not stand, such as "retracted", "erased" or "void"
+    counts: bool  # False for a takeover that is void
+
+
+class TransferRow(TypedDict):
+    """A step by which a case's agency has offered it to a unit."""
+
+    id: str
+    time_ms: int
+    author: Author
+    to: str
+    # "waiting", "taken", "rejected" or "recalled"; "lapsed" if it was taken and no continuing case stands; "needless"
+    # if it has no answer, but the case is retracted or was taken by another transfer.
+    state: str
+    takers: list[list[str]]  # the agency and unit of those who may take it; the unit is "" for officers without one
+    answers: list[TransferAnswerRow]
+    obstacle: NotRequired[str]  # while it waits: "no_officers" or "cannot_read"
+
+
+class ContinuedCase(TypedDict):
+    id: str
+    cause: str  # "erased", "closed" or "void", if it is
+
+
+class HandoverRow(TypedDict):
+    """Where the handover of a case stands (SPEC.md 11.7). It has no text, and a masked row has it too."""
+
+    transfers: list[TransferRow]  # the oldest first
+    continued_by: list[str]  # the ids of the continuing cases that stand. With any, this case is handed over
+    continues: NotRequired[ContinuedCase]  # the earlier case
+
+
 class Validity(TypedDict, total=False):
     """Whether a record is still in force (SPEC.md 11.2). While it simply is, none of these keys is present."""
 
@@ -83,6 +123,7 @@ class Validity(TypedDict, total=False):
     end: AlertEndRow
     rivals: list[str]  # other updates of the same alert, which are in force too
     unattended: bool  # an alert is in force, and its agency was removed or can no longer read it
+    handover: HandoverRow  # of a case that was ever transferred, or that continues another
 
 
 class ReaderRow(TypedDict):

@@ -3,44 +3,36 @@
 The terminal, the page and the printed file all show this. Nothing of it is stored.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from node.api.calls.records import ShowAnswer, ShowRequest
-from node.api.calls.rows import EntryView
-from node.api.calls.search import FindRequest
+from ledger.records.case_words import HANDOVER_STEPS
+from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import TransferRow
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
-from node.api.incomplete import Claim
-from node.api.request import send
-from node.api.row_duties import holder, is_pending, units_owing
-from node.api.row_state import is_in_force, is_withdrawn
-from node.app.cases.exhibits import find_exhibits_of, load_exhibits
-from node.app.cases.membership import ids_added_by_name, member_ids
+from node.api.calls.teamwork import ExhibitRow, RfiRow
+from node.api.case_rows import continued_case_id, list_transfers
+from node.api.row_duties import has_uncounted_take, holder, units_owing
+from node.api.row_state import is_withdrawn
+from node.app.case_contents.alerts import CaseAlert
+from node.app.case_contents.contents import CaseContents, load_case_contents
+from node.app.case_contents.open_items import CaseTask, list_open_items
 from node.app.core.session import Session
-from node.app.reading.linked import load_linked
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import has_uncounted_take, move_doubts
+from node.app.teamwork.exhibits import move_doubts
 from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
-from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
+from node.text.case_handovers import HandoverFact, list_handover_facts
+from node.text.changes import describe_handover_differences
 from node.text.i18n import _
 from node.text.labels import describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 
 _STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason"}  # and the field with their text
-
-
-@dataclass(frozen=True, slots=True)
-class CaseTask:
-    """Something that should be settled before a case is closed."""
-
-    text: str
-    record_id: str  # on whose screen it is settled
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +48,9 @@ class CaseFile:
     open_questions: Sequence[RfiRow]
     tasks: Sequence[CaseTask]  # those that other units wait on come first
     gaps: Sequence[str]  # sentences on the members that are not shown
+    alerts: Sequence[CaseAlert]  # in force
+    handover: Sequence[HandoverFact]  # of the case that it continues, and then its own
+    staying_exhibits: Sequence[ExhibitRow]  # that have not followed the case to its receiver
 
     def caveat_of(self, event: RecordEvent) -> str:
         return _("name only") if event.row["id"] in self.by_name_ids else ""
@@ -63,59 +58,27 @@ class CaseFile:
 
 def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
-    ids = member_ids(case)
-    records = load_linked(session, node, ids)
-    unreviewed_count = node.coverage.unreviewed
-    node.coverage.claims(Claim.MATCHES)
-    # The link from a marked member is hidden too, so have a search count the marked records.
-    if not session.purpose() or node.coverage.no_room_to_log is not None:
-        send(node, FindRequest(words=f"type:case {case['id']}", limit=1))
-    standing = [row for row in records if not (row["retracted"] or row.get("masked"))]
-    seizures = [row for row in standing if row["type"] == "seizure"]
-    # Somebody still holds an exhibit after the report of its seizure has been retracted.
-    exhibit_ids = find_exhibits_of(
-        session, node, [row for row in records if row["type"] == "seizure" and not row.get("masked")]
-    )
-    own_exhibit_ids = [row["id"] for row in standing if row["type"] == "evidence"]
-    exhibits = load_exhibits(
-        session, node, [*(id_ for own_ids in exhibit_ids.values() for id_ in own_ids), *own_exhibit_ids]
-    )
-    questions = _load_questions(session, node, [row["id"] for row in standing if row["type"] == "rfi"])
-    # Only these records' steps belong to the story, so only they are read in full.
-    detailed_ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
-    detailed_ids += [row["id"] for row in exhibits if row["moves"]]
-    full_views = {
-        id_: view for id_ in detailed_ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))
-    }
-    events = [
-        *map(describe_event, records),
-        *(event for view in (case, *full_views.values()) for event in _step_events(view)),
-    ]
-    events += [
-        event for row in exhibits if row["id"] in full_views for event in _handover_events(row, full_views[row["id"]])
-    ]
-    open_questions = [*filter(units_owing, questions)]
-    counted, by_name_ids = _count_once(seizures), ids_added_by_name(case)
-    certain_ids = {row.get("counted_as", row["id"]) for row in seizures if row["id"] not in by_name_ids}
-    tasks = [
-        *_message_tasks(open_questions, standing),
-        *(task for row in exhibits for task in _exhibit_tasks(row, full_views.get(row["id"]))),
-        *_seizure_tasks(counted, exhibit_ids),
-    ]
+    contents = load_case_contents(session, node, case)
+    counted, by_name_ids = contents.count_seizures_once(), contents.members.by_name_ids
+    certain_ids = {row.get("counted_as", row["id"]) for row in contents.seizures if row["id"] not in by_name_ids}
+    transfer = _find_latest_transfer(contents)
     return CaseFile(
         case=case,
-        records=records,
-        events=sorted(events, key=lambda event: (event.at_ms, event.row["id"])),
+        records=contents.records,
+        events=sorted(_list_events(contents), key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
         by_name_ids=by_name_ids,
         seized_by_name=_describe_totals(
             [row for row in counted if row.get("counted_as", row["id"]) not in certain_ids]
         ),
-        associates=count_associates(standing),
-        exhibits=exhibits,
-        open_questions=open_questions,
-        tasks=tasks,
-        gaps=_describe_gaps(len(ids) - unreviewed_count, records),
+        associates=count_associates(contents.standing),
+        exhibits=contents.exhibits,
+        open_questions=[*filter(units_owing, contents.questions)],
+        tasks=list_open_items(contents),
+        gaps=[*_describe_gaps(contents)],
+        alerts=contents.alerts,
+        handover=_describe_handover(contents),
+        staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
 
 
@@ -132,10 +95,27 @@ def describe_keeping(row: ExhibitRow) -> str:
     return " · ".join(filter(None, (condition, _("now at {unit}").format(unit=holder(row)))))
 
 
-def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[RfiRow]:
-    request = RfisRequest(only=[*map(bytes.fromhex, ids)], **session.purpose())
-    wanted_ids = set(ids)
-    return [row for row in send(node, request)["rows"] if row["id"] in wanted_ids] if ids else []
+def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:
+    yield from map(describe_event, contents.records)
+    for view in (contents.case, *contents.members.earlier_cases, *contents.full_views.values()):
+        yield from _step_events(view)
+    for earlier in contents.members.earlier_cases:
+        yield from _file_events(earlier)
+    for row in contents.exhibits:
+        if row["id"] in contents.full_views:
+            yield from _handover_events(row, contents.full_views[row["id"]])
+
+
+def _file_events(earlier_case: ShowAnswer) -> Iterator[RecordEvent]:
+    """Yield the files of an earlier case. They stay on that one, to which the events lead."""
+    for file in earlier_case.get("files", ()):
+        row = earlier_case.copy()
+        row["sealed"] = bool(earlier_case.get("sealed") or file.get("sealed"))
+        name, details = (
+            value_text(file.get("name", "")),
+            f"{sender_name({'author': file['by']})} · {file['by']['name']}",
+        )
+        yield RecordEvent(row, file["time_ms"], step_label("attach"), name, details, is_step=True)
 
 
 def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
@@ -175,12 +155,6 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         )
 
 
-def _count_once(seizures: Sequence[StateRow]) -> list[StateRow]:
-    """Return one report of each seizure: the one that statistics count, if the case has it."""
-    reports = sorted(seizures, key=lambda row: "counted_as" not in row)
-    return [*{row.get("counted_as", row["id"]): row for row in reports}.values()]
-
-
 def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:
     """Return the total of each drug as text."""
     lines = []
@@ -191,51 +165,53 @@ def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:
     return lines
 
 
-def _seizure_tasks(counted: Sequence[StateRow], exhibit_ids: Mapping[str, Sequence[str]]) -> Iterator[CaseTask]:
-    """Yield a task for each seizure of which no report has an exhibit."""
-    for seizure in counted:
-        if not exhibit_ids[seizure["id"]]:
-            text = _("The seizure of {day} has no exhibit").format(day=describe_event(seizure).day)
-            yield CaseTask(text, seizure["id"])
+def _find_latest_transfer(contents: CaseContents) -> TransferRow | None:
+    """Return the transfer by which a case has left its agency or is about to, or else the one that brought it."""
+    transfers = list_transfers(contents.case, "taken", "waiting")
+    if not transfers and contents.members.earlier_cases:
+        transfers = _list_bringing_transfers(contents)
+    return transfers[-1] if transfers else None
 
 
-def _is_remark(step: EntryView) -> bool:
-    return step["type"] == "comment" and not is_withdrawn(step)
+def _list_bringing_transfers(contents: CaseContents) -> list[TransferRow]:
+    transfers, case_id = list_transfers(contents.members.earlier_cases[0]), contents.case["id"]
+    return [transfer for transfer in transfers if any(answer["case"] == case_id for answer in transfer["answers"])]
 
 
-def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
-    """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
-    steps = record["steps"] if record else []
-    last_comment_ms = max((step["time_ms"] for step in steps if _is_remark(step)), default=-1)
-    commented_ids = {step["id"] for step in steps if step["time_ms"] <= last_comment_ms}
-    for move in exhibit["moves"]:
-        give, take = move["give"], move["take"]
-        differences = []
-        if give["id"] not in commented_ids:
-            differences += describe_condition_changes(move.get("last_recorded"), give)
-            differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
-        if is_pending(move):
-            text = _("{exhibit} has not been accepted by {taker} yet")
-            if has_uncounted_take(move):
-                text = _("{taker} must sign for {exhibit} again: the first signature does not count")
-            yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=give.get("to")), exhibit["id"])
-        elif take is not None and not (take.get("remark") or take["id"] in commented_ids):
-            differences += describe_handover_differences(give, take)
-        if differences:
-            text = _("No explanation yet for {exhibit}: {differences}")
-            yield CaseTask(
-                text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
-            )
+def _describe_handover(contents: CaseContents) -> list[HandoverFact]:
+    """A case that continues another says how it came about, and whether there is a second one like it."""
+    case, members = contents.case, contents.members
+    facts = list_handover_facts(case, _list_reasons(case))
+    if not continued_case_id(case):
+        return facts
+    source, *own_facts = facts
+    if members.earlier_cases:
+        earlier, bringing = members.earlier_cases[0], _list_bringing_transfers(contents)
+        earlier_facts = list_handover_facts(earlier, _list_reasons(earlier))
+        return [source, *(fact for fact in earlier_facts if _concerns_later_case(fact, bringing)), *own_facts]
+    if members.unread_case_id or source.is_alarm:
+        return facts
+    return [source, HandoverFact(_("No takeover of that case names this one."), is_alarm=True), *own_facts]
 
 
-def _message_tasks(questions: Sequence[RfiRow], records: Sequence[StateRow]) -> Iterator[CaseTask]:
-    for row in questions:
-        yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
-    for record in records:
-        if is_in_force(record):
-            yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(record)), record["id"])
+def _concerns_later_case(fact: HandoverFact, bringing: Sequence[TransferRow]) -> bool:
+    """The others would call the earlier case "this one", or are about another receiver."""
+    return fact.news_for == "both" or (fact.transfer in bringing and not fact.news_for)
 
 
-def _describe_gaps(member_count: int, records: Sequence[StateRow]) -> list[str]:
-    text = _("Records of this case that are erased, sealed for others or not on this node: {count}")
-    return [text.format(count=member_count - len(records))] if member_count > len(records) else []
+def _list_reasons(case: ShowAnswer) -> dict[str, str]:
+    steps = (step for step in case["steps"] if step["type"] in HANDOVER_STEPS)
+    return {step["id"]: value_text(step["fields"].get("reason", "")) for step in steps}
+
+
+def _describe_gaps(contents: CaseContents) -> Iterator[str]:
+    if contents.missing_count:
+        text = _("Records of this case that are erased, sealed for others or not on this node: {count}")
+        yield text.format(count=contents.missing_count)
+    if earlier_id := contents.members.unread_case_id:
+        text = _(
+            "The earlier case {id} is marked, sealed for others or not on this node. What was added to it is not shown."
+        )
+        yield text.format(id=earlier_id[:7])
+    for clause in contents.alert_gaps:
+        yield f"{_('Alerts in force')}: {clause}"

@@ -6,7 +6,8 @@ from typing import Final
 
 from keys.errors import UsageError
 from node.api.calls.search import FindRequest, SearchMatch
-from node.app.cases.listing import case_status, case_title, list_cases
+from node.api.case_rows import case_status
+from node.app.cases.listing import case_title, list_cases
 from node.app.core.interaction import Unranked, choose, offer_first
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
@@ -30,7 +31,7 @@ def choose_case(session: Session, question: str) -> str | None:
     with open_reading(session) as node:
         cases = list_cases(session, node).cases
     agency = session.key[1].agency
-    open_cases = [case for case in cases if case_status(case["fields"]) == "open"]
+    open_cases = [case for case in cases if case_status(case) == "open"]
     options = offer_first(sorted(open_cases, key=lambda case: case["author"]["agency"] != agency))
     if not options:
         return None

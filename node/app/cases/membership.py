@@ -1,34 +1,25 @@
-"""Adds a record to a case, or takes it out.
+"""Adds a record to a case, or takes it out. `node/app/writing/case_ties.py` explains the links."""
 
-Usually the record is linked to the case as `part_of`. That would tell everybody what a sealed or marked case is about,
-so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
-A second link in the same direction, `name_only`, says that the record was added because of a name alone.
-"""
-
-from typing import Final
+from copy import copy
 
 from keys.errors import UsageError
 from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
+from node.app.case_contents.members import NAME_ONLY, load_members
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
+from node.app.reading.purpose import to_write
 from node.app.reading.reader import open_reading
-from node.app.records.links import find_remaining_end, read_link
+from node.app.records.links import find_gone_id, find_remaining_end, read_link
 from node.app.records.same import write_any_link
+from node.app.writing.case_ties import read_leaving_out, read_ties
+from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
-
-NAME_ONLY: Final = "name_only"
-
-
-def member_ids(case: ShowAnswer) -> list[str]:
-    """Return the ids of the records in a case. Marked ones that are linked to it are known only with a purpose."""
-    parts = [link["from"] for link in case.get("linked_from") or () if link["relation"] == PART_OF]
-    return [*dict.fromkeys([*parts, *(link["to"] for link in case.get("links") or () if link["relation"] == INCLUDES)])]
 
 
 def is_in_a_case(record: ShowAnswer) -> bool:
@@ -37,17 +28,11 @@ def is_in_a_case(record: ShowAnswer) -> bool:
     return is_part or any(link["relation"] == INCLUDES for link in record.get("linked_from") or ())
 
 
-def ids_added_by_name(case: ShowAnswer) -> set[str]:
-    """Return the ids of the records that were added to a case although they may be about a namesake."""
-    ids = {link["from"] for link in case.get("linked_from") or () if link["relation"] == NAME_ONLY}
-    return ids | {link["to"] for link in case.get("links") or () if link["relation"] == NAME_ONLY}
-
-
 def load_member_ids(session: Session, case_id: str) -> list[str]:
-    """Return `member_ids` of a case, as far as they can be read without giving a new purpose."""
+    """Return the ids of a case's members, as far as they can be read without giving a new purpose."""
     with open_reading(session) as node:
         case = send(node, ShowRequest(prefix=case_id, **session.purpose()))
-    return member_ids(case) if case else []
+        return [*load_members(session, node, case).ids] if case else []
 
 
 def add_to_case(
@@ -60,18 +45,40 @@ def add_to_case(
     if case.record == record.record:
         raise UsageError("a record cannot be linked to itself")
     case_id, record_id = case.record.hex(), record.record.hex()
-    is_on_case = case.mine is not None or (bool(case.marked) and record.mine is None)
-    if remove:  # the case may have been marked since
-        is_on_case = _has_link(target_of(session, case_id, content=True), INCLUDES, record_id)
-    source, target, relation = (case_id, record_id, INCLUDES) if is_on_case else (record_id, case_id, PART_OF)
-    relations = [NAME_ONLY, relation] if is_by_name else [relation]  # so an interruption leaves no member unlabelled
-    if remove and _has_link(target_of(session, source, content=True), NAME_ONLY, target):
-        relations.append(NAME_ONLY)
-    written = write_changes(session, [read_link(session, source, target, name, remove=remove) for name in relations])
+    steps = (
+        _read_removal(session, case, record_id) if remove else read_ties(session, case, record, is_by_name=is_by_name)
+    )
+    written = write_changes(session, steps)
     if not written.ids:
         return written
     text = _("{id} was removed from the case {case}.") if remove else _("{id} is now in the case {case}.")
     return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
+
+
+def _read_removal(session: Session, case: Target, record_id: str) -> list[RecordChange]:
+    """Return the steps that take a record out of a case."""
+    case_id = case.record.hex()
+    # Which end has the link must be looked up, since the case may have been marked since.
+    is_on_case = _has_link(target_of(session, case_id, content=True), INCLUDES, record_id)
+    source_id, other_id, relation = (case_id, record_id, INCLUDES) if is_on_case else (record_id, case_id, PART_OF)
+    source = target_of(session, source_id, content=True)
+    leaving_out = _read_leaving_out(session, case, record_id)
+    relations = [name for name in (relation, NAME_ONLY) if _has_link(source, name, other_id)]
+    if not leaving_out and relation not in relations:
+        relations.insert(0, relation)  # so that the write path says why there is nothing to remove
+    return [*(read_link(session, source_id, other_id, name, remove=True) for name in relations), *leaving_out]
+
+
+def _read_leaving_out(session: Session, case: Target, record_id: str) -> list[RecordChange]:
+    """Return the step without which a record would still show in a case, because an earlier case has it."""
+    if not case.continues:
+        return []
+    reading = copy(session)
+    reading.why = to_write(session)["why"]  # either of the two may be marked
+    with open_reading(reading) as node:
+        earlier = send(node, ShowRequest(prefix=case.continues, is_unshown=True, **reading.purpose()))
+        is_inherited = earlier is not None and record_id in load_members(reading, node, earlier).ids
+    return [read_leaving_out(session, case, record_id)] if is_inherited else []
 
 
 def _remove_ended_membership(session: Session, remaining: Target, gone_id: str) -> WriteResult:
@@ -90,6 +97,15 @@ def link_records(session: Session, record_id: str, other_id: str, relation: str)
     if relation == PART_OF and target_of(session, other_id).type == "case":
         return add_to_case(session, record_id, other_id)
     return write_any_link(session, record_id, other_id, relation)
+
+
+def unlink_records(session: Session, record_id: str, other_id: str, relation: str) -> WriteResult:
+    """Remove a link. If it has a record in a case that continues another, that case cannot bring the record back."""
+    if relation in (PART_OF, INCLUDES) and not find_gone_id(session, other_id):
+        member_id, case_id = (record_id, other_id) if relation == PART_OF else (other_id, record_id)
+        if target_of(session, case_id).continues:
+            return add_to_case(session, member_id, case_id, remove=True)
+    return write_any_link(session, record_id, other_id, relation, remove=True)
 
 
 def relation_to_case(relation: str, *, is_outgoing: bool) -> str | None:

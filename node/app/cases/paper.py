@@ -2,8 +2,8 @@
 
 from ledger.records.handling import strictest
 from node.api.calls.rows import RecordRow
+from node.api.case_rows import case_status
 from node.app.cases.case_file import CaseFile
-from node.app.cases.listing import case_status
 from node.app.cases.sections import CaseSection, list_sections
 from node.app.records.show import displayed_fields
 from node.reports.html import escaped, marked_words, section, table, whole_page
@@ -19,13 +19,15 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     `caveats` are sentences on what the node could not know or show.
     """
     case = case_file.case
-    rows: dict[str, RecordRow] = {row["id"]: row for row in (case, *case_file.records, *case_file.exhibits)}
+    rows: dict[str, RecordRow] = {
+        row["id"]: row for row in (case, *case_file.records, *case_file.exhibits, *case_file.alerts)
+    }
     unmasked_rows = [
         row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
     ]
     is_sealed = any(row.get("sealed") for row in unmasked_rows)
     mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
-    fields = displayed_fields(case) | {"status": code_label("status", case_status(case["fields"]))}
+    fields = displayed_fields(case) | {"status": code_label("status", case_status(case))}
     title = value_text(fields.pop("title", case["short"]))
     signatures = [
         (f"<code>{row['id'][:20]}</code>", *map(escaped, (type_label(row["type"]), who_of(row), when(row["time_ms"]))))

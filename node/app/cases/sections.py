@@ -2,13 +2,14 @@
 
 from typing import NamedTuple
 
+from node.api.calls.teamwork import ExhibitRow
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent
 from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
-from node.text.record_state import state_word
+from node.text.record_state import sender_name, state_word
 from node.text.summaries import row_text
 
 
@@ -26,18 +27,23 @@ class CaseSection(NamedTuple):
 
 def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None, more: str = "") -> list[CaseSection]:
     """Return the parts of a case file that are not empty, each with its first `rows_max` lines."""
-    exhibits = [CaseLine("", describe_exhibit(row), describe_keeping(row), row["short"]) for row in case_file.exhibits]
+    exhibits = [_exhibit_line(row) for row in case_file.exhibits]
     questions = [
         CaseLine("", row_text(row), describe_owing_units(row, now_ms), row["short"]) for row in case_file.open_questions
     ]
     totals = [CaseLine("", total) for total in case_file.seized]
     if amounts := "; ".join(case_file.seized_by_name):
         totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
+    staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
+    alerts = [CaseLine("", row_text(row), sender_name(row), row["short"]) for row in case_file.alerts]
     lists = [
+        (_("Handover of a case"), [CaseLine("", fact.text) for fact in case_file.handover]),
+        (_("Exhibits that have not been handed over"), staying),
         (_("Case history"), [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]),
         (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
         (_("Exhibits"), exhibits),
         (_("Open questions"), questions),
+        (_("Alerts in force"), alerts),
         (_("Still open"), [CaseLine("", task.text, "", task.record_id[:7]) for task in case_file.tasks]),
         (_("Not shown"), [CaseLine("", gap) for gap in case_file.gaps]),
     ]
@@ -46,6 +52,10 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         *(CaseSection(title, cut_list(lines, rows_max, more)) for title, lines in lists),
     ]
     return [section for section in sections if section.lines.total]
+
+
+def _exhibit_line(row: ExhibitRow) -> CaseLine:
+    return CaseLine("", describe_exhibit(row), describe_keeping(row), row["short"])
 
 
 def _event_line(event: RecordEvent, caveat: str) -> CaseLine:

@@ -11,9 +11,9 @@ from typing import Final, TypeAlias
 from keys.keyfile import KeyOwner
 from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import ExhibitRow, RfisRequest
+from node.api.case_rows import case_status
 from node.api.request import send
 from node.api.row_duties import pending_gives, units_owing
-from node.app.cases.listing import case_status
 from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
 from node.app.subjects.identity import mentions_in
@@ -90,7 +90,7 @@ _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
     "rfi": (("reply", _is_answer_owed),),
     "sop": (("ack", _is_unread_procedure),),
     "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),
-    "case": (("conclude", _is_ours), ("paper", _always)),
+    "case": (("takeover", _always), ("conclude", _is_ours), ("paper", _always)),
     "seizure": (("new-evidence", _lacks_own_exhibit), ("to-case", _is_in_no_case)),
     "asset": (("move", _always),),
 }
@@ -133,7 +133,7 @@ def _list_own_actions(situation: RecordSituation) -> list[str]:
     record, actions = situation.record, []
     if situation.is_ours and (record["proposals"] or record["conflicts"]):
         actions.append("decide")
-    if record["type"] == "case" and case_status(record["fields"]) != "closed":
+    if record["type"] == "case" and case_status(record) in ("open", "suspended"):
         actions.append("conclude")
     return actions
 

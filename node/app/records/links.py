@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ledger.records.case_words import CONTINUES
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
 from node.api.calls.records import ShowAnswer, ShowRequest
@@ -63,13 +64,13 @@ def _find_reports(session: Session, prefix: str, other: str) -> tuple[Target, Ta
 def removable_links(record: ShowAnswer, agency: str) -> set[tuple[str, str]]:
     """Return (relation, id) for the links that an agency can remove: all on its own record, and elsewhere its own.
 
-    The link by which an alert ends another is not among them.
+    The link by which an alert ends another, or a case continues another, is not among them.
     """
     is_own = record["author"]["agency"] == agency
     return {
         (link["relation"], link["to"])
         for link in record["links"]
-        if (is_own or agency in link["by"]) and link["relation"] not in ENDING_RELATIONS
+        if (is_own or agency in link["by"]) and link["relation"] not in (*ENDING_RELATIONS, CONTINUES)
     }
 
 

@@ -42,11 +42,10 @@ def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names
 
     Raises UsageError for a script, if the person declines, or if they may not share the record.
     """
-    with session.node() as node, as_usage_error():
-        audience = definition(build_directory(view.sealed, node, view.ring.public).resolve(names)[0])
+    audience = define_audience(session, view, names)
     hint = translatable("share it first: {command}", command=tell_command(record, names))
     try:
-        check_may_share(view, record, [audience])
+        check_may_share(session, view, record, [audience])
     except HamkorError as error:
         notify(notice_of(error))
         hint = translatable("somebody who may share it must first run: {command}", command=tell_command(record, names))
@@ -56,6 +55,12 @@ def offer_to_share(session: Session, view: DecryptedView, record: EntryId, names
             if ask_to_share(session, view, record, audience):
                 return audience
     raise UsageError("{units} cannot read it, so nothing was written", units=", ".join(names), hint=hint)
+
+
+def define_audience(session: Session, view: DecryptedView, names: Sequence[str]) -> Definition:
+    """Return the audience that consists of these units or officers. Raises UsageError."""
+    with session.node() as node, as_usage_error():
+        return definition(build_directory(view.sealed, node, view.ring.public).resolve(names)[0])
 
 
 def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:

@@ -20,6 +20,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_drafts
 from node.app.reading.suggestions import no_such
+from node.app.sealing.inherited_limits import check_inherited_limits
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.app.sealing.shown_ties import describe_shown_ties
@@ -92,6 +93,7 @@ def _share(
     for audience, unshared in pending.items():
         for access in unshared:
             _check_tlp(decrypted, access.record, audience)
+            check_inherited_limits(session, decrypted, access.record, [audience])
     if not any(pending.values()):
         return ShareResult(notices=(Notice(_("they can already read it; nothing was written")),), readers=readers)
     for audience, name in zip(audiences, readers, strict=True):
@@ -113,7 +115,9 @@ def _share(
     return ShareResult(tuple(signed_ids), notices=notices, records=tuple(records), readers=readers)
 
 
-def check_may_share(decrypted: DecryptedView, record: EntryId, audiences: Sequence[Definition]) -> None:
+def check_may_share(
+    session: Session, decrypted: DecryptedView, record: EntryId, audiences: Sequence[Definition]
+) -> None:
     """Raise HamkorError unless the officer may show these audiences what a record says. It may be a void one."""
     access = decrypted.courier.audiences(record)
     if access is None:
@@ -121,6 +125,7 @@ def check_may_share(decrypted: DecryptedView, record: EntryId, audiences: Sequen
     _check_right_to_share(decrypted, access)
     for audience in audiences:
         _check_tlp(decrypted, record, audience)
+    check_inherited_limits(session, decrypted, record, audiences)
 
 
 def tell_command(record: EntryId, names: Sequence[str]) -> str:

@@ -12,7 +12,7 @@ from keys.translatable import translatable
 from node.api.calls.rows import Author
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
-from node.api.row_duties import holders, is_pending
+from node.api.row_duties import has_uncounted_take, holders, is_pending
 from node.app.core.interaction import agreed, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
@@ -280,10 +280,6 @@ def answer_warnings(move: CustodyMove) -> list[str]:
 def pending_text(move: CustodyMove) -> str:
     """Say that a handover is pending, without denying a signature that does not count."""
     return _("pending: no signature that counts") if has_uncounted_take(move) else _("pending: not taken yet")
-
-
-def has_uncounted_take(move: CustodyMove) -> bool:
-    return any(step["step"] == "take" for step in move.get("uncounted", ()))
 
 
 def move_doubts(move: CustodyMove) -> list[str]:

@@ -63,7 +63,7 @@ def _is_sharing_agreed(session: Session, protector: Protector, change: RecordCha
     target = change.target
     try:
         if target is not None and target.mine is not None:
-            check_may_share(target.mine, target.record, [audience])
+            check_may_share(session, target.mine, target.record, [audience])
         else:
             protector.check_further_readers(change, audience)
     except HamkorError as error:

@@ -1,11 +1,13 @@
 """A record or a step that is ready to be signed, and what it will do to its record."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document, Operation, SlotValue, changes
 from node.app.core.plain_text_rules import Readers, is_sealed
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
 from node.app.writing.target import Target
 from protocol.body import CORRECTING_STEPS, parse_step
 from protocol.codec import Value
@@ -59,6 +61,10 @@ class RecordChange:
         """Return whether one of these fields gets another value. A rule looks only at what a change introduces."""
         before = self.before
         return any(self.after.get(name) != before.get(name) for name in names)
+
+
+# `path.write_changes`, for the rules, which that module imports.
+WriteChanges: TypeAlias = Callable[[Session, Sequence[RecordChange]], WriteResult]
 
 
 def apply_step(target: Target, draft: Draft, agency: str, position: str = "") -> RecordChange:

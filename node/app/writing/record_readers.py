@@ -62,7 +62,7 @@ class ReaderPlanner:
         for source in sources:
             view = source.view
             if view and (further := self.list_further(audiences, view.opened.list_compartments(source.id))):
-                check_may_share(view, source.id, further)
+                check_may_share(self._session, view, source.id, further)
 
     def list_shut_out(self, audiences: Sequence[Definition], units: Sequence[str]) -> list[str]:
         """Return those of the units in which nobody is among these audiences."""

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
+from ledger.records.case_words import CONTINUES
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
 from ledger.records.same_person import PERSON_RELATIONS
@@ -41,14 +42,15 @@ class RecordSource:
 
 
 def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
-    """Return the ids of what a new record is made from, such as an exhibit's seizure or an earlier alert.
+    """Return the ids of what a new record is made from, such as an exhibit's seizure, or an earlier alert or case.
 
     A person that is tied to another record counts too, so that the tie is never in the less protected one.
     """
     ids = names(fields.get("record")) if type_name == "evidence" else []
+    relations = (*_SOURCE_RELATIONS, CONTINUES) if type_name == "case" else _SOURCE_RELATIONS
     links = fields.get("links")
     for link in links if isinstance(links, list) else ():
-        if isinstance(link, dict) and link.get("relation") in _SOURCE_RELATIONS:
+        if isinstance(link, dict) and link.get("relation") in relations:
             ids.append(str(link.get("to")))
     return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
 

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 from node.api.calls.records import ShowAnswer
+from node.app.case_contents.members import NAME_ONLY
 from node.app.cases.case_file import load_case_file
-from node.app.cases.membership import NAME_ONLY
 from node.app.cases.sections import list_sections
 from node.app.reading.case_links import PART_OF
 from node.app.reading.reader import open_reading

@@ -1,8 +1,9 @@
 """Puts the answer to a look-up into the library's types."""
 
-from hamkor._results import Found, Partial
+from hamkor._results import Found, Partial, Record
 from hamkor._values import check_text
 from node.api.calls.search import SearchMatch
+from node.api.calls.states import StateRow
 from node.app.analysis.connections import describe_way_to_alert, load_states
 from node.app.analysis.every_record import list_every_record
 from node.app.analysis.lookup import look_up
@@ -18,7 +19,7 @@ from node.text.record_state import is_alert_in_force
 def find_records(session: Session, node: Node, words: str) -> Found:
     """Return the answer to `Client.find`. Its notices go to the call's collector."""
     lookup = look_up(session, node, read_search(session, node, check_text("words", words)), list_every_record)
-    found = Found(map(change_of, lookup.listing))
+    found = Found(map(to_record, lookup.listing))
     found.partial = tuple(map(_to_partial, lookup.partial_matches))
     for notice in lookup.why_empty:
         notify(notice)
@@ -29,16 +30,24 @@ def find_records(session: Session, node: Node, words: str) -> Found:
     followed, alerts = connections.followed.cut(None).rows, connections.linked_alerts
     states = load_states(session, node, [*followed, *alerts])
     found.followed = tuple(
-        {"record": change_of(states[record.row["id"]]), "via": describe_way(record)}
+        {"record": to_record(states[record.row["id"]]), "via": describe_way(record)}
         for record in followed
         if record.row["id"] in states
     )
     found.linked_alerts = tuple(
-        {"record": change_of(states[alert.row["id"]]), "via": describe_way_to_alert(alert)}
+        {"record": to_record(states[alert.row["id"]]), "via": describe_way_to_alert(alert)}
         for alert in alerts
         if alert.row["id"] in states
     )
     return found
+
+
+def to_record(state: StateRow) -> Record:
+    """Return a record as the feed has it, and a case with its handover."""
+    record = change_of(state)
+    if "handover" in state and state["state"] != "gone":
+        record["handover"] = state["handover"]
+    return record
 
 
 def _to_partial(match: SearchMatch) -> Partial:

@@ -18,6 +18,7 @@ from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.seized_items import sum_by_drug, without_calculated_mass
 from ledger.records.view import short_id
+from ledger.search.case_state import with_handed_over
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
 from ledger.search.marked_records import record_marks
@@ -60,7 +61,7 @@ class Searched:
         self, query: Query, limit: int, authors: Authors, after: int, read: DocumentReader | None = None
     ) -> list[Hit]:
         """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
-        query, fetch_limit, verdicts = self.outside.apply(query), limit, dict[bytes, NameVerdict]()
+        query, fetch_limit, verdicts = self._complete(query), limit, dict[bytes, NameVerdict]()
         while True:
             hits = self._search.find(query.widened(), fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
             new_ids = [hit.id for hit in hits if hit.id not in verdicts]
@@ -77,7 +78,7 @@ class Searched:
 
     def match_kinds(self, query: Query, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
         """Return all matches of `find` as `Index.match_kinds` does, for counting them."""
-        search, query = self._search, self.outside.apply(query)
+        search, query = self._search, self._complete(query)
         kinds = search.match_kinds(query.widened(), SEQ_MAX, now_ms=self._now_ms(), authors=authors, after=after)
         unchecked = iter([*kinds] if query.name_words or self._may_hide(query) else ())
         while ids := search.ids_of(islice(unchecked, _BATCH_RECORDS)):
@@ -91,6 +92,10 @@ class Searched:
                 elif id_ in verdicts:
                     kinds[number] = MatchKind.EARLIER_ALIKE if kinds[number].is_alike else MatchKind.EARLIER
         return kinds
+
+    def _complete(self, query: Query) -> Query:
+        """Return a query with what the index cannot know by itself."""
+        return with_handed_over(self._ledger, self._search, self.outside.apply(query))
 
     def _may_hide(self, query: Query) -> bool:
         """Return whether `_find_hidden` can find anything for this query."""

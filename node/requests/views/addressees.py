@@ -1,8 +1,9 @@
 """Says whom a question, an alert or a handover waits for, and why nothing will come back from them."""
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from typing import TYPE_CHECKING
 
+from keys.signing import PublicKey
 from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
 from ledger.records.called import is_called_by_place, list_called
@@ -15,14 +16,21 @@ if TYPE_CHECKING:
 
 def add_obstacles(ledger: Ledger, record: EntryId, silent_units: "Sequence[AlertUnit | RfiUnit]") -> None:
     """Note in each of the units that have not responded to a record if it is unable to."""
-    careers = ledger.postings.careers
     reading_keys = ledger.reading_keys(record) if silent_units else None
     for unit in silent_units:
-        staff = careers.list_staff(unit["unit"])
-        if unit["unit"] in careers.dissolved_units and not any(key.rank == "officer" for key in staff):
-            unit["obstacle"] = "no_officers"
-        elif staff and reading_keys is not None and reading_keys.isdisjoint(key.key for key in staff):
-            unit["obstacle"] = "cannot_read"
+        if obstacle := find_obstacle(ledger, unit["unit"], reading_keys):
+            unit["obstacle"] = obstacle
+
+
+def find_obstacle(ledger: Ledger, unit: str, reading_keys: Set[PublicKey] | None) -> str:
+    """Return why a unit is unable to respond to a record that these keys read, or "". None stands for everybody."""
+    careers = ledger.postings.careers
+    staff = careers.list_staff(unit)
+    if unit in careers.dissolved_units and not any(key.rank == "officer" for key in staff):
+        return "no_officers"
+    if staff and reading_keys is not None and reading_keys.isdisjoint(key.key for key in staff):
+        return "cannot_read"
+    return ""
 
 
 def add_receivers(ledger: Ledger, exhibit: EntryId, pending: "CustodyMove") -> None:

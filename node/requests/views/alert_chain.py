@@ -32,6 +32,7 @@ from ledger.search.alert_ends import is_unattended, list_ends
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
+from node.requests.views.case_handovers import describe_handover
 from node.requests.views.rows import writer_row
 from protocol.codec import Value
 from protocol.ids import EntryId
@@ -42,7 +43,11 @@ if TYPE_CHECKING:
 
 def validity(ledger: Ledger, index: Index, type_name: str, document: Document, now_ms: int) -> Validity:
     """Return the keys that say why a record is no longer in force; none while it simply is."""
-    if type_name != "alert" and document.retracted is None and expiry_ms(type_name, document.fields()) is None:
+    if (
+        type_name not in ("alert", "case")
+        and document.retracted is None
+        and expiry_ms(type_name, document.fields()) is None
+    ):
         return {}  # nothing else can end it, and the rest of its state is costly in a long list
     return validity_of(ledger, index, CurrentStates(ledger, index, now_ms).of_document(type_name, document))
 
@@ -58,6 +63,8 @@ def validity_of(ledger: Ledger, index: Index, state: RecordState) -> Validity:
         keys["retracted"] = state.document.retracted
     if state.type == "alert":
         keys.update(_describe_chain(ledger, index, state, state.document))
+    if state.type == "case" and (handover := describe_handover(ledger, index, state.document)):
+        keys["handover"] = handover
     return keys
 
 

@@ -6,20 +6,23 @@ from typing import Final
 from starlette.responses import HTMLResponse, JSONResponse, Response
 
 from keys.errors import UsageError
+from ledger.records.case_words import TAKEOVER
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView
+from node.api.case_rows import case_status
 from node.api.incomplete import Claim
 from node.app.cases.case_file import load_case_file
 from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
 from node.app.cases.gathering import add_all_to_case
-from node.app.cases.listing import case_status
 from node.app.cases.membership import add_to_case
 from node.app.cases.paper import render_case_file
+from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.records.show import load_entry
 from node.app.subjects.events import describe_event
 from node.app.submission.next_steps import start_case
+from node.app.writing.path import write_step
 from node.app.writing.target import target_of
 from node.system.clock import wall_ms
 from node.text.i18n import _
@@ -36,7 +39,7 @@ def case_values(call: PageCall, case: ShowAnswer) -> dict[str, object]:
         case_file = load_case_file(call.session, node, case)
     return {
         "case_file": case_file,
-        "status": case_status(case["fields"]),
+        "status": case_status(case),
         "is_newest_first": bool(call.part("newest")),
         "rows_max": None if call.part("all") else list_limits.CASE_ROWS,
     }
@@ -109,6 +112,19 @@ def close(call: PageCall) -> Response:
     """Close the case with the typed outcome."""
     id_ = call.part("id")
     return call.run(lambda: close_case(call.session, id_, call.required("outcome", _("Outcome"))), lambda: f"/r/{id_}")
+
+
+def take_over(call: PageCall) -> Response:
+    """Take the case over, and go to the agency's own case."""
+    id_ = own_id = parse_id_prefix(call.part("id"))
+
+    def sign() -> WriteResult:
+        nonlocal own_id
+        written = write_step(call.session, target_of(call.session, id_), TAKEOVER, {})
+        own_id = next(notice.records[0] for notice in written.notices if notice.kind == "taken_over")
+        return written
+
+    return call.run(sign, lambda: f"/r/{own_id[:20]}")
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

@@ -13,7 +13,7 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ProgressRequest
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
-from node.app.cases.exhibits import find_exhibit_ids, load_exhibits
+from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts

@@ -10,6 +10,7 @@ from ledger.records.document import FIELD
 from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
+from node.app.forms.defaults import other_units
 from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.proposals import accept, settle_target
@@ -38,6 +39,7 @@ from node.text.i18n import _, noted
 from node.text.labels import label
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
+from node.web.screens.case import take_over
 from node.web.screens.files import attach_uploads
 from node.web.screens.same_person import answer_same
 from protocol.codec import Value
@@ -54,6 +56,8 @@ _TITLES: Final = {
     "reclaim": noted("Reclaim"),
     "recall": noted("Withdraw the handover"),
     "reject": noted("Decline the exhibit"),
+    "transfer": noted("Hand the case over"),
+    "takeover": noted("Take the case over"),
     "move": noted("Hand over"),
     "service": noted("Report its condition"),
     "grade": noted("Grade it again"),
@@ -64,6 +68,7 @@ _TITLES: Final = {
     "restore": noted("Restore the record"),
     "tell": noted("Let others read it"),
 }
+_CASE_TITLES: Final = {**_TITLES, "reject": noted("Decline the case")}
 _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "reply-sealed": ("answer",),
     "update": ("instruction",),
@@ -87,17 +92,22 @@ class StepForm(NamedTuple):
     @property
     def is_immediate(self) -> bool:
         """Whether the step is signed by one tap if it is the main action."""
-        return self.name in ("ack", "restore")
+        return self.name in ("ack", "restore", "takeover")
 
 
 def build_step_forms(call: PageCall, record: ShowAnswer, steps: Sequence[str]) -> dict[str, StepForm]:
     """Return the form of each of these steps on a record, by the step's name."""
     receivers = list_receivers(call.session) if "give" in steps else []
-    return {step: StepForm(step, _(_TITLES[step]), _build_questions(record["type"], step), receivers) for step in steps}
+    if "transfer" in steps:
+        receivers = other_units(call.session)
+    titles = _CASE_TITLES if record["type"] == "case" else _TITLES
+    return {step: StepForm(step, _(titles[step]), _build_questions(record["type"], step), receivers) for step in steps}
 
 
 def take_step(call: PageCall) -> Response:
     """Sign a step, and return to the screen of its form."""
+    if call.part("step") == "takeover":  # it leads to another record
+        return take_over(call)
     id_, action = parse_id_prefix(call.part("id")), _ACTIONS.get(call.part("step"), _write_other_step)
     return call.run(lambda: action(call, id_), lambda: call.back(f"/r/{id_}"))
 
@@ -182,6 +192,8 @@ def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
 
 
 def _call_off(call: PageCall, id_: str) -> WriteResult:
+    if (target := target_of(call.session, id_)).type == "case":
+        return write_step(call.session, target, call.part("step"), _read_fields(call, "case", call.part("step")))
     reason = call.required("reason")
     return call_off_handover(call.session, begin_calling_off(call.session, id_, call.part("step")), reason)
 

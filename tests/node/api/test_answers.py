@@ -11,6 +11,7 @@ import pytest
 
 from keys.errors import BusyError, UsageError
 from node.api.calls import (
+    cases,
     changes,
     checkpoints,
     erasures,
@@ -130,6 +131,9 @@ class BusyLedger:
         self.exhibit = self.run("Umarov", "add evidence exhibit_no=1 object=bag seal_no=1 net_mass_g=10 --yes")
         self.run("Umarov", f"evidence give {self.exhibit} --to=imt-4 --seal=1 --mass=10 --reason=analysis")
         self.run("Tosheva", f"evidence take {self.exhibit} --seal=1 --mass=10")
+        case = self.run("Umarov", "add case title=given --yes")
+        self.run("Umarov", f"step {case} transfer to=imt-4 reason=inquiry")
+        self.run("Tosheva", f"step {case} takeover")
         for officer in ("Umarov", "Karimov"):
             self.network.run(
                 HOME, officer, *shlex.split("op add --kind=search --from=+1d --to=+2d --at=41,60 --radius=9")
@@ -223,6 +227,7 @@ class BusyLedger:
             teamwork.WaitingRequest(unit="mia-hq", by=officer, exhibits=True),
             teamwork.WaitingRequest(unit="imt-4", exhibits=True),
             teamwork.ProgressRequest(records=ids),
+            cases.TransfersRequest(agency="mia"),
             readings.ConsultationsRequest(),
             logs.LogRequest(limit=1000),
             logs.LogRequest(key="Umarov", since="2000"),

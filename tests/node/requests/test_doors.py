@@ -87,6 +87,7 @@ class Marked(Past):
                 (step, dict.fromkeys(("reason", "answer", "remark", "seal_no", "score", "condition"), WORD))
                 for step in type_schema(name)["steps"]
             ]
+            steps += [("transfer", {"to": "imt-1", "reason": WORD})] * (name == "case")
             steps += [
                 ("comment", {"text": WORD}), ("tag", {"add": [WORD]}), ("amend", {"set": {"place": WORD}}),
                 ("amend", {"set": {"place": f"{WORD} 8"}}), ("retract", {"reason": WORD}),
@@ -157,7 +158,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "stored": [{"id": ids[0]}],
         "gone": [{"ids": ids}], "returning": [{"keys": [key], "sizes": [0]}], "review": [{"agency": "*"}],
         "waiting": [{"unit": "imt-1", "by": key, "exhibits": True}, {"unit": "imt-1", "given": ["imt-1", WORD]}],
-        "progress": [{"records": ids}], "imported_by_0_1": [{}],
+        "progress": [{"records": ids}], "imported_by_0_1": [{}], "transfers": [{"only": ids}],
         "imported_records": [{"ids": [f"{WORD}7"], "records": ids}],
         "match_table": [{"words": words, "order": order} for words in (WORD, "since:2000") for order in ORDERS],
         "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],

@@ -15,7 +15,7 @@ from node.api.request import send
 from node.app.core.plain_text_rules import refuse_mark
 from node.app.core.session import Session
 from node.app.forms.value_doubts import ValueDoubts
-from node.app.writing.change import RecordChange, is_retraction_settled
+from node.app.writing.change import RecordChange, WriteChanges, is_retraction_settled
 from node.app.writing.rules.steps import (
     check_answer,
     check_new_links,
@@ -122,6 +122,11 @@ class Rules:
             elif not before and not name:
                 yield from list_other_links(target, str(change.fields["to"]))
 
+    def notice_of_held_state(self, step: RecordChange) -> Notice | None:
+        """Return `describe_held_state` as a notice. A type whose notice names other records overrides this."""
+        sentence = self.describe_held_state(step)
+        return Notice(sentence) if sentence else None
+
     def describe_held_state(self, step: RecordChange) -> str:
         """Return a sentence if the state that a step asks for holds already, and otherwise ""."""
         target = step.target
@@ -158,6 +163,10 @@ class Rules:
     def list_shut_out(self, step: RecordChange) -> Sequence[str]:
         """Return those whom a step on a sealed record newly addresses, although they cannot read the record."""
         return ()
+
+    def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
+        """Sign what a change depends on, and return the change that names it. Nobody is asked anything after this."""
+        return change
 
     def list_earlier_steps(self, change: RecordChange) -> Sequence[RecordChange]:
         """Return the steps that must be signed before a change, so that it changes nothing else."""

@@ -9,7 +9,7 @@ from node.app.writing.rules.common import Rules
 RULES: Final = {  # each is loaded when it is needed, since a command writes one type
     "alert": (".alert", "AlertRules"),
     "asset": (".asset", "AssetRules"),
-    "case": ("node.app.cases.rules", "CaseRules"),  # they need the whole case file, which lies above this folder
+    "case": (".case", "CaseRules"),
     "evidence": (".evidence", "ExhibitRules"),
     "operation": (".operation", "OperationRules"),
     "person": (".person", "PersonRules"),

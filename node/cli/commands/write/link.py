@@ -1,5 +1,6 @@
 """`hamkor link`: say how a record relates to another."""
 
+from node.app.cases.membership import unlink_records
 from node.app.core.results import WriteResult
 from node.app.records.same import write_any_link
 from node.cli.parsing.arguments import Parser, add_id, add_key, runs
@@ -20,4 +21,6 @@ def declare(parser: Parser) -> None:
 
 def link(session: TerminalSession, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
     """Link a record to another, or remove that link."""
-    return write_any_link(session, id_, to, relation, remove=remove)
+    if remove:
+        return unlink_records(session, id_, to, relation)
+    return write_any_link(session, id_, to, relation)

@@ -76,9 +76,9 @@ def test_a_mark_limits_how_far_another_agency_may_share_a_record(staff):
     assert try_to_share(staff, "Tosheva", coded, "Aliyev") == "ID is marked AMBER H2: only mia may share it."
     recipient, author = staff.view_of("Tosheva"), staff.view_of("Karimov")
     with scripted() as refusals:
-        check_may_share(recipient, strict, [staff.audience("Aliyev")])
-        check_may_share(recipient, amber, [staff.audience("Umarov")])
-        check_may_share(author, coded, [staff.audience("Umarov")])
+        check_may_share(staff.session("Tosheva"), recipient, strict, [staff.audience("Aliyev")])
+        check_may_share(staff.session("Tosheva"), recipient, amber, [staff.audience("Umarov")])
+        check_may_share(staff.session("Karimov"), author, coded, [staff.audience("Umarov")])
     assert refusals == []
 
 

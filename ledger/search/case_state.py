@@ -1,0 +1,67 @@
+"""Loads what `ledger/records/case_handover.py` needs from a ledger and its index."""
+
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from ledger.entries.in_memory import InMemory
+from ledger.entries.ledger import Ledger
+from ledger.records.case_handover import CaseHandover, compute_handover
+from ledger.records.case_words import HANDED_OVER, HANDOVER_STEPS
+from ledger.records.document import Document
+from ledger.search.index import Index
+from ledger.search.operations import entry_at, find_cause_of_absence, list_uncounted, step_operations
+from ledger.search.query import Query
+from protocol.entry import EntryId
+
+_AFFECTED_STATUSES: Final = frozenset({"open", "suspended", HANDED_OVER})
+
+
+def load_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
+    """Return where the handover of a case stands. One that was never transferred costs one query."""
+    step_ids = index.steps_named(case.record, HANDOVER_STEPS)
+    if not step_ids:
+        return CaseHandover()
+    steps = step_operations(ledger, step_ids)
+    counted_ids = {step.id for step in steps}
+    uncounted = list_uncounted(ledger, (step_id for step_id in step_ids if step_id not in counted_ids))
+    return compute_handover(case, steps, index.voices(ledger), partial(_find_cause, ledger, index), uncounted)
+
+
+def find_absence(ledger: Ledger, record: EntryId) -> str:
+    """Return "erased", "closed", "void" or the like for a record that is gone, which is known even if it is sealed.
+
+    A record that has only not arrived yet is not gone.
+    """
+    entry = entry_at(ledger, record)
+    if entry is not None:
+        cause = find_cause_of_absence(ledger, entry)
+    else:
+        cause = ledger.find_absence(record) if isinstance(ledger, InMemory) else ""
+    return "" if cause in ("withheld", "unreviewed") else cause
+
+
+def with_handed_over(ledger: Ledger, index: Index, query: Query) -> Query:
+    """Return a query that knows which cases are handed over, if it asks for a status that depends on that.
+
+    The index cannot keep that status, because it changes with another record.
+    """
+    statuses = {status for alternatives in query.statuses for status in alternatives.split(",")}
+    may_find_cases = not query.types or any(map("case".startswith, query.types))
+    if statuses.isdisjoint(_AFFECTED_STATUSES) or not may_find_cases:
+        return query
+    cases = [case for _type, _entry, case in index.documents(ledger, index.transferred_cases())]
+    handed_over = (case.record for case in cases if load_handover(ledger, index, case).continued_by)
+    return replace(query, handed_over=frozenset(handed_over))
+
+
+def _find_cause(ledger: Ledger, index: Index, case_id: EntryId, agency: str) -> str:
+    """Return why a continuing case does not stand. One that cannot be read here is taken at the takeover's word."""
+    if cause := find_absence(ledger, case_id):
+        return cause
+    for type_name, _entry, case in [*index.documents(ledger, [case_id])]:
+        if (type_name, case.agency) != ("case", agency):
+            return "invalid"
+        if case.retracted is not None:
+            return "retracted"
+    return ""

@@ -1,0 +1,112 @@
+"""Loads what a case contains. Nothing of it is stored."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.rows import TransferRow
+from node.api.calls.search import FindRequest
+from node.api.calls.states import StateRow
+from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
+from node.api.case_rows import list_takeovers
+from node.api.incomplete import Claim
+from node.api.request import send
+from node.api.row_duties import holders, is_held_by
+from node.app.case_contents.alerts import CaseAlert, find_case_alerts
+from node.app.case_contents.exhibits import find_exhibits_of, load_exhibits
+from node.app.case_contents.members import CaseMembers, load_members
+from node.app.core.session import Session
+from node.app.reading.linked import load_linked
+from node.client import Node
+
+
+@dataclass(frozen=True, slots=True)
+class CaseContents:
+    case: ShowAnswer
+    members: CaseMembers
+    records: Sequence[StateRow]  # its members whose text is here
+    standing: Sequence[StateRow]  # those of them that are neither retracted nor masked
+    missing_count: int  # of the members that are erased, sealed for others or not on this node
+    exhibit_ids: Mapping[str, Sequence[str]]  # by seizure
+    exhibits: Sequence[ExhibitRow]
+    questions: Sequence[RfiRow]
+    alerts: Sequence[CaseAlert]  # in force
+    alert_gaps: Sequence[str]  # clauses on where no alerts were looked for
+    full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved exhibits, by id
+
+    @property
+    def seizures(self) -> list[StateRow]:
+        return [row for row in self.standing if row["type"] == "seizure"]
+
+    def count_seizures_once(self) -> list[StateRow]:
+        """Return one report of each seizure: the one that statistics count, if the case has it."""
+        reports = sorted(self.seizures, key=lambda row: "counted_as" not in row)
+        return [*{row.get("counted_as", row["id"]): row for row in reports}.values()]
+
+    def list_exhibits_not_with(self, transfer: TransferRow) -> list[ExhibitRow]:
+        """Return the exhibits that have not followed the case to its receiver. They move only by their own steps."""
+        # Another unit of the receiving agency will do, unless the case has stayed within one agency.
+        agencies = {takeover["author"]["agency"] for takeover in list_takeovers(transfer)}
+        agencies.discard(transfer["author"]["agency"])
+        return [
+            exhibit
+            for exhibit in self.list_exhibits_not_at(transfer["to"])
+            if agencies.isdisjoint(holder["agency"] for holder in holders(exhibit["author"], exhibit["moves"]))
+        ]
+
+    def list_exhibits_not_at(self, unit: str) -> list[ExhibitRow]:
+        """Who holds a masked exhibit is not known."""
+        return [exhibit for exhibit in self.exhibits if not exhibit.get("masked") and not is_held_by(exhibit, unit)]
+
+
+def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:
+    """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
+    members = load_members(session, node, case)
+    records = load_linked(session, node, members.ids)
+    missing_count = len(members.ids) - node.coverage.unreviewed - len(records)
+    node.coverage.claims(Claim.MATCHES)
+    # The link from a marked member is hidden too, so have a search count the marked records.
+    if not session.purpose() or node.coverage.no_room_to_log is not None:
+        send(node, FindRequest(words=f"type:case {case['id']}", limit=1))
+    unmasked = [row for row in records if not row.get("masked")]
+    standing = [row for row in unmasked if not row["retracted"]]
+
+    # Somebody still holds an exhibit after the report of its seizure has been retracted.
+    exhibit_ids = find_exhibits_of(session, node, [row for row in unmasked if row["type"] == "seizure"])
+    seized_ids = [id_ for own_ids in exhibit_ids.values() for id_ in own_ids]
+    exhibits = load_exhibits(session, node, [*seized_ids, *_list_ids(standing, "evidence")])
+    questions = _load_questions(session, node, _list_ids(standing, "rfi"))
+    case_ids = [row["id"] for row in (case, *members.earlier_cases)]
+    alerts, alert_gaps = find_case_alerts(session, node, case_ids, standing)
+    return CaseContents(
+        case=case,
+        members=members,
+        records=records,
+        standing=standing,
+        missing_count=max(0, missing_count),
+        exhibit_ids=exhibit_ids,
+        exhibits=exhibits,
+        questions=questions,
+        alerts=alerts,
+        alert_gaps=alert_gaps,
+        full_views=_load_full_views(session, node, questions, exhibits),
+    )
+
+
+def _list_ids(records: Sequence[StateRow], type_name: str) -> list[str]:
+    return [row["id"] for row in records if row["type"] == type_name]
+
+
+def _load_questions(session: Session, node: Node, ids: Sequence[str]) -> list[RfiRow]:
+    request = RfisRequest(only=[*map(bytes.fromhex, ids)], **session.purpose())
+    wanted_ids = set(ids)
+    return [row for row in send(node, request)["rows"] if row["id"] in wanted_ids] if ids else []
+
+
+def _load_full_views(
+    session: Session, node: Node, questions: Sequence[RfiRow], exhibits: Sequence[ExhibitRow]
+) -> dict[str, ShowAnswer]:
+    """Only these records' steps belong to the story, so only they are read in full."""
+    ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
+    ids += [row["id"] for row in exhibits if row["moves"]]
+    return {id_: view for id_ in ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}

@@ -1,0 +1,100 @@
+"""Lists what should be settled before a case is closed."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import EntryView
+from node.api.calls.states import StateRow
+from node.api.calls.teamwork import CustodyMove, ExhibitRow
+from node.api.case_rows import list_transfers
+from node.api.row_duties import has_uncounted_take, holder, is_pending, units_owing
+from node.api.row_state import is_withdrawn
+from node.app.case_contents.contents import CaseContents
+from node.app.subjects.events import describe_event
+from node.text.case_handovers import describe_wait
+from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
+from node.text.cut_list import cut_list
+from node.text.i18n import _
+from node.text.labels import value_text
+from node.text.notices import Notice
+from node.text.record_state import sender_name
+from protocol import list_limits
+
+
+@dataclass(frozen=True, slots=True)
+class CaseTask:
+    """Something that should be settled before a case is closed."""
+
+    text: str
+    record_id: str  # on whose screen it is settled
+
+
+def list_open_items(contents: CaseContents) -> list[CaseTask]:
+    """Those that other units wait on come first."""
+    case, views = contents.case, contents.full_views
+    return [
+        *(CaseTask(describe_wait(transfer), case["id"]) for transfer in list_transfers(case, "waiting")),
+        *_message_tasks(contents),
+        *(task for row in contents.exhibits for task in _exhibit_tasks(row, views.get(row["id"]))),
+        *_seizure_tasks(contents.count_seizures_once(), contents.exhibit_ids),
+    ]
+
+
+def describe_staying_exhibits(exhibits: Sequence[ExhibitRow]) -> Notice:
+    """Return the warning that these exhibits do not go with their case."""
+    listed = cut_list(exhibits, list_limits.DETAIL_ROWS)
+    lines = [_("Exhibits move only by their own handovers. These have not:")]
+    for row in listed.rows:
+        keeping = _("now at {unit}").format(unit=holder(row))
+        lines.append(f"  {row['short']}  {value_text(row['exhibit_no'])}, {keeping}")
+    ids = tuple(row["id"] for row in exhibits)
+    return Notice("\n".join([*lines, *listed.lines("  ")]), kind="custody", records=ids)
+
+
+def _message_tasks(contents: CaseContents) -> Iterator[CaseTask]:
+    for row in filter(units_owing, contents.questions):
+        yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
+    for alert in contents.alerts:
+        yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(alert)), alert["id"])
+
+
+def _seizure_tasks(counted: Sequence[StateRow], exhibit_ids: Mapping[str, Sequence[str]]) -> Iterator[CaseTask]:
+    """Yield a task for each seizure of which no report has an exhibit."""
+    for seizure in counted:
+        if not exhibit_ids[seizure["id"]]:
+            text = _("The seizure of {day} has no exhibit").format(day=describe_event(seizure).day)
+            yield CaseTask(text, seizure["id"])
+
+
+def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
+    """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
+    steps = record["steps"] if record else []
+    last_comment_ms = max((step["time_ms"] for step in steps if _is_remark(step)), default=-1)
+    commented_ids = {step["id"] for step in steps if step["time_ms"] <= last_comment_ms}
+    for move in exhibit["moves"]:
+        if is_pending(move):
+            text = _("{exhibit} has not been accepted by {taker} yet")
+            if has_uncounted_take(move):
+                text = _("{taker} must sign for {exhibit} again: the first signature does not count")
+            yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=move["give"].get("to")), exhibit["id"])
+        if differences := _list_unexplained(move, commented_ids):
+            text = _("No explanation yet for {exhibit}: {differences}")
+            yield CaseTask(
+                text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
+            )
+
+
+def _list_unexplained(move: CustodyMove, commented_ids: set[str]) -> list[str]:
+    give, take = move["give"], move["take"]
+    differences = []
+    if give["id"] not in commented_ids:
+        differences += describe_condition_changes(move.get("last_recorded"), give)
+        differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
+    if take is not None and not (take.get("remark") or take["id"] in commented_ids):
+        differences += describe_handover_differences(give, take)
+    return differences
+
+
+def _is_remark(step: EntryView) -> bool:
+    return step["type"] == "comment" and not is_withdrawn(step)

@@ -1,0 +1,36 @@
+"""Reads the links that tie a record to a case.
+
+Usually the record is linked to the case as `part_of`. That would tell everybody what a sealed or marked case is about,
+so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
+A second link in the same direction, `name_only`, says that the record was added because of a name alone.
+A link `left_out` keeps a record out of a case, although it is in an earlier case that this one continues.
+"""
+
+from node.app.case_contents.members import LEFT_OUT, NAME_ONLY
+from node.app.core.session import Session
+from node.app.reading.case_links import INCLUDES, PART_OF
+from node.app.writing.change import RecordChange
+from node.app.writing.read import read_step
+from node.app.writing.target import Target, target_of
+
+
+def read_ties(session: Session, case: Target, record: Target | str, *, is_by_name: bool = False) -> list[RecordChange]:
+    """Return the steps that put a record, or the one with this whole id, into a case. Raises HamkorError."""
+    source, other_id = _find_ends(session, case, record)
+    relation = INCLUDES if source is case else PART_OF
+    relations = [NAME_ONLY, relation] if is_by_name else [relation]  # so an interruption leaves no member unlabelled
+    return [read_step(session, source, "link", {"to": other_id, "relation": name}) for name in relations]
+
+
+def read_leaving_out(session: Session, case: Target, record_id: str) -> RecordChange:
+    source, other_id = _find_ends(session, case, record_id)
+    return read_step(session, source, "link", {"to": other_id, "relation": LEFT_OUT})
+
+
+def _find_ends(session: Session, case: Target, record: Target | str) -> tuple[Target, str]:
+    """Return the one of the two that gets the link, and the id of the other. The record is looked up only if needed."""
+    record_id = record if isinstance(record, str) else record.record.hex()
+    if case.mine is not None:
+        return case, record_id
+    member = target_of(session, record) if isinstance(record, str) else record
+    return (case, record_id) if case.marked and member.mine is None else (member, case.record.hex())

@@ -1,0 +1,207 @@
+"""The rules for writing cases: what is still open in one that is closed, and the steps by which one is handed over."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
+from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.case_words import ANSWERS, CONTINUES, HANDOVER_STEPS, RECALL, TAKEOVER, TRANSFER
+from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.rows import TransferRow
+from node.api.incomplete import Coverage
+from node.api.request import send
+from node.app.core.kept_entries import send_kept_entries
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.app.writing.addressees import list_units, unknown_unit_errors
+from node.app.writing.change import RecordChange, WriteChanges
+from node.app.writing.read import read_step
+from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.target import Target
+from node.app.writing.transfer_checks import check_transfer, choose_transfer, describe_answered
+from node.text.coverage import explain_doubts
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.entry import EntryId
+
+if TYPE_CHECKING:  # reading a whole case takes much code, which few changes need
+    from node.app.case_contents.contents import CaseContents
+    from node.app.writing.takeover import TakeoverPlan
+
+
+class CaseRules(Rules):
+    announced_steps: Sequence[str] = HANDOVER_STEPS
+
+    def __init__(self, session: Session) -> None:
+        super().__init__(session)
+        self._cases: dict[EntryId, ShowAnswer] = {}
+        self._plans: dict[EntryId, TakeoverPlan] = {}
+        self._first_positions: dict[EntryId, str] = {}  # of the step of each case's handover
+
+    def check(self, change: RecordChange) -> Iterator[RuleFinding]:
+        yield from super().check(change)
+        case = change.target
+        if case is None or change.is_imported:
+            return
+        if change.step in HANDOVER_STEPS:
+            yield from self._check_handover(change, case)
+        elif change.step == "link" and change.fields.get("relation") == CONTINUES:
+            self._check_source_link(change, case)
+        elif change.step == "retract" and case.agency == self.agency:
+            yield from self._check_retraction(change, case)
+        elif change.assigned.get("status") == "closed" and change.alters("status"):
+            yield from self._check_closing(case)
+
+    def _check_closing(self, case: Target) -> Iterator[RuleFinding]:
+        from node.app.case_contents.open_items import list_open_items
+
+        contents, doubts = self._read_contents(case)
+        yield from map(RuleFinding, doubts)
+        if items := list_open_items(contents) if contents is not None else ():
+            lines = (item.text for item in reversed(items))  # the most pressing stands next to the question
+            question = _("These items are still open. Conclude the case anyway?")
+            yield RuleFinding(Notice("\n".join(lines), is_alarm=True, kind="still_open"), question=question)
+
+    def _check_handover(self, step: RecordChange, case: Target) -> Iterator[RuleFinding]:
+        if self._first_positions.setdefault(case.record, step.position) != step.position:
+            raise UsageError("a file can have only one step of a case's handover")
+        if "case" in step.fields:
+            raise UsageError("{field} is filled in by hamkor; leave it out", field="case")
+        if self._describe_reached(step, case) is not None:
+            return
+        if step.step == TRANSFER:
+            yield from map(RuleFinding.miss, unknown_unit_errors(self._existing_units, [str(step.fields["to"])]))
+            yield from self._list_staying_exhibits(case, str(step.fields["to"]))
+        elif step.step == TAKEOVER:
+            yield from self._plan_takeover(case)
+            yield from self._list_staying_exhibits(case, self._choose_transfer(step, case)["to"])
+
+    def _plan_takeover(self, case: Target) -> Iterator[RuleFinding]:
+        from node.app.writing.takeover import plan_takeover
+
+        plan = self._plans[case.record] = plan_takeover(self.session, case)
+        text = _("Your agency gets a case of its own that continues {id}. Records in it: {count}")
+        yield RuleFinding(Notice(text.format(id=case.short, count=len(plan.member_ids))))
+        if plan.unreadable_count:
+            text = _("Records of this case that are erased, sealed for others or not on this node: {count}")
+            yield RuleFinding(Notice(text.format(count=plan.unreadable_count), is_alarm=True, kind="cannot_read"))
+
+    def _list_staying_exhibits(self, case: Target, unit: str) -> Iterator[RuleFinding]:
+        from node.app.case_contents.open_items import describe_staying_exhibits
+
+        contents, _doubts = self._read_contents(case)
+        if contents is not None and (exhibits := contents.list_exhibits_not_at(unit)):
+            yield RuleFinding(describe_staying_exhibits(exhibits))
+
+    def _check_source_link(self, link: RecordChange, case: Target) -> None:
+        """Without that link, the limits of the first agency would no longer apply."""
+        source = self._load_case(case).get("handover", {}).get("continues")
+        is_live_source = source is not None and source["id"] == link.fields["to"] and not source["cause"]
+        if is_live_source or not link.fields.get("remove"):
+            hint = translatable("to give a case back, retract the one that continues it")
+            raise UsageError(
+                "only a takeover links a case to the one that it continues, and that link stays", hint=hint
+            )
+
+    def _check_retraction(self, retraction: RecordChange, case: Target) -> Iterator[RuleFinding]:
+        if case.continues and not retraction.fields.get("undo"):
+            text = _("Without this case, case {id} goes back to its own agency, which will be told.")
+            yield RuleFinding(Notice(text.format(id=case.continues[:7]), is_alarm=True))
+
+    def notice_of_held_state(self, step: RecordChange) -> Notice | None:
+        if step.target is not None and step.step in HANDOVER_STEPS:
+            return self._describe_reached(step, step.target)
+        return super().notice_of_held_state(step)
+
+    def _describe_reached(self, step: RecordChange, case: Target) -> Notice | None:
+        """Return a notice if a step of a handover is needless. Raises UsageError if it cannot be written."""
+        if step.step == TRANSFER:
+            return check_transfer(self._load_case(case), self.session.officer, str(step.fields["to"]))
+        return describe_answered(self._load_case(case), self._choose_transfer(step, case))
+
+    def _choose_transfer(self, answer: RecordChange, case: Target) -> TransferRow:
+        is_named_by_id = case.step is not None and case.step["type"] == TRANSFER
+        named_id = str(answer.fields.get("transfer", case.named if is_named_by_id else ""))
+        return choose_transfer(self._load_case(case), self.session.officer, answer.step, named_id)
+
+    def list_shut_out(self, step: RecordChange) -> Sequence[str]:
+        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
+
+        case = step.target
+        if case is None or case.mine is None or step.step != TRANSFER:
+            return ()
+        audiences = case.mine.opened.list_compartments(case.record)
+        return find_shut_out_units(case.mine.sealed, audiences, [str(step.fields["to"])])
+
+    def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
+        case = change.target
+        if case is not None and change.step == TRANSFER:
+            self._share_records(case, str(change.fields["to"]))
+        if case is None or change.step not in ANSWERS:
+            return change
+        transfer = self._choose_transfer(change, case)
+        fields = {**change.fields, "transfer": transfer["id"]}
+        if change.step == TAKEOVER:
+            from node.app.writing.takeover import write_own_case
+
+            fields["case"] = write_own_case(self.session, case, self._plans[case.record], transfer["to"], write)
+        answer = read_step(self.session, case, change.step, fields, case.refs((), transfer["id"]))
+        return replace(change, fields=answer.fields, draft=answer.draft)
+
+    def _share_records(self, case: Target, unit: str) -> None:
+        from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
+        from node.app.writing.case_sharing import offer_sealed_records
+
+        records, audiences = offer_sealed_records(self.session, case, unit)
+        if records:
+            share_as_agreed(self.session, records, audiences)
+
+    def list_addressees(self, change: RecordChange) -> Iterable[str]:
+        if change.step == TRANSFER:
+            return [str(change.fields["to"])]
+        if change.target is None or change.step not in ANSWERS:
+            return ()
+        transfer = self._choose_transfer(change, change.target)
+        return filter(None, [transfer["to"] if change.step == RECALL else transfer["author"]["unit"]])
+
+    def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
+        yield from super().follow_up(signed)
+        for change, _entry_id in signed:
+            if change.step == TAKEOVER:
+                own_id = str(change.fields["case"])
+                text = _("Your agency continues it as case {id}.").format(id=own_id[:7])
+                yield Notice(text, command=f"hamkor show {own_id[:7]}", kind="taken_over", records=(own_id,))
+            elif change.step == TRANSFER:
+                yield Notice(_("The case stays yours until {unit} takes it over.").format(unit=change.fields["to"]))
+
+    def _load_case(self, case: Target) -> ShowAnswer:
+        """Return a case's row for its "handover", which needs no purpose."""
+        if case.record not in self._cases:
+            self.session.memory.opened.clear()
+            with open_reading(self.session) as node:
+                # What a crash has left with the key would be sent with this step, and so is part of the state.
+                send_kept_entries(self.session, node)
+                row = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True))
+            assert row is not None, "a target is on the node"
+            self._cases[case.record] = row
+        return self._cases[case.record]
+
+    def _read_contents(self, case: Target) -> "tuple[CaseContents | None, list[Notice]]":
+        """Return what a case contains, unless it is masked, and the reasons to doubt that this is all."""
+        from node.app.case_contents.contents import load_case_contents
+        from node.app.case_contents.members import is_readable
+
+        reading = copy(self.session)
+        reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing
+        with open_reading(reading) as node:
+            row = send(node, ShowRequest(prefix=case.record.hex(), **reading.purpose()))
+            contents = load_case_contents(reading, node, row) if row is not None and is_readable(row) else None
+        return contents, [*explain_doubts(reading.coverage)]
+
+    @cached_property
+    def _existing_units(self) -> list[str]:
+        with self.session.node() as node:
+            return list_units(node)

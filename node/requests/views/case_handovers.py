@@ -1,0 +1,96 @@
+"""Builds the key "handover" of a case's rows, and lists the cases that have one.
+
+That key has no text: only units, writers, times and ids. So a masked row keeps it, as it keeps its addressees.
+"""
+
+from ledger.authority.units import Voices
+from ledger.entries.ledger import Ledger
+from ledger.records.case_handover import CaseTransfer, TransferAnswer, find_continued_case, list_takers
+from ledger.records.case_words import HANDOVER_STEPS
+from ledger.records.document import Document
+from ledger.records.handling import document_mark
+from ledger.records.view import short_id, summary
+from ledger.search.case_state import find_absence, load_handover
+from ledger.search.index import Index
+from ledger.search.operations import step_operations
+from node.api.calls.cases import TransferredCaseRow, TransfersAnswer, TransfersRequest
+from node.api.calls.rows import HandoverRow, TransferAnswerRow, TransferRow
+from node.requests.views.addressees import find_obstacle
+from node.requests.views.rows import writer_row
+
+
+def describe_handover(ledger: Ledger, index: Index, case: Document) -> HandoverRow | None:
+    """Return a case's "handover", or None if it was never transferred and continues no other."""
+    handover, earlier_id = load_handover(ledger, index, case), find_continued_case(case)
+    if not handover.transfers and earlier_id is None:
+        return None
+    voices = index.voices(ledger) if handover.transfers else Voices()
+    row: HandoverRow = {
+        "transfers": [_transfer_row(ledger, case, transfer, voices) for transfer in handover.transfers],
+        "continued_by": [case_id.hex() for case_id in handover.continued_by],
+    }
+    if earlier_id is not None:
+        row["continues"] = {"id": earlier_id.hex(), "cause": find_absence(ledger, earlier_id)}
+    return row
+
+
+def list_transferred(ledger: Ledger, index: Index, request: TransfersRequest) -> TransfersAnswer:
+    """Answer a `TransfersRequest`. Cost: O(cases that were ever transferred)."""
+    rows = []
+    for type_name, _entry, case in [*index.documents(ledger, request.only or index.transferred_cases())]:
+        handover = describe_handover(ledger, index, case) if type_name == "case" else None
+        if handover is not None and (request.only or _concerns(request.agency, case, handover)):
+            rows.append(_case_row(ledger, index, case, handover))
+    return {"rows": sorted(rows, key=lambda row: (-row["time_ms"], row["id"]))}
+
+
+def _concerns(agency: str, case: Document, handover: HandoverRow) -> bool:
+    if case.agency != agency:
+        return any(taker[0] == agency for transfer in handover["transfers"] for taker in transfer["takers"])
+    has_lost_source = "continues" in handover and bool(handover["continues"]["cause"])
+    return has_lost_source or bool(handover["transfers"])
+
+
+def _case_row(ledger: Ledger, index: Index, case: Document, handover: HandoverRow) -> TransferredCaseRow:
+    steps, fields = step_operations(ledger, index.steps_named(case.record, HANDOVER_STEPS)), case.fields()
+    return {
+        "id": case.record.hex(),
+        "short": short_id(ledger, case.record),
+        "type": "case",
+        "author": writer_row(ledger, case.author, case.record),
+        "time_ms": case.time_ms,
+        "marked": document_mark(case),
+        "summary": summary({"title": fields["title"]} if "title" in fields else fields),
+        "handover": handover,
+        "reasons": {step.id.hex(): reason for step in steps if isinstance(reason := step.fields.get("reason"), str)},
+    }
+
+
+def _transfer_row(ledger: Ledger, case: Document, transfer: CaseTransfer, voices: Voices) -> TransferRow:
+    step = transfer.step
+    row: TransferRow = {
+        "id": step.id.hex(),
+        "time_ms": step.time_ms,
+        "author": writer_row(ledger, step.author, step.id),
+        "to": transfer.to,
+        "state": transfer.state,
+        "takers": [[agency, unit] for agency, unit in list_takers(transfer, voices)],
+        "answers": [_answer_row(ledger, answer) for answer in transfer.answers],
+    }
+    is_waiting = transfer.state == "waiting"
+    if is_waiting and (obstacle := find_obstacle(ledger, transfer.to, ledger.reading_keys(case.record))):
+        row["obstacle"] = obstacle
+    return row
+
+
+def _answer_row(ledger: Ledger, answer: TransferAnswer) -> TransferAnswerRow:
+    step = answer.step
+    return {
+        "id": step.id.hex(),
+        "time_ms": step.time_ms,
+        "author": writer_row(ledger, step.author, step.id),
+        "step": step.step,
+        "case": answer.case.hex() if answer.case else "",
+        "cause": answer.cause,
+        "counts": answer.counts,
+    }
