@@ -159,11 +159,7 @@ def map_figure(report: ReportContent, _: Translate) -> str:
     names = {code: row.get("name", "") for code, row in totals.items()}
     regions = {code: map_region(code, totals.get(code), names.get(code, ""), _) for code in MAP_REGIONS}
     svg = region_map(regions, lambda mass: mass_text(mass, _), _)
-    note = _(
-        "Schematic map: borders are approximate. A darker region has more mass; the number in a box is the number "
-        "of seizures."
-    )
-    lines = [note]
+    lines = [_("A darker region has more mass; the number in a box is the number of seizures.")]
     elsewhere = sum(map(_count, report.get("agencies") or ())) - sum(region.count for region in regions.values())
     if elsewhere > 0:
         lines.append(_("Seizures outside the regions of this map: {count}.").format(count=elsewhere))

@@ -45,10 +45,10 @@ def test_operation_is_placed_on_the_map_and_meets_another(officer: Officer) -> N
     for name, text in (("window.from", "+2h"), ("window.to", "+6h"), ("area.radius_m", "2000")):
         officer.fill(f"[name='{name}']", text)
     width, height = officer.do(
-        "run", "(box => [box.width, box.height])(document.querySelector('.point-map svg').getBoundingClientRect())"
+        "run", "(box => [box.width, box.height])(document.querySelector('.point-map .atlas').getBoundingClientRect())"
     )
-    officer.click(".point-map svg", at=(width * (67.9 - 55.7) / 17.8, height * (45.8 - 38.27) / 8.9))
-    officer.click(".point-map svg")
+    officer.click(".point-map .atlas", at=(width * (67.9 - 55.7) / 17.8, height * (45.8 - 38.27) / 8.9))
+    officer.click(".point-map .atlas")
     officer.see(".reading", "Denov")
     officer.inspect("operation-form")
     officer.follow("#writing .primary")

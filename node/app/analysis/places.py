@@ -1,6 +1,6 @@
 """Puts records in order of time, and finds where on the map each belongs. Nothing of this is stored or signed."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import Final, Literal, NamedTuple
@@ -12,27 +12,34 @@ from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindRequest
 from node.api.request import send
+from node.app.analysis.taught_places import TaughtPlace, TaughtPlaces
 from node.app.core.session import Session
-from node.app.forms.place_names import read_place_names
+from node.app.forms.place_names import NameKey, key_of_name, list_name_keys, read_place_names
 from node.app.forms.points import TownCentre, describe_vicinity, list_towns
 from node.app.subjects.events import event_time_ms
 from node.client import Node
-from node.reports.map import is_on_map, region_centre
+from node.reports.atlas import is_on_map, region_centre
 from node.text.i18n import language
 from node.text.record_state import sender_name
+from protocol.codec import Value
 from protocol.schema import event_time_fields
 
 LAST_DAY_WORDS: Final = "since:24h"
 _PLACE_FIELDS: Final = ("position", "area", "place", "address", "region")
+_ROUGH_FROM_M: Final = 1000  # a device that is less sure than this has not seen the satellites
+
+MapHappening = Literal["seized", "stopped", "seen", "operation", "other"]
+_HAPPENINGS: Final[Mapping[str, MapHappening]] = {"seizure": "seized", "intel": "seen", "operation": "operation"}
 
 
 class MapPlace(NamedTuple):
     """Where a record is drawn, and how that is known."""
 
-    source: Literal["position", "town", "region"]
+    source: Literal["position", "rough", "taught", "town", "region"]
     latitude: float
     longitude: float
-    name: str  # of the town or the region; for a position, its distance from the nearest town
+    name: str  # of the town, the region or the location; for a position, its distance from the nearest town
+    taught: TaughtPlace | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +47,7 @@ class MapLine:
     """One record, or all records of one import."""
 
     rows: Sequence[EntryView]  # the oldest first
-    places: Sequence[MapPlace | None]  # one for each row
+    places: Sequence[Sequence[MapPlace]]  # for each row: none, one, or several if locations on record disagree
     import_file: str = ""
 
     @property
@@ -48,18 +55,29 @@ class MapLine:
         return event_time_ms(self.rows[0])
 
 
+def happening_of(row: EntryView) -> MapHappening:
+    """Return what a record says has happened at its place."""
+    return _HAPPENINGS.get(row["type"], "other")
+
+
+def find_places(fields: Fields, taught: TaughtPlaces) -> list[MapPlace]:
+    """Return what `find_place` does, unless the record has no position and names a location that is on record."""
+    if position(_point_of(fields)) is None and (locations := taught.find(*_read_place(fields))):
+        return [MapPlace("taught", place.latitude, place.longitude, place.name, place) for place in locations]
+    place = find_place(fields)
+    return [] if place is None else [place]
+
+
 def find_place(fields: Fields) -> MapPlace | None:
     """Return a record's position, else the town that its place names, else its region.
 
     A position beyond the map gives None, since its region would then be misleading.
     """
-    area = fields.get("area")
-    point = area.get("point") if isinstance(area, dict) else fields.get("position")
+    point = _point_of(fields)
     if (degrees := position(point)) is not None:
-        return MapPlace("position", *degrees, describe_vicinity(point)) if is_on_map(*degrees) else None
-    region = fields.get("region")
-    region = region if isinstance(region, str) else ""
-    text = ", ".join(fields[name] for name in ("place", "address") if isinstance(fields.get(name), str))
+        source: Literal["position", "rough"] = "rough" if _is_rough(point) else "position"
+        return MapPlace(source, *degrees, describe_vicinity(point)) if is_on_map(*degrees) else None
+    text, region = _read_place(fields)
     if (town := _find_town(text, region)) is not None:
         return MapPlace("town", float(town.latitude), float(town.longitude), town.name)
     if (centre := region_centre(region)) is not None:
@@ -67,18 +85,37 @@ def find_place(fields: Fields) -> MapPlace | None:
     return None
 
 
-def list_map_lines(rows: Iterable[EntryView], *, joins_imports: bool = False) -> list[MapLine]:
+def list_map_lines(rows: Iterable[EntryView], taught: TaughtPlaces, *, joins_imports: bool = False) -> list[MapLine]:
     """Return a line for each record, the oldest first. A retracted or void record gets no place."""
+
+    def places_of(row: EntryView) -> list[MapPlace]:
+        is_standing = row["status"] == "ok" and not row.get("retracted")
+        return find_places(row["fields"], taught) if is_standing else []
+
     lines, imports = [], dict[tuple[str, str], list[EntryView]]()
     for row in sorted(rows, key=lambda row: (event_time_ms(row), row["id"])):
         file_name = row["fields"].get("import_file")
         if joins_imports and isinstance(file_name, str):
             imports.setdefault((sender_name(row), file_name), []).append(row)
         else:
-            lines.append(MapLine([row], [_place_of(row)]))
+            lines.append(MapLine([row], [places_of(row)]))
     for (_unit, file_name), imported in imports.items():
-        lines.append(MapLine(imported, [*map(_place_of, imported)], file_name if imported[1:] else ""))
+        lines.append(MapLine(imported, [*map(places_of, imported)], file_name if imported[1:] else ""))
     return sorted(lines, key=lambda line: (line.at_ms, line.rows[0]["id"]))
+
+
+def trace_route(lines: Iterable[MapLine], doubtful_ids: Container[str]) -> list[MapPlace]:
+    """Return the places where a vehicle was seen, stopped or caught, in the order of the lines.
+
+    A record that may be about another vehicle is left out, and so is one whose place is disputed.
+    """
+    route = []
+    for line in lines:
+        row, places = line.rows[0], line.places[0]
+        was_there = happening_of(row) in ("seen", "stopped", "seized") and row["id"] not in doubtful_ids
+        if was_there and len(places) == 1:
+            route.append(places[0])
+    return route
 
 
 def find_last_day(session: Session, node: Node) -> tuple[list[EntryView], int]:
@@ -92,8 +129,22 @@ def find_last_day(session: Session, node: Node) -> tuple[list[EntryView], int]:
     return records, max(0, answer.get("total", 0) - len(answer["hits"]))
 
 
-def _place_of(row: EntryView) -> MapPlace | None:
-    return find_place(row["fields"]) if row["status"] == "ok" and not row.get("retracted") else None
+def _point_of(fields: Fields) -> Value:
+    area = fields.get("area")
+    point: Value = area.get("point") if isinstance(area, dict) else fields.get("position")
+    return point
+
+
+def _is_rough(point: Value) -> bool:
+    accuracy_m = point.get("accuracy_m") if isinstance(point, dict) else None
+    return isinstance(accuracy_m, int) and accuracy_m > _ROUGH_FROM_M
+
+
+def _read_place(fields: Fields) -> tuple[str, str]:
+    """Return a record's place in words, and the code of its region. Either may be empty."""
+    texts = [fields.get("place"), fields.get("address")]
+    region = fields.get("region")
+    return ", ".join(text for text in texts if isinstance(text, str)), region if isinstance(region, str) else ""
 
 
 def _find_town(text: str, region: str) -> TownCentre | None:
@@ -106,8 +157,24 @@ def _find_town(text: str, region: str) -> TownCentre | None:
             if town is not None and region in ("", town.region) and ("/" in concept or not is_region):
                 towns.append((concept, town))
     smaller = {concept: town for concept, town in towns if "/" in concept}  # as in "Samarqand, Urgut"
-    candidates = [*(smaller or dict(towns)).values()]
+    candidates = [*(smaller or dict(towns)).values()] or _find_unlisted_towns(text, region)
     return candidates[0] if len(candidates) == 1 else None
+
+
+def _find_unlisted_towns(text: str, region: str) -> list[TownCentre]:
+    """Return the small towns of the region that the gazetteer lacks, and whose name is a whole part of the text."""
+    named_towns = (town for key in list_name_keys(text) for town in _small_towns_by_key().get(key, ()))
+    return [*{town.name + town.region: town for town in named_towns if region in ("", town.region)}.values()]
+
+
+@cache
+def _small_towns_by_key() -> Mapping[NameKey, Sequence[TownCentre]]:
+    towns: dict[NameKey, list[TownCentre]] = {}
+    listed_towns = [*_towns_by_concept().values()]
+    for town in list_towns():
+        for key in map(key_of_name, town.names) if town not in listed_towns else ():
+            towns.setdefault(key, []).append(town)
+    return towns
 
 
 @cache
@@ -115,7 +182,7 @@ def _towns_by_concept() -> Mapping[str, TownCentre]:
     """Return the towns by the gazetteer's concepts: "UZ-SU/termiz", or its region's code for a region's namesake."""
     return {
         concept: town
-        for town in list_towns()
+        for town in sorted(list_towns(), key=lambda town: town.is_main)  # a main town has the last word
         for name in read_place_names(town.names[0])
         for concept in name.concepts
         if concept.startswith(town.region)

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from ledger.search.language.case_endings import plain_forms
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import concepts, is_kind, named, places_spelt_like
 from ledger.search.language.unused_words import is_negation
 
@@ -32,6 +32,8 @@ _OF_A_TOWN: Final = re.compile(  # they leave a region's bare name the name of i
     r"|markaz[a-z]*|hudud[a-z]*|xalqaro|stansiya[a-z]*|yaqin(?:ida)?|chekka[a-z]*|shahar[a-z]*"
     r"|in|at|on|of|the|near|centre|center|outskirts|international|airport|railway|bus|station|town|republic"
 )
+_AT: Final = ("v", "vo", "na", "u", "in", "at", "the")
+_NEAR: Final = re.compile(r"vozle|okolo|bliz|vblizi|near|yaqinida|yonida|oldida")
 _TO_OR_FROM: Final = re.compile(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
 _HOUSE: Final = re.compile(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
 _REWORDED: Final = (  # into what the gazetteer and these rules know
@@ -54,6 +56,45 @@ class PlaceName(NamedTuple):
     @property
     def is_bare_region(self) -> bool:
         return self.is_region and not self.is_stated
+
+
+class NameKey(NamedTuple):
+    """What the spellings of one name share. «таможенный пост Ойбек» and "Oybek posti" have the same key."""
+
+    letters: str
+    is_post: bool
+
+
+def key_of_name(name: str) -> NameKey:
+    """Return the key of a whole name, which the gazetteer need not know."""
+    return _key_of_words(_split_words(name))
+
+
+def list_name_keys(place: str) -> list[NameKey]:
+    """Return the keys of the names that a place may be: the whole text, and then each part between commas."""
+    parts = place.split(",")
+    texts = [place]
+    for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
+        if not _HOUSE.fullmatch(next_part):  # «Навои, 12» is a street
+            texts.append(part)
+    keys = []
+    for text in dict.fromkeys(texts):
+        words = [word for word in _split_words(text) if not _NEAR.fullmatch(word)]
+        if words and not _is_post_passed(words[-1]):
+            keys.append(_key_of_words(words))
+            keys.append(_key_of_words([*words[:-1], words[-1].removesuffix("da")]))  # "Vodilda" is "in Vodil"
+    return [key for key in dict.fromkeys(keys) if key.letters]
+
+
+def _is_post_passed(word: str) -> bool:
+    """Return whether a word is "from the post" or "to the post" in Uzbek."""
+    return bool(_POST.fullmatch(word) and _TO_OR_FROM.fullmatch(word))
+
+
+def _key_of_words(words: Sequence[str]) -> NameKey:
+    own_words = [word for word in words if word not in _AT and not _POST.fullmatch(word)]
+    spellings = (coarse(word) if word.isalpha() else f" {word} " for word in own_words if not is_kind(word))
+    return NameKey("".join(spellings), any(map(_POST.fullmatch, words)))
 
 
 def read_place_names(place: str) -> list[PlaceName]:

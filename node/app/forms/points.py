@@ -1,13 +1,7 @@
-"""Reads a point on the map from a pair of coordinates, the name of a town, or a location that is on record.
+"""Reads a point on the map from a pair of coordinates, the name of a town, or a location that is on record."""
 
-`towns.json` has the centres of about a hundred towns, each within 3 km of where GeoNames (geonames.org) has it.
-A town's first name is Uzbek and its second Russian.
-"""
-
-import json
 import re
 from functools import cache
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
@@ -18,6 +12,7 @@ from node.api.calls.search import FindRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, choose
 from node.app.core.session import Session
+from node.reports.atlas import load_atlas
 from node.text.i18n import _, language
 from node.text.labels import label
 from protocol import list_limits
@@ -33,7 +28,9 @@ class TownCentre(NamedTuple):
     region: str
     latitude: str
     longitude: str
-    names: list[str]
+    names: list[str]  # the first is Uzbek, and the second Russian
+    is_main: bool  # one of about a hundred whose centres never change, since records are signed with them
+    population: int
 
     @property
     def name(self) -> str:
@@ -43,7 +40,8 @@ class TownCentre(NamedTuple):
 
 @cache
 def list_towns() -> list[TownCentre]:
-    return [TownCentre(**row) for row in json.loads(Path(__file__).with_name("towns.json").read_text("utf-8"))]
+    """Return the country's towns, the most populous first."""
+    return [TownCentre(**row) for row in load_atlas()["towns"]]
 
 
 def parse_point(session: Session, text: str) -> Value:
@@ -54,7 +52,9 @@ def parse_point(session: Session, text: str) -> Value:
         parts = (re.split("[.,]", number) for number in pair.groups())
         latitude, longitude = (f"{degrees}.{decimals[:_DECIMALS_MAX]}" for degrees, decimals in parts)
         return {"latitude": latitude, "longitude": longitude}
-    places = _find_towns(text) | _find_locations(session, text)
+    places = _find_towns(text, is_main=True) | _find_locations(session, text)
+    # The smaller towns come last, so that renewing the atlas cannot change what a known name is signed as.
+    places = places or _find_towns(text, is_main=False)
     if not places:
         raise UsageError(
             "no town or location with this name was found; pick the place on the map, or paste coordinates"
@@ -89,12 +89,12 @@ def _town_label(town: TownCentre) -> str:
     return f"{town.name} ({region_name(town.region, language())})"
 
 
-def _find_towns(text: str) -> dict[str, Value]:
+def _find_towns(text: str, *, is_main: bool) -> dict[str, Value]:
     words = words_of(fold(text))
     return {
         _town_label(town): {"latitude": town.latitude, "longitude": town.longitude}
         for town in list_towns()
-        if any(words_of(fold(name)) == words for name in town.names)
+        if town.is_main == is_main and any(words_of(fold(name)) == words for name in town.names)
     }
 
 

@@ -14,7 +14,7 @@ from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
 
 _DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency")
-_OUTSIDE_KM_MAX: Final = 50  # the outlines are rough, and So‘x lies beyond that of its region
+_OUTSIDE_KM_MAX: Final = 50  # the borders are not authoritative, and a pursuit may end in the next region
 
 
 class ValueDoubts:
@@ -55,7 +55,7 @@ class ValueDoubts:
 
 def _doubt_point(point: Value, region: Value) -> Iterator[str]:
     from ledger.records.workflow import position  # imported late: few records have a position
-    from node.reports.map import distance_to_region_km
+    from node.reports.atlas import distance_to_region_km
 
     place = position(point)
     km = distance_to_region_km(str(region), place) if place else None

@@ -13,7 +13,6 @@ from node.app.submission.all_fields import POINT_FIELDS
 from node.app.writing.addressees import ADDRESSED
 from node.text.i18n import _
 from node.web.core.lines import FormLine, parse_line
-from node.web.core.point_map import draw_point_map
 from node.web.core.rendering import render
 from node.web.core.request import PageCall
 
@@ -65,7 +64,6 @@ def render_form(
         folded=[*folded.values()],
         texts={name: lines for name, lines in texts.items() if any(lines)},
         units=units and dict.fromkeys(texts.get("to", ()), "") | units,
-        point_map=draw_point_map() if any(question.name in POINT_FIELDS for question in first) else None,
         point_fields=POINT_FIELDS,
         **values,
     )

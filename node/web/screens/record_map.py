@@ -9,16 +9,18 @@ from starlette.responses import Response
 from node.api.calls.rows import EntryView
 from node.api.incomplete import Claim
 from node.app.analysis.dossier import load_dossier
-from node.app.analysis.places import LAST_DAY_WORDS, MapLine, find_last_day, list_map_lines
+from node.app.analysis.places import LAST_DAY_WORDS, MapLine, find_last_day, happening_of, list_map_lines, trace_route
+from node.app.analysis.taught_places import TaughtPlaces, load_taught_places
 from node.app.cases.case_file import load_case_file
 from node.app.cases.listing import case_title
 from node.app.reading.freshness import check_freshness
 from node.app.reading.linked import load_linked
 from node.app.records.show import load_entry
 from node.app.subjects.events import RecordEvent, describe_event
+from node.app.subjects.identity import Likeness
 from node.text.cut_list import CutList
 from node.text.i18n import _
-from node.web.core.record_map import draw_record_map
+from node.web.core.record_map import choose_names, gather_spots
 from node.web.core.request import PageCall, Responder
 from protocol import list_limits
 
@@ -35,12 +37,15 @@ def subject_map(call: PageCall) -> Response:
     words, back = call.shift.searches.get(call.part("token")) or "", f"/found/{call.part('token')}"
     with call.reading() as node:
         dossier = load_dossier(call.session, node, words)
+        if dossier is None:
+            return call.go(back)
+        taught = load_taught_places(call.session, node)
         check_freshness(call.session, node)
-    if dossier is None:
-        return call.go(back)
     caveats = {event.row["id"]: event.caveat for event in dossier.events}
-    lines = list_map_lines(event.row for event in dossier.events)
-    return _show_map(call, lines, caveats, heading=dossier.subject.text, back=back, words=words)
+    lines = list_map_lines((event.row for event in dossier.events), taught)
+    doubtful_ids = {event.row["id"] for event in dossier.events if event.likeness < Likeness.NAME_ONLY}
+    route = trace_route(lines, doubtful_ids) if dossier.subject.kind == "Vehicle" else []
+    return _show_map(call, lines, taught, caveats, route=route, heading=dossier.subject.text, back=back, words=words)
 
 
 def case_map(call: PageCall) -> Response:
@@ -51,35 +56,38 @@ def case_map(call: PageCall) -> Response:
         if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
             return call.go(back)
         case_file = load_case_file(call.session, node, case)
+        taught = load_taught_places(call.session, node)
     caveats = dict.fromkeys(case_file.by_name_ids, _("name only"))
-    lines = list_map_lines(case_file.records)
-    return _show_map(call, lines, caveats, heading=case_title(case), back=back, remarks=case_file.gaps, tab="/cases")
+    lines = list_map_lines(case_file.records, taught)
+    values = {"heading": case_title(case), "back": back, "remarks": case_file.gaps, "tab": "/cases"}
+    return _show_map(call, lines, taught, caveats, **values)
 
 
 def last_day_map(call: PageCall) -> Response:
     """Show what has happened in the last 24 hours."""
     with call.reading() as node:
         rows, unlisted_count = find_last_day(call.session, node)
+        taught = load_taught_places(call.session, node)
         check_freshness(call.session, node)
-    lines, remarks = list_map_lines(rows, joins_imports=True), [CutList(rows, len(rows) + unlisted_count).sentence]
-    values = {"heading": _("The last 24 hours"), "back": "/", "remarks": [*filter(None, remarks)], "tab": "/"}
-    return _show_map(call, lines, {}, is_brief=True, last_day_words=LAST_DAY_WORDS, **values)
+    lines = list_map_lines(rows, taught, joins_imports=True)
+    remarks = [CutList(rows, len(rows) + unlisted_count).sentence] if unlisted_count else []
+    values = {"heading": _("The last 24 hours"), "back": "/", "remarks": remarks, "tab": "/"}
+    return _show_map(call, lines, taught, {}, is_brief=True, last_day_words=LAST_DAY_WORDS, **values)
 
 
 def _show_map(
-    call: PageCall, lines: Sequence[MapLine], caveats: Mapping[str, str], *, is_brief: bool = False, **values: object
+    call: PageCall, lines: Sequence[MapLine], taught: TaughtPlaces, caveats: Mapping[str, str], **values: object
 ) -> Response:
-    """Show one page of the lines, by default the latest. With `is_brief`, their rows lack the texts."""
+    """Draw all lines, and list one page of them, by default the latest. With `is_brief`, their rows lack the texts."""
     single_ids = [line.rows[0]["id"] for line in lines if not line.import_file and line.places[0]]
     numbers = {id_: number for number, id_ in enumerate(single_ids, 1)}
     page = int(call.part("page")) if re.fullmatch("[0-9]{1,6}", call.part("page")) else 0
     page = min(page, max(0, len(lines) - 1) // list_limits.PAGE_MAP_LINES)
     end = len(lines) - page * list_limits.PAGE_MAP_LINES
     start = max(0, end - list_limits.PAGE_MAP_LINES)
-    rows: dict[str, EntryView] = {line.rows[0]["id"]: line.rows[0] for line in lines[start:end] if not line.import_file}
-    if is_brief:
-        with call.reading() as node:
-            rows = {row["id"]: row for row in load_linked(call.session, node, rows)}
+    rows = {line.rows[0]["id"]: line.rows[0] for line in lines[start:end] if not line.import_file}
+    if values.pop("is_brief", False):
+        rows = _load_whole_rows(call, rows)
     shown = []
     for line in lines[start:end]:
         id_ = line.rows[0]["id"]
@@ -87,19 +95,24 @@ def _show_map(
             shown.append(ShownLine(line, 0, None, ""))
         elif id_ in rows:  # or it was erased just now
             shown.append(ShownLine(line, numbers.get(id_, 0), describe_event(rows[id_]), caveats.get(id_, "")))
-    numbered = {row.number: row.line.places[0] for row in shown if row.line.places[0] and row.number}
-    imported = [pair for row in shown if row.event is None for pair in zip(row.line.rows, row.line.places, strict=True)]
     call.session.coverage.claims(Claim.ALL)  # the screen counts the records that it cannot place
     return call.screen(
         "record_map",
         renews=sum(len(line.rows) for line in lines) <= list_limits.PAGE_MAP_RENEWED,
-        drawing=draw_record_map(numbered, [(row["id"], place) for row, place in imported if place]),
+        spots=gather_spots(lines, numbers),
+        names=choose_names(taught, lines),
+        happening_of=happening_of,
         lines=CutList(shown, len(shown) + len(lines) - (end - start)),
-        unplaced_count=sum(place is None for line in lines for place in line.places),
+        unplaced_count=sum(not places for line in lines for places in line.places),
         page=page,
         has_earlier=start > 0,
         **values,
     )
+
+
+def _load_whole_rows(call: PageCall, brief_rows: Mapping[str, EntryView]) -> dict[str, EntryView]:
+    with call.reading() as node:
+        return {row["id"]: row for row in load_linked(call.session, node, brief_rows)}
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

@@ -1,4 +1,4 @@
-// The map on which a point is picked. A first click shows the surroundings, and a second one picks the point.
+// Fills in a form's point, from the device's position or from the map.
 const POSITION_WAIT_MS = 60_000; // without the internet, a phone is slow to find its satellites
 const NEAR_DEGREES = 1.2; // of latitude, that the closer view shows
 
@@ -41,28 +41,26 @@ for (const button of document.querySelectorAll("[data-locate]")) {
   });
 }
 
-for (const map of document.querySelectorAll(".point-map svg")) {
-  const field = map.closest(".question").querySelector("[type=text]");
-  const back = map.parentElement.querySelector("button");
-  const whole = map.getAttribute("viewBox");
-  const aspect = map.viewBox.baseVal.width / map.viewBox.baseVal.height;
-  const narrowing = Number(map.dataset.narrowing); // a degree of longitude, in degrees of latitude
-  const pin = map.querySelector(".pin");
-
-  const show = box => {
-    map.setAttribute("viewBox", box);
-    map.classList.toggle("near", box !== whole);
-    back.hidden = box === whole;
-  };
-  back.addEventListener("click", () => {
-    show(whole);
-    field.focus();
+// From afar, a click shows the surroundings, and only a second one picks the point. Enter does so at the cross.
+async function showMap(frame) {
+  const { Atlas, COUNTRY } = await import("./atlas.js"); // few forms have a map
+  const field = frame.closest(".question").querySelector("[type=text]");
+  const dot = frame.querySelector(".picked");
+  const typedPoint = () => field.value.match(/^\s*(\d+\.\d+)[,; ]+(\d+\.\d+)\s*$/)?.slice(1).map(Number);
+  const atlas = new Atlas(frame, {
+    home: () => ({ points: COUNTRY, marginPx: 0 }),
+    decorate() {
+      const point = typedPoint();
+      dot.setAttribute("d", point ? `M${atlas.toPixel(point).join(" ")}h0` : "");
+      return {};
+    },
+    choose(pixel) {
+      const point = atlas.toPoint(pixel);
+      if (atlas.height / atlas.scale > NEAR_DEGREES * 1.5) atlas.show(point, atlas.height / NEAR_DEGREES);
+      else fill(field, point.map(degrees => degrees.toFixed(4)).join(", "));
+    },
   });
-  map.addEventListener("click", event => {
-    const { x, y } = new DOMPoint(event.clientX, event.clientY).matrixTransform(map.getScreenCTM().inverse());
-    const height = NEAR_DEGREES * 100;
-    if (back.hidden) return show([x - (height * aspect) / 2, y - height / 2, height * aspect, height].join(" "));
-    pin.setAttribute("d", `M${x} ${y}h0`);
-    fill(field, `${(-y / 100).toFixed(4)}, ${(x / 100 / narrowing).toFixed(4)}`);
-  });
+  field.addEventListener("input", () => atlas.draw());
 }
+
+document.querySelectorAll(".point-map .atlas").forEach(showMap);

@@ -58,7 +58,7 @@ def test_page_holds_its_headings_and_runs_no_script(page: Path) -> None:
                     "Unanswered requests", "Records"):  # fmt: skip
         assert f"<h2>{heading}</h2>" in text
     assert "<script" not in text
-    assert text.count("<polygon") == 13  # the city is a circle
+    assert text.count('fill-rule="evenodd"') == len(MAP_REGIONS)
 
 
 def test_mark_is_above_and_below_what_is_repeated_on_each_sheet(page: Path) -> None:

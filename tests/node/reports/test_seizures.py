@@ -3,14 +3,12 @@
 import gettext
 import json
 import re
-from collections import Counter
 from decimal import Decimal
-from itertools import pairwise
 from typing import Any
 
 import pytest
 
-from node.reports.map import _LINES, _OUTLINES, MAP_REGIONS, bounds_of, step_of
+from node.reports.map import MAP_REGIONS, bounds_of, step_of
 from node.reports.seizures import render_report
 from tests.support.catalogues import FOLDER
 from tests.support.plurals import governing_numbers
@@ -79,14 +77,8 @@ def test_map_says_the_word_for_a_region_once_and_tells_the_city_from_the_region(
         assert words.count(shown) == 1, shown
 
 
-def test_outlines_share_their_borders_and_leave_no_gap() -> None:
-    edges = Counter(
-        frozenset((points[at - 1], points[at])) for points in _OUTLINES.values() for at in range(len(points))
-    )
-    assert set(edges.values()) == {1, 2}
-    within = {frozenset(pair) for name, line in _LINES.items() if name[3:].isupper() for pair in pairwise(line)}
-    assert {edge for edge, times in edges.items() if times == 2} == within
-    assert all(8 <= len(points) <= 26 for points in _OUTLINES.values())
+def test_map_credits_its_outlines() -> None:
+    assert "Natural Earth. Borders are not authoritative." in render_report(REPORT, same, "en")
 
 
 @pytest.mark.parametrize(

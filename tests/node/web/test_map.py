@@ -1,18 +1,19 @@
 """Records on the map: where each is put, and the screens of a plate, a case and the last 24 hours."""
 
+import gzip
 import re
 from collections.abc import Iterator
-from itertools import combinations
 
 import pytest
 
-from node.app.analysis.places import MapPlace, find_place
+from node.app.analysis.places import find_place
 from node.app.forms.points import list_towns
 from node.reports.map import MAP_REGIONS
 from node.system.clock import wall_ms
-from node.web.core.record_map import HEIGHT_PX, WIDTH_PX, draw_record_map
+from node.web.core.rendering import static_files
 from protocol import list_limits
 from protocol.zone import written
+from tests.support.cluster import HANGS_S, until
 from tests.support.page_world import Units, Window, running_units, serving
 
 POINT = {"latitude": "38.27", "longitude": "67.90"}
@@ -23,6 +24,11 @@ POINT = {"latitude": "38.27", "longitude": "67.90"}
     [
         ({"position": POINT, "place": "Termiz", "region": "UZ-SU"}, "position the centre of Denov"),
         ({"area": {"point": POINT}}, "position the centre of Denov"),
+        ({"position": POINT | {"accuracy_m": 30}}, "position the centre of Denov"),
+        ({"position": POINT | {"accuracy_m": 25000}}, "rough the centre of Denov"),
+        ({"place": "Vodilda", "region": "UZ-FA"}, "town Vodil"),
+        ({"place": "Amir Timur, 12", "region": "UZ-TO"}, "region T"),
+        ({"place": "Chirchiq, Amir Timur", "region": "UZ-TO"}, "town Chirchiq"),
         ({"place": "Boysun posti", "region": "UZ-SU"}, "town Boysun"),
         ({"place": "в Термезе"}, "town Termiz"),
         ({"address": "Termiz, A. Navoiy ko‘chasi 12", "region": "UZ-SU"}, "town Termiz"),
@@ -50,13 +56,10 @@ def test_every_town_and_region_has_its_place() -> None:
     assert all(find_place({"region": code}) for code in MAP_REGIONS)
 
 
-@pytest.mark.parametrize("spread", [0, 0.01, 0.15])
-def test_no_number_covers_another_or_leaves_the_map(spread: float) -> None:
-    numbers = range(list_limits.PAGE_MAP_LINES)
-    places = {number: MapPlace("town", 38 + number % 7 * spread, 60 + number * spread, "") for number in numbers}
-    labels = [pin.label for pin in draw_record_map(places, []).pins]
-    assert all(10 < x < WIDTH_PX - 10 and 10 < y < HEIGHT_PX - 10 for x, y in labels)
-    assert all(max(abs(a[0] - b[0]), abs(a[1] - b[1])) > 22 for a, b in combinations(labels, 2))
+def test_files_of_a_map_are_small_even_without_compression() -> None:
+    sizes = [len(content) for path, (content, _media) in static_files().items() if re.search("/(atlas|record_map)", path)]
+    assert len(sizes) == 6
+    assert sum(sizes) < 150_000
 
 
 @pytest.fixture
@@ -67,7 +70,10 @@ def night(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Units, Win
 
 
 def pins(screen: str) -> list[tuple[str, str, str]]:
-    return re.findall(r'class="pin (\w+)" id="pin-(\d+)" href="/r/(\w+)"', screen)
+    """Return the shape, the number and the record of each numbered pin, by their numbers."""
+    spots = re.findall(r'<g class="pin (\w+) \w+"[^>]*>(.*?)</g>', screen)
+    links = ((source, re.findall(r'/r/(\w+)" data-number="(\d+)"', inner)) for source, inner in spots)
+    return sorted(((source, number, id_) for source, pairs in links for id_, number in pairs), key=lambda pin: pin[1])
 
 
 @pytest.mark.live
@@ -99,6 +105,8 @@ def test_points_are_numbered_in_order_of_time(night: tuple[Units, Window], monke
     assert pins(plate_map) == [(source, str(number), id_) for number, (source, id_) in enumerate(expected, 1)]
     assert "Records that are not on the map: 2" in plate_map
     assert "by the town: Boysun" in plate_map
+    route = re.findall(r"\[([\d.]+),", re.search('data-stops="(.*?)"', plate_map)[1])
+    assert route == ["37.22", "38.3", "38.21", "38.02"]
 
     last_day = window.get("/map")
     assert [id_ for _source, _number, id_ in pins(last_day)] == [by_position, by_town, sealed]
@@ -117,5 +125,51 @@ def test_points_are_numbered_in_order_of_time(night: tuple[Units, Window], monke
     assert [id_ for *_rest, id_ in pins(window.get(f"/r/{case}/map"))] == [old, by_town]
     monkeypatch.setattr(list_limits, "PAGE_MAP_LINES", 1)
     latest, earlier = (window.get(f"/r/{case}/map?page={page}") for page in ("x", "99"))
-    assert (pins(latest), pins(earlier)) == ([("town", "2", by_town)], [("town", "1", old)])
+    assert pins(latest) == pins(earlier) == [("town", "1", old), ("town", "2", by_town)]
+    assert [re.findall(r'id="line-(\w+)"', screen) for screen in (latest, earlier)] == [[by_town], [old]]
     assert "shown: 1 of 2" in latest
+
+    address = next(path for path in static_files() if path.endswith("/atlas.json"))
+    ground = window.request("GET", address, Accept_Encoding="gzip")
+    assert gzip.decompress(ground.content) == window.request("GET", address).content
+    assert "immutable" in ground.headers["cache-control"]
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_location_teaches_only_its_readers_and_only_while_it_stands(night: tuple[Units, Window]) -> None:
+    units, window = night
+
+    def teach(officer: str, name: str, latitude: str, *more: str) -> str:
+        return units.write(officer, "add", "location", f"address={name}", f"position={latitude}, 69.2", *more)
+
+    def taught(screen: str) -> list[str]:
+        return sorted(re.findall(r'<text data-at="([\d.]+) [^>]*>([^<]*)', screen))
+
+    fields = "seized_at=1 hour ago", "region=UZ-TO", "place=пост Ойбек", "items=opium 1 kg powder", "vehicles=75K917MA"
+    seizure = units.write("karimov", "add", "seizure", *fields)
+    address = window.send("/find", {"words": "75K917MA"}) + "/map"
+    assert pins(window.get(address)) == [("region", "1", seizure[:20])]
+
+    plain = teach("karimov", "Oybek posti", "40.55")
+    sealed = teach("tosheva", "Oybek posti", "40.65", "--to=imt-4", "--yes")
+    teach("karimov", "Ombor", "40.7", "--to=oct", "--yes")
+    marked = teach("karimov", "Garaj", "40.8", "handling.tlp=AMBER")
+    screen = window.get(address)
+    assert taught(screen) == [("40.55", "Oybek posti · mia"), ("40.65", "Oybek posti · scc")]
+    assert pins(screen) == [("taught", "1", seizure[:20])] * 2
+    assert ("the locations disagree" in screen, 'action="/purpose"' in screen) == (True, True)
+    assert "position" not in units.run("karimov", "show", seizure)["fields"]
+
+    assert marked[:7] not in str(units.run("karimov", "consultations"))
+    screen = window.get(window.send("/purpose", {"why": "case 7", ":back": address}))
+    assert ("40.8", "Garaj · mia") in taught(screen)
+    until(lambda: marked[:7] in str(units.run("karimov", "consultations")), HANGS_S, "the reading is logged")
+    window.get("/")  # which ends the purpose
+
+    units.write("tosheva", "retract", sealed, "A mistake")
+    assert taught(window.get(address)) == [("40.55", "Oybek posti · mia")]
+    units.run("karimov", "erase", plain, "--reason=A mistake", "--yes")
+    screen = window.get(address)
+    assert (taught(screen), pins(screen)) == ([], [("region", "1", seizure[:20])])

@@ -11,7 +11,6 @@ import pytest
 from ledger.search.language.gazetteer import region_codes, region_name
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
-from node.app.forms.points import list_towns
 from node.app.forms.questions import Answers, questions_of
 from node.cli.views import questionnaire
 from node.client import connection, open_node
@@ -99,7 +98,6 @@ def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     window.send("/language", {"language": code})
     names = {"English", "O‘zbekcha", "Z. Tosheva", "Ctrl+Enter", "imt-4", "oct", "model", "operator", "radius, m"}
     names |= {region_name(region, code).split()[0] for region in region_codes()}
-    names |= {town.names[0] for town in list_towns()}
     names |= {name for export in EXPORTS.values() for name in export}
     assert {text for text in english & phrases() if text.rpartition("· ")[2].strip("◆ 12") not in names} == set()
 

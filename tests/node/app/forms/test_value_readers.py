@@ -12,7 +12,6 @@ import pytest
 
 from keys.errors import UsageError
 from node.app.forms.fields import amended_fields, parse_fields
-from node.app.forms.points import list_towns
 from node.app.forms.questions import Question, questions_of
 from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import read_answer, split_line
@@ -22,7 +21,6 @@ from node.app.tables.importing.options import ImportOptions
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from node.app.writing.read import read_correction, read_record
-from node.reports.map import distance_to_region_km
 from node.text.prompter import Unattended, prompting
 from protocol.field_meanings import FieldMeaning, field_meanings
 from protocol.schema import type_names, type_schema
@@ -225,9 +223,3 @@ def test_a_person_is_asked_which_agency_an_unknown_title_means() -> None:
 def test_a_person_must_confirm_a_doubtful_value(fields: dict[str, Any], doubt: str) -> None:
     findings = KARIMOV.check(KARIMOV.draft_record("seizure", **example("seizure") | fields))
     assert [finding[: len(f"doubt: {doubt}")] for finding in findings] == [f"doubt: {doubt}"] * bool(doubt)
-
-
-def test_no_town_lies_far_outside_its_region() -> None:
-    places = [(town.region, (float(town.latitude), float(town.longitude))) for town in list_towns()]
-    places.append(("UZ-FA", (39.96, 71.13)))  # the exclave of So‘x
-    assert max(distance_to_region_km(*place) or 0 for place in places) < 40
