@@ -163,6 +163,7 @@ def map_figure(report: ReportContent, _: Translate) -> str:
     elsewhere = sum(map(_count, report.get("agencies") or ())) - sum(region.count for region in regions.values())
     if elsewhere > 0:
         lines.append(_("Seizures outside the regions of this map: {count}.").format(count=elsewhere))
+    lines.append(_("Outlines: Natural Earth. Borders are not authoritative."))
     return f"<figure>{svg}<figcaption>{escaped(' '.join(lines))}</figcaption></figure>"
 
 

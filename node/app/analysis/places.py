@@ -16,6 +16,7 @@ from node.app.analysis.taught_places import TaughtPlace, TaughtPlaces
 from node.app.core.session import Session
 from node.app.forms.place_names import NameKey, key_of_name, list_name_keys, read_place_names
 from node.app.forms.points import TownCentre, describe_vicinity, list_towns
+from node.app.forms.regions import find_regions
 from node.app.subjects.events import event_time_ms
 from node.client import Node
 from node.reports.atlas import is_on_map, region_centre
@@ -80,6 +81,8 @@ def find_place(fields: Fields) -> MapPlace | None:
     text, region = _read_place(fields)
     if (town := _find_town(text, region)) is not None:
         return MapPlace("town", float(town.latitude), float(town.longitude), town.name)
+    if not region and len(codes := find_regions(text)) == 1:  # a sighting has only a place
+        region = codes[0]
     if (centre := region_centre(region)) is not None:
         return MapPlace("region", *centre, region_name(region, language()))
     return None
@@ -180,10 +183,11 @@ def _small_towns_by_key() -> Mapping[NameKey, Sequence[TownCentre]]:
 @cache
 def _towns_by_concept() -> Mapping[str, TownCentre]:
     """Return the towns by the gazetteer's concepts: "UZ-SU/termiz", or its region's code for a region's namesake."""
-    return {
-        concept: town
-        for town in sorted(list_towns(), key=lambda town: town.is_main)  # a main town has the last word
-        for name in read_place_names(town.names[0])
-        for concept in name.concepts
-        if concept.startswith(town.region)
-    }
+    namesakes: dict[str, list[TownCentre]] = {}
+    for town in list_towns():
+        for concept in (concept for name in read_place_names(town.names[0]) for concept in name.concepts):
+            if concept.startswith(town.region):
+                namesakes.setdefault(concept, []).append(town)
+    # A district's concept may cover two of its towns, as Izboskan and Poytug‘. Then only their own names tell.
+    candidates = {concept: [town for town in towns if town.is_main] or towns for concept, towns in namesakes.items()}
+    return {concept: towns[0] for concept, towns in candidates.items() if len(towns) == 1}

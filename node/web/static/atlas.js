@@ -136,7 +136,7 @@ export class Atlas {
   }
 
   click(event) {
-    const button = event.target.closest("[data-key]");
+    const button = event.target.closest(".zoom button");
     if (button) return this.press(button.dataset.key);
     if (!this.hasDragged || !event.detail) return this.content.choose?.(this.pixelOf(event));
     event.preventDefault(); // a drag that ends on a record does not open it

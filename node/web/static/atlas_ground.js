@@ -24,8 +24,9 @@ export async function loadGround() {
   };
 }
 
-// No label covers one of the `taken` boxes. `names` are taught ones. The places at the `marked` points are named first.
-export function paintGround(atlas, { taken = [], names = [], marked = new Set() }) {
+// No label covers one of the `taken` boxes. The places at the `marked` points are named first, and all others also
+// keep off the `crossed` boxes. `names` are those that locations have taught.
+export function paintGround(atlas, { taken = [], crossed = [], names = [], marked = new Set() }) {
   const canvas = atlas.frame.querySelector("canvas");
   [canvas.width, canvas.height] = [atlas.width * devicePixelRatio, atlas.height * devicePixelRatio];
   if (!atlas.ground) return;
@@ -43,6 +44,7 @@ export function paintGround(atlas, { taken = [], names = [], marked = new Set() 
   labels.writeScale();
   for (const place of names.filter(isMarked)) labels.writeTaught(place, 0);
   for (const town of atlas.ground.towns.filter(isMarked)) labels.writeTown(town, 0);
+  labels.taken = labels.taken.concat(crossed);
   for (const country of atlas.ground.countries) labels.writeCountry(country);
   for (const town of towns.filter(town => town.people >= LARGE_TOWN)) labels.writeTown(town, 5);
   for (const place of names.filter(place => isNear && !isMarked(place))) labels.writeTaught(place, 3);
@@ -107,7 +109,7 @@ class Labels {
     const dot = widen([x, y, x, y], 2);
     if (!this.isFree(dot, gap || -Infinity)) return;
     const width = this.widthOf(text, font);
-    const corners = (gap ? [5] : [16, 44]).flatMap(away => [
+    const corners = (gap ? [5] : [16, 28]).flatMap(away => [
       [x + away, y - LINE_PX / 2],
       [x - away - width, y - LINE_PX / 2],
       [x - width / 2, y - away - LINE_PX],

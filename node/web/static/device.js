@@ -30,7 +30,7 @@ addEventListener("click", event => {
   const link = event.target.closest("a[href]:not([download], [href^='#'], [href^='ntfy:'])");
   if (!link || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  leaveIfReached(() => location.assign(link.href));
+  leaveIfReached(() => location.assign(link.getAttribute("href"))); // on a map, `href` is no text
 });
 
 addEventListener("beforeunload", event => {

@@ -1,12 +1,13 @@
 // Lays out the records on a map. None covers another: a few stand beside their place, and many become one pile.
 import { Atlas, COUNTRY, SCALE_MAX } from "./atlas.js";
 
-const PITCH_PX = 27; // between the middles of two pins
+const PITCH_PX = 28; // between the middles of two pins
 const PILE_PX = 60; // the side of a square within which records may be piled
 const SQUARE_PINS = 4; // that such a square has room for
 const STORY_PINS = 12; // so few records are never piled
 const RINGS = 14; // of free spots around a place, which hold more pins than a pile has links
-const HOME = { marginPx: 52, spanDegrees: 1.1 };
+const CROSSED_PX = 16; // between the points of a route that names keep off
+const HOME = { marginPx: 58, spanDegrees: 1.1 };
 const frame = document.querySelector("#sheet .atlas");
 const openedSpots = new Set();
 let spots = [];
@@ -14,6 +15,8 @@ let names = [];
 let layout = { scale: 0, pins: [] };
 
 const pointOf = text => text.split(" ").map(Number);
+const cellOf = (pixel, side) => pixel.map(pixels => Math.floor(pixels / side));
+const isInSight = (x, y) => Math.min(x, y, atlas.width - x, atlas.height - y) > -PITCH_PX / 2;
 const steps = Array.from({ length: 2 * RINGS + 1 }, (_, index) => (index - RINGS) * PITCH_PX);
 const OFFSETS = steps.flatMap(down => steps.map(right => [-right, down]));
 OFFSETS.sort((one, other) => Math.hypot(...one) - Math.hypot(...other));
@@ -28,7 +31,11 @@ function groupBy(things, keyOf) {
   return [...groups.values()];
 }
 
-const countOf = someSpots => someSpots.reduce((sum, spot) => sum + spot.count, 0);
+// A record counts once, even if locations disagree and it is drawn at each.
+function countOf(someSpots) {
+  const linked = new Set(someSpots.flatMap(spot => spot.links.map(link => link.dataset.number ?? link.getAttribute("href"))));
+  return someSpots.reduce((sum, spot) => sum + spot.count - spot.links.length, linked.size);
+}
 
 function readScreen() {
   spots = [...frame.querySelectorAll(".pin")].map(group => {
@@ -54,14 +61,13 @@ function pinsOfSquare(square) {
   const opened = square.filter(spot => openedSpots.has(spot.key));
   const groups = groupBy(square.filter(spot => !openedSpots.has(spot.key)), spot => spot.style);
   const pile = piled => [{ point: piled[0].point, link: piled[0].links[0], count: countOf(piled), piled }];
-  return [...groups.flatMap(group => (countOf(group) > 1 ? pile(group) : spread(group[0]))), ...opened.flatMap(spread)];
+  return [...groups.flatMap(group => (countOf(group) > 1 ? pile(group) : group.flatMap(spread))), ...opened.flatMap(spread)];
 }
 
 // Returns all pins, each with its offset from its place. That depends on the zoom alone, so moving the map keeps it.
 function layOut() {
   const [originX, originY] = atlas.toPixel([0, 0]);
   const fixedPixel = point => atlas.toPixel(point).map((pixels, axis) => pixels - (axis ? originY : originX));
-  const cellOf = (pixel, side) => pixel.map(pixels => Math.floor(pixels / side));
   const squares = groupBy(spots, spot => String(cellOf(fixedPixel(spot.point), PILE_PX)));
   const pins = countOf(spots) <= STORY_PINS ? spots.flatMap(spread) : squares.flatMap(pinsOfSquare);
   const taken = new Map(); // a cell has the middle of one pin at most
@@ -100,28 +106,36 @@ function dress({ link, count, piled }) {
   const what = count === 1 && line ? line.textContent : `${colourKey.textContent}, ${shapeKey.textContent}`;
   link.replaceChildren(
     create("title", {}, `${count > 1 ? `×${count}` : number} ${what}`.trim()),
-    ...(count > 1 ? [create("path", { ...shape, transform: "translate(3 -3)" })] : []),
-    create("path", shape),
+    ...(count > 1 ? [create("path", { ...shape, transform: "translate(2.5 -2.5) scale(1.1)" })] : []),
+    create("path", { ...shape, transform: count > 1 ? "scale(1.15)" : "scale(1)" }),
     create("text", { dy: ".36em", class: label.length > 2 ? "long" : "" }, label),
   );
   link.setAttribute("role", piled ? "button" : "link");
 }
 
 // Joins a vehicle's places, with an arrow on each leg. A leg is dashed if only the region of one end is known.
+// Returns small boxes along the legs in sight.
 function drawRoute() {
   const route = frame.querySelector("#route");
   const stops = JSON.parse(route.dataset.stops).map(([point, source]) => ({ pixel: atlas.toPixel(point), source }));
   const commands = { sure: "", unsure: "", arrows: "" };
+  const crossed = new Map();
   stops.slice(1).forEach((stop, index) => {
     const [[fromX, fromY], [x, y]] = [stops[index].pixel, stop.pixel];
     const length = Math.hypot(x - fromX, y - fromY);
     commands[[stop, stops[index]].some(end => end.source === "region") ? "unsure" : "sure"] += `M${fromX} ${fromY}L${x} ${y}`;
     if (length < 1.5 * PITCH_PX) return;
+    for (let done = 0; done < length; done += CROSSED_PX) {
+      const [left, top] = [fromX + ((x - fromX) * done) / length, fromY + ((y - fromY) * done) / length];
+      const cell = String(cellOf([left, top], CROSSED_PX));
+      if (isInSight(left, top)) crossed.set(cell, [left, top, left + 1, top + 1]);
+    }
     const [right, down] = [((x - fromX) / length) * 5, ((y - fromY) / length) * 5];
     const [tipX, tipY] = [(fromX + x) / 2 + 2 * right, (fromY + y) / 2 + 2 * down];
     commands.arrows += `M${tipX} ${tipY}l${down - 2 * right} ${-right - 2 * down}l${-2 * down} ${2 * right}z`;
   });
   route.replaceChildren(...Object.entries(commands).map(([name, d]) => create("path", { class: name, d })));
+  return [...crossed.values()];
 }
 
 function decorate() {
@@ -134,7 +148,7 @@ function decorate() {
   for (const pin of layout.pins) {
     const [placeX, placeY] = atlas.toPixel(pin.point);
     const [x, y] = [placeX + pin.offset[0], placeY + pin.offset[1]];
-    if (Math.min(x, y, atlas.width - x, atlas.height - y) < -PITCH_PX / 2) {
+    if (!isInSight(x, y)) {
       pin.link.removeAttribute("transform");
       continue;
     }
@@ -145,8 +159,7 @@ function decorate() {
     taken.push([x - 13, y - 13, x + 13, y + 13]);
   }
   frame.querySelector(".leaders").setAttribute("d", leaders);
-  drawRoute();
-  return { taken, names, marked: new Set(spots.map(spot => String(spot.point))) };
+  return { taken, crossed: drawRoute(), names, marked: new Set(spots.map(spot => String(spot.point))) };
 }
 
 // Zooms in on a pile. If no zoom would part its records, they are spread around their place.

@@ -26,6 +26,7 @@ POINT = {"latitude": "38.27", "longitude": "67.90"}
         ({"area": {"point": POINT}}, "position the centre of Denov"),
         ({"position": POINT | {"accuracy_m": 30}}, "position the centre of Denov"),
         ({"position": POINT | {"accuracy_m": 25000}}, "rough the centre of Denov"),
+        ({"place": "Sariosiyo posti"}, "region Surxondaryo"),
         ({"place": "Vodilda", "region": "UZ-FA"}, "town Vodil"),
         ({"place": "Amir Timur, 12", "region": "UZ-TO"}, "region T"),
         ({"place": "Chirchiq, Amir Timur", "region": "UZ-TO"}, "town Chirchiq"),
