@@ -239,7 +239,9 @@ def list_foreign_towns(places: list[Row]) -> list[Row]:
     for concept, entry in PLACES.items():
         country = concept.partition("/")[0]
         names = [KIND.sub("", entry[language]) for language in ("uz", "ru")]
-        namesakes = (place for place in places if place["countrycode"] == country and names[1] in place["alternatenames"])
+        namesakes = (
+            place for place in places if place["countrycode"] == country and names[1] in place["alternatenames"]
+        )
         if country in NEIGHBOURS and (place := next(namesakes, None)) and place["population"] > 10_000:
             towns.append(describe_town(place, country, names))
     return towns

@@ -1,4 +1,4 @@
-"""The ground of the page's maps, as `static/atlas.js` fetches it. It has nothing from the ledger, so it may be cached."""
+"""The ground of the page's maps, which `static/atlas_ground.js` paints. It has nothing from the ledger."""
 
 import json
 

@@ -48,9 +48,7 @@ def test_exclaves_and_holes_count(code: str, place: tuple[float, float], *, is_i
 
 
 def test_sketches_of_neighbours_still_meet() -> None:
-    sides = {
-        code: {frozenset(side) for ring in sketch_region(code) for side in pairwise(ring)} for code in MAP_REGIONS
-    }
+    sides = {code: {frozenset(side) for ring in sketch_region(code) for side in pairwise(ring)} for code in MAP_REGIONS}
     assert sides["UZ-TK"] <= sides["UZ-TO"]
     for code, own_sides in sides.items():
         assert any(own_sides & sides[other] for other in MAP_REGIONS if other != code), code

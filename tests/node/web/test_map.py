@@ -58,7 +58,9 @@ def test_every_town_and_region_has_its_place() -> None:
 
 
 def test_files_of_a_map_are_small_even_without_compression() -> None:
-    sizes = [len(content) for path, (content, _media) in static_files().items() if re.search("/(atlas|record_map)", path)]
+    sizes = [
+        len(content) for path, (content, _media) in static_files().items() if re.search("/(atlas|record_map)", path)
+    ]
     assert len(sizes) == 6
     assert sum(sizes) < 150_000
 

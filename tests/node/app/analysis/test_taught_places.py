@@ -58,7 +58,9 @@ def test_location_neither_overrides_a_built_in_name_nor_takes_another_place(addr
     assert placed([location(address)], place) == placed([], place)
 
 
-@pytest.mark.parametrize("state", [{"status": "void"}, {"retracted": "A mistake"}, {"masked": True}, {"type": "comment"}])
+@pytest.mark.parametrize(
+    "state", [{"status": "void"}, {"retracted": "A mistake"}, {"masked": True}, {"type": "comment"}]
+)
 def test_only_a_standing_location_teaches(state: dict[str, Any]) -> None:
     assert TaughtPlaces([location("Uzun posti", **state)]).places == []
 
