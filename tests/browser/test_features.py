@@ -20,7 +20,8 @@ OPTIONAL = {
     "audioSession",  # only Safari has it, and needs it
     "field-sizing", "resize", "resize: vertical", "user-select",  # a text box scrolls instead; the last is prefixed
     "movementX", "movementY",  # of the mouse
-    "lost", "node", "page", "path", "size", "token", "watch",  # our own names, which some new interface has too
+    "lost", "node", "page", "path", "size", "token", "watch",
+    "country", "draw", "number", "opened",  # our own names, which some new interface has too
 }  # fmt: skip
 
 

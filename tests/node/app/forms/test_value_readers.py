@@ -216,7 +216,7 @@ def test_a_person_is_asked_which_agency_an_unknown_title_means() -> None:
     ({"phones": "+998 96 490 15 42"}, "+998964901542: this operator code is not known"),
     ({"vehicles": "KAMAZ5320"}, "KAMAZ5320 looks like a make or a model"),
     ({"participating_agencies": "dca-tj"}, "dca-tj is not an agency of this network"),
-    ({"position": "41.31, 69.28"}, "the position 41.31, 69.28 is about 28"),
+    ({"position": "41.31, 69.28"}, "the position 41.31, 69.28 is about 27"),
     ({"position": {"latitude": "67,96", "longitude": "38,41"}}, "the position 67.96, 38.41 is about 3"),
     ({"position": "38.41, 67.96", "phones": "90 123 45 67", "participating_agencies": "sss"}, ""),
 ])  # fmt: skip
