@@ -167,7 +167,8 @@ def _find_town(text: str, region: str) -> TownCentre | None:
 def _find_unlisted_towns(text: str, region: str) -> list[TownCentre]:
     """Return the small towns of the region that the gazetteer lacks, and whose name is a whole part of the text."""
     named_towns = (town for key in list_name_keys(text) for town in _small_towns_by_key().get(key, ()))
-    return [*{town.name + town.region: town for town in named_towns if region in ("", town.region)}.values()]
+    own_towns = {(town.region, town.name): town for town in named_towns if region in ("", town.region)}
+    return [*own_towns.values()]
 
 
 @cache
@@ -189,5 +190,9 @@ def _towns_by_concept() -> Mapping[str, TownCentre]:
             if concept.startswith(town.region):
                 namesakes.setdefault(concept, []).append(town)
     # A district's concept may cover two of its towns, as Izboskan and Poytug‘. Then only their own names tell.
-    candidates = {concept: [town for town in towns if town.is_main] or towns for concept, towns in namesakes.items()}
-    return {concept: towns[0] for concept, towns in candidates.items() if len(towns) == 1}
+    towns_by_concept = {}
+    for concept, towns in namesakes.items():
+        candidates = [town for town in towns if town.is_main] or towns
+        if len(candidates) == 1:
+            towns_by_concept[concept] = candidates[0]
+    return towns_by_concept

@@ -91,11 +91,9 @@ def _town_label(town: TownCentre) -> str:
 
 def _find_towns(text: str, *, is_main: bool) -> dict[str, Value]:
     words = words_of(fold(text))
-    return {
-        _town_label(town): {"latitude": town.latitude, "longitude": town.longitude}
-        for town in list_towns()
-        if town.is_main == is_main and any(words_of(fold(name)) == words for name in town.names)
-    }
+    towns = [town for town in list_towns() if town.is_main == is_main]
+    named_towns = [town for town in towns if words in (words_of(fold(name)) for name in town.names)]
+    return {_town_label(town): {"latitude": town.latitude, "longitude": town.longitude} for town in named_towns}
 
 
 def _find_locations(session: Session, text: str) -> dict[str, Value]:

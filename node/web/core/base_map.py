@@ -3,7 +3,7 @@
 import json
 
 from ledger.search.language.gazetteer import country_name
-from node.reports.atlas import AtlasTown, load_atlas
+from node.reports.atlas import AtlasCountry, AtlasTown, load_atlas
 from protocol.country import LANGUAGE_NAMES
 
 
@@ -14,16 +14,20 @@ def encode_base_map() -> bytes:
     towns = sorted([*atlas["towns"], *atlas["foreign_towns"]], key=_weigh, reverse=True)
     base_map = {
         "layers": {name: "".join(map(_as_path, layer)) for name, layer in lines.items()},
-        "countries": [
-            {"names": {code: country_name(row["code"], code) for code in LANGUAGE_NAMES}, "points": row["name_points"]}
-            for row in atlas["countries"]
-        ],
-        "towns": [
-            [float(town["latitude"]), float(town["longitude"]), _weigh(town), town["names"][0], town["names"][1]]
-            for town in towns
-        ],
+        "countries": [*map(_encode_country, atlas["countries"])],
+        "towns": [*map(_encode_town, towns)],
     }
     return json.dumps(base_map, ensure_ascii=False, separators=(",", ":")).encode()
+
+
+def _encode_country(country: AtlasCountry) -> dict[str, object]:
+    names = {language: country_name(country["code"], language) for language in LANGUAGE_NAMES}
+    return {"names": names, "points": country["name_points"]}
+
+
+def _encode_town(town: AtlasTown) -> list[object]:
+    uzbek, russian, *_other_names = town["names"]
+    return [float(town["latitude"]), float(town["longitude"]), _weigh(town), uzbek, russian]
 
 
 def _weigh(town: AtlasTown) -> int:
