@@ -14,6 +14,7 @@ from node.api.calls.rows import FieldValue, SilentNode
 from node.api.calls.seizures import CreditedRow, StatsRow
 from node.reports.content import (
     AgencyTotals,
+    ConflictingValue,
     DoubleCounts,
     MonthTotals,
     ReportConflict,
@@ -52,11 +53,14 @@ def render_report(report: ReportContent, translate: Translate, lang: str) -> str
     parts = [_head(report, _), warning_not_searched(report, _), _unheard_warning(unheard, _), _left_out_note(report, _)]
     parts.append(_figures(report, _))
     partial = partial_months(report.get("since_ms"), report.get("until_ms"), report.get("made_ms"))
+    months = month_figure(report.get("months") or (), _, partial)
+    substances = _substances(report.get("substances") or (), _)
+    agencies = _agencies(report.get("agencies") or (), report.get("credited") or (), report.get("double"), _)
     sections = (
         (_("Seizures by region"), map_figure(report, _)),
-        (_("Seizures by month"), month_figure(report.get("months") or (), _, partial)),
-        (_("Substances"), _substances(report.get("substances") or (), _)),
-        (_("Agencies"), _agencies(report.get("agencies") or (), report.get("credited") or (), report.get("double"), _)),
+        (_("Seizures by month"), months),
+        (_("Substances"), substances),
+        (_("Agencies"), agencies),
         (_("Open conflicts"), _conflicts(report.get("conflicts") or (), _)),
         (_("Unanswered requests"), _requests(report.get("requests") or (), _)),
     )
@@ -192,7 +196,8 @@ def month_figure(rows: Sequence[MonthTotals], _: Translate, partial: Container[s
     slots = _month_slots(rows)
     visible = slots[-list_limits.REPORT_MONTHS :]
     notes = [_("The number of seizures is above each bar, and their mass is below it.")] if visible else []
-    if parts := [month for month, row in visible if row and month in partial]:
+    parts = [month for month, row in visible if row and month in partial]
+    if parts:
         notes.append(_("A dashed bar covers only part of its month: {months}.").format(months=", ".join(parts)))
     hidden_count = sum(bool(month and row) for month, row in slots[: len(slots) - len(visible)])
     if hidden_count:
@@ -332,15 +337,16 @@ def _amounts_table(title: str, rows: Sequence[tuple[str, ReportTotals]], _: Tran
     return table(head, cells, ("name", "bar", "n", "beside", "n"), "chart") if cells else ""
 
 
+def _version_html(conflict: ReportConflict, version: ConflictingValue, _: Translate) -> str:
+    value = escaped(_value_text(conflict.get("field"), version.get("value"), _))
+    who, when = escaped(version.get("who") or "?"), when_of(version.get("time_ms")) or "?"
+    return f'<li>{value} <span class="note">({who}, {when})</span></li>'
+
+
 def _conflicts(rows: Sequence[ReportConflict], _: Translate) -> str:
     cells = []
     for row in rows:
-        values = "".join(
-            f"<li>{escaped(_value_text(row.get('field'), version.get('value'), _))} "
-            f'<span class="note">({escaped(version.get("who") or "?")}, '
-            f"{when_of(version.get('time_ms')) or '?'})</span></li>"
-            for version in row.get("values") or ()
-        )
+        values = "".join(_version_html(row, version, _) for version in row.get("values") or ())
         values_html = f'<ul class="values">{values}</ul>'
         cells.append((_id_html(row), _type_html(row), escaped(label(str(row.get("field")))), values_html))
     return table(("id", _("type"), _("field"), _("values")), cells, ("s", "s", "", "w")) if cells else ""
