@@ -86,6 +86,12 @@ CLOCK_CARRIED_MS: Final = 60_000
 CUSTODY_TRIALS_MAX: Final = 20_000  # steps that are tried in the search for all orders: about 0.1 s
 CUSTODY_RECEIPTS_MAX: Final = 256  # of one place, with which a handover is compared if the search finds no order
 
+# Queries: not part of validity. Commands and nodes refuse more at once.
+QUERY_CHARS_MAX: Final = 4000  # two pages of text
+QUERY_WORDS_MAX: Final = 256  # a long paragraph: each word may cost a search of its own
+WORD_CHARS_MAX: Final = 256  # between spaces, commas, colons or quotes: twice a SHA-512 in digits
+QUERIES_MAX: Final = 1024  # alternatives in one request
+
 # Frames and messages: what one peer may make another hold before anything is checked.
 FRAME_ENTRIES_MAX: Final = 4096  # entries in one frame: bounds the work of one transaction
 FRAME_RUNS_MAX: Final = 1024  # logs in one frame: each run costs one signature check

@@ -31,6 +31,7 @@ from ledger.search.language.fragments import fragment_terms, name_tokens
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.selectors import phone_written, plates
 from ledger.search.query import Query, all_of, any_of, find_name_words, parse_query, split_query
+from ledger.search.query_limits import fit_query
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
@@ -113,7 +114,7 @@ def find_partial_matches(
         return find_alerts(narrow(group)) if absent.isdisjoint(group) else []
 
     if not clues and not full_matches:
-        words = list(map(other_keyboard, words))
+        words = [fit_query(other_keyboard(word)) for word in words]  # there, a comma is a letter
         clues = _select_occurring([*_find_clues(words)], search)
     groups: list[tuple[_Clue, ...]] = []
     for clue in sorted(clues, key=lambda clue: -clue.weight)[:_CLUES_MAX]:

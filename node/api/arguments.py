@@ -1,11 +1,12 @@
 """Reads the arguments of a request. Any program may send one, so no type is taken for granted."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Annotated, Final
 
 from keys.errors import UsageError
+from ledger.search.query_limits import check_query
 from protocol.codec import Value
-from protocol.limits import SEQ_MAX
+from protocol.limits import QUERIES_MAX, SEQ_MAX
 
 LIMIT_MAX: Final = 1000
 MATCHES_MAX: Final = 100_000  # of one search; such an answer takes about 100 MB
@@ -18,6 +19,18 @@ def read_required_text(raw: Value, name: str) -> str:
     if not isinstance(raw, str) or not raw.strip():
         raise UsageError("{name} is missing", name=name)
     return raw.strip()
+
+
+def _read_sought_text(raw: Value, _name: str) -> str:
+    check_query(text := str(raw or ""))
+    return text
+
+
+def _read_queries(raw: Value, _name: str) -> list[str]:
+    queries = [query for query in raw if isinstance(query, str)] if isinstance(raw, list) else []
+    if len(queries) > QUERIES_MAX:
+        raise UsageError("a request may have at most {count} searches", count=QUERIES_MAX)
+    return queries
 
 
 def _read_whole_number(raw: Value, name: str) -> int:
@@ -35,6 +48,8 @@ def _read_limit(raw: Value, _name: str, limit_max: int = LIMIT_MAX) -> int:
 # Types for the arguments of request classes. Each names the function that `NodeRequest.parse` reads it with.
 RequiredText = Annotated[str, read_required_text]
 AnyText = Annotated[str, lambda raw, _name: str(raw or "")]  # any other value is converted to text
+SoughtText = Annotated[str, _read_sought_text]  # any text within the limits of a query
+Queries = Annotated[Sequence[str], _read_queries]
 WholeNumber = Annotated[int, _read_whole_number]
 RowLimit = Annotated[int, _read_limit]  # from 1 to LIMIT_MAX
 MatchLimit = Annotated[int, lambda raw, name: _read_limit(raw, name, MATCHES_MAX)]

@@ -2,6 +2,7 @@
 
 import atexit
 import codecs
+import errno
 import gc
 import io
 import os
@@ -122,6 +123,9 @@ def _run_command(words: Sequence[str], until_exit: ExitStack) -> int:
             raise
         if isinstance(error, HamkorError):
             return fail(translate(error.told), error.exit_code)
+        if isinstance(error, OSError) and error.errno == errno.ENAMETOOLONG:  # even asking whether it exists fails
+            refusal = HamkorError("{path} cannot be read: {strerror}", path=error.filename, strerror=error)
+            return fail(translate(refusal.told), refusal.exit_code)
         from node.app.core.interaction import InputEndedError  # not above: --help needs none of it
 
         if isinstance(error, InputEndedError):

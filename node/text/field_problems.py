@@ -1,5 +1,6 @@
 """Word what is wrong with a field for a person: by its label and in the reader's words. A script gets the codes."""
 
+from keys.quoting import quoted_line
 from keys.translatable import TranslatableMessage, translatable
 from node.text.i18n import _
 from node.text.labels import code_label, label, value_text
@@ -16,6 +17,7 @@ def problem_message(problem: Problem, field_name: str = "") -> TranslatableMessa
             values["value"] = f"«{value_text(problem.value)[: len(values['value'])]}»"
         if problem.codes:
             values["allowed"] = ", ".join(code_label(problem.field, code) for code in problem.codes)
+    values["field"] = quoted_line(values["field"])  # it may be a name that somebody has made up
     if field_name:
         values["field"] = field_name
     if values.get("expected") == "":

@@ -2,7 +2,7 @@
 
 from typing import NotRequired, TypedDict
 
-from node.api.arguments import AnyText, RowLimit, WholeNumber
+from node.api.arguments import AnyText, RowLimit, SoughtText, WholeNumber
 from node.api.calls.readings import LoggedReading, ReadingRow
 from node.api.calls.rows import Author, Maskable
 from node.api.request import NodeRequest
@@ -64,7 +64,7 @@ class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
     op = "knowledge"
     words: AnyText | None = None  # a query
     is_name: bool = False  # the words are one person's name
-    person: AnyText | None = None  # with `is_name`: all that is known, such as a patronymic or a date of birth
+    person: SoughtText | None = None  # with `is_name`: all that is known, such as a patronymic or a date of birth
     record: AnyText | None = None  # the first digits of its id, or of the id of a step on it
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None

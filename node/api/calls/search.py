@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NotRequired, TypedDict, final
 
-from node.api.arguments import MatchLimit, RequiredText, Truthy
+from node.api.arguments import MatchLimit, Queries, RequiredText, Truthy
 from node.api.calls.rows import (
     EntryView,
     FieldVersion,
@@ -88,7 +88,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     total: bool = False  # also count the matches beyond the limit
     total_max: int | None = None  # ignored; an earlier release stopped that count here
     of_records: Sequence[bytes] = ()  # if any are given: search for any of these ids instead of the query's words
-    any_words: Sequence[str] = ()  # likewise: search for the words of any of these queries
+    any_words: Queries = ()  # likewise: search for the words of any of these queries
     partly: bool = False  # fill the list with records that match only some of the words
     links: bool = False  # include each record's links
     # If any are named, a row may be brief, which costs half as much: it has only these fields, the whole id as "short",

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
+from keys.quoting import quoted_line
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.case_rows import case_status
 from node.app.cases.listing import case_title, list_cases
@@ -57,7 +58,7 @@ def choose_record(session: Session, words: str, *, with_cases: bool = False) -> 
     standing = (match for match in matches if not match.get("retracted"))
     events = [*map(describe_event, offer_first([match for match in standing if with_cases or match["type"] != "case"]))]
     if not events:
-        raise UsageError("{what}: not known here", what=words)
+        raise UsageError("{what}: not known here", what=quoted_line(words))
     texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)
     labels = Unranked(fit(text, _OPTION_CHARS_MAX) for text in texts)
     return events[choose(_("{what}: which record?").format(what=words), labels)].row["id"]
@@ -71,6 +72,6 @@ def choose_other_person(session: Session, words: str, own_id: str) -> str:
         matches = find_all(node, FindRequest(words=f"type:person {words}", **session.purpose()))["hits"]
     persons = offer_first([row for row in matches if is_standing_person(row) and not row["id"].startswith(own_id)])
     if not persons:
-        raise UsageError("{what}: there is no other record of such a person", what=words)
+        raise UsageError("{what}: there is no other record of such a person", what=quoted_line(words))
     labels = Unranked(fit(describe_person_record(person), _OPTION_CHARS_MAX) for person in persons)
     return persons[choose(_("Which record is of the same person?"), labels)]["id"]

@@ -4,6 +4,7 @@ import re
 from typing import Final
 
 from keys.errors import UsageError
+from keys.quoting import quoted_line
 from keys.translatable import translatable
 from ledger.search.language.selectors import phones, plates
 from node.api.calls.records import RecordRequest
@@ -43,7 +44,7 @@ def resolve_plate_or_phone(session: Session, text: str) -> str:
     matches = [match for match in answer["hits"] if not match.get("alike")]
     if not matches:
         session.coverage.claims(Claim.ALL)
-        raise UsageError("{what}: not known here", what=text)
+        raise UsageError("{what}: not known here", what=quoted_line(text))
     matches = [match for match in matches if not match.get("retracted")] or matches
     if len(matches) == 1:
         return matches[0]["id"]

@@ -8,6 +8,7 @@ from typing import Final
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
 from keys.translatable import translatable
+from ledger.search.query_limits import check_query
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import SilentNode
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
@@ -65,6 +66,7 @@ def read_search(
     with `may_have_handles`, an @NAME that is no saved search is text.
     """
     text = expand_saved_searches(session.home, text, keeps_unknown=for_figures or may_have_handles)
+    check_query(text)
     if ":" not in text and not ((for_figures or with_phrases) and text):
         return text
     from node.client.queries import read_query  # imported late: looking up a plate does not need it

@@ -22,6 +22,7 @@ from ledger.search.language.person_comparison import (
 )
 from ledger.search.language.same_name import NameAgreement, compare_names
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
+from ledger.search.query_limits import fit_query
 from ledger.search.record_persons import describe_field_text, find_person
 from node.api.calls.rows import Fields
 from node.api.calls.search import SearchMatch
@@ -73,7 +74,7 @@ class Subject:
     def safe_query(self) -> str:
         """The query for a subject from a record's field. A name or an odd number must not be read as a filter."""
         is_number = self.kind != "Person" and self.key in (*plates(self.key), *phones(self.key))
-        return self.query if is_number else self.name.translate(str.maketrans(':"@', "   "))
+        return self.query if is_number else fit_query(self.name.translate(str.maketrans(':"@', "   ")))
 
     @property
     def words(self) -> str:

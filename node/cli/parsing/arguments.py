@@ -1,12 +1,14 @@
 """How commands are declared: parsers whose errors are one sentence, and whose help shows an example."""
 
 import argparse
+import re
 import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
 
+from keys.quoting import quoted_line
 from node.text.i18n import _
 from node.text.prompter import current_prompter
 from protocol.country import LANGUAGES
@@ -17,6 +19,7 @@ if TYPE_CHECKING:
 Commands: TypeAlias = "argparse._SubParsersAction[Parser]"  # noqa: SLF001  # it has no other name
 
 _COMMAND: Final = "COMMAND"
+_QUOTED: Final = r"""(?<!\w)(['"])(?:\\.|(?!\1).)*\1"""  # a value as argparse quotes it
 
 
 class Each(argparse.Action):
@@ -66,6 +69,7 @@ class Parser(argparse.ArgumentParser):
             message = self.unknown_subcommand_message or message
         from node.cli.terminal.output import flowing  # not above: few commands are misused
 
+        message = re.sub(_QUOTED, lambda quoted: quoted_line(quoted[0]), message)
         text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
         self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
 

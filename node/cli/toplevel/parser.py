@@ -8,6 +8,7 @@ from itertools import takewhile
 from pathlib import Path
 
 from keys.errors import LocalError, UsageError
+from keys.quoting import quoted_line
 from node.cli.parsing.arguments import Commands, Parser, add_parser, list_commands
 from node.cli.parsing.reading_commands import add_source_charter
 from node.cli.parsing.table import COMMANDS
@@ -42,7 +43,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if "--sealed" in rest and hasattr(args, "readers"):
         parser.error(_("this command has no --sealed; to seal what it writes, name the readers: --to WHO"), args.typed)
     if rest and (more is None or any(word.startswith("-") and word != "-" for word in rest)):
-        parser.error(_("unrecognized arguments: %s") % " ".join(rest), args.typed)
+        parser.error(_("unrecognized arguments: %s") % quoted_line(" ".join(rest)), args.typed)
     if more is not None:
         name, kind = more
         setattr(args, name, [*getattr(args, name), *map(kind, rest)])
@@ -55,6 +56,7 @@ def _suggest_command(word: str, commands: Sequence[str]) -> str:
 
     from node.cli.toplevel.command_words import commands_called
 
+    word = quoted_line(word)
     if word in ("seal", "encrypt"):
         return _(
             "there is no command {word}; a record can be sealed only when it is written: hamkor new TYPE --to AGENCY"

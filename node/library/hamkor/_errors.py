@@ -14,6 +14,7 @@ from keys.errors import (
     MarkNotSavedError,
     StorageError,
 )
+from keys.translatable import TranslatableMessage
 from node.text.notices import notice_of
 
 _PASSING: Final = (BusyError, ClockError, HomeInUseError, IndexBehindError, MarkNotSavedError, StorageError, OSError)
@@ -28,7 +29,7 @@ class Error(HamkorError):
     notices: tuple[Notice, ...] = ()  # up to the failure
 
     def __init__(self, message: str = "") -> None:
-        super().__init__("{text}", text=message)
+        super().__init__(TranslatableMessage(message))
 
     def __reduce__(self) -> tuple[object, ...]:
         return type(self), (str(self),), vars(self)  # a pool of processes passes errors on

@@ -14,6 +14,7 @@ from ledger.hits.keeping import list_standing
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
 from ledger.records.view import describe_author
+from ledger.search.query_limits import check_query
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import (
     ID_DIGITS_MIN,
@@ -71,6 +72,7 @@ def hits_view(
             standing for standing in targets if standing.askers or standing.calls or standing.target.id in awaited
         ]
     if isinstance(words := request.get("words"), str) and words:
+        check_query(words)
         targets, left_out = view.filter_by_words(targets, words)
     targets.sort(key=_last_activity_ms)
     limit = request.get("limit")
