@@ -63,7 +63,9 @@ class FreshCopy:
         self._read = read
         self._map_bytes = map_bytes
         self._unsynced_bytes = 0
-        self._env = lmdb.open(os.fspath(folder), map_size=map_bytes(), max_dbs=len(tables), sync=False, mode=0o700)
+        self._env = lmdb.open(
+            os.fspath(folder), map_size=map_bytes(), max_dbs=len(tables), sync=False, lock=False, mode=0o700
+        )  # only one thread uses it, so it needs no lock file
         try:
             self._tables = {name: self._env.open_db(name.encode()) for name in tables}
         except lmdb.Error:

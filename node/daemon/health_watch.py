@@ -45,7 +45,7 @@ def own_troubles(driver: Driver) -> frozenset[str]:
     """Return the parts of this node that need attention, by their names in SPEC.md 6."""
     home, ledger = driver.home, driver.ledger
     parts = {
-        "disk": driver.engine.failure or why_unwritable(home.path),
+        "disk": driver.engine.failure or why_unwritable(home.path) or driver.wiper.describe_failure(),
         "store": ledger.awaited or ledger.damage or driver.rescue.describe(),
         "index": driver.indexing.trouble(),
         "signing": not ledger.awaited and (driver.own.failure or why_cannot_sign(home, ledger, driver.signer.public)),

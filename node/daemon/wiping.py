@@ -15,6 +15,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from node.daemon.support.signal import RepeatingEvent
 from node.daemon.support.supervisor import report_failure
+from node.home.scrub import describe_unwiped
 from node.system.clock import retry_wait_s
 
 log = logging.getLogger("hamkor")
@@ -66,6 +67,10 @@ class Wiper:
             attempt.ring()
             with trio.move_on_after(wait_s):
                 await self._asked.wait()
+
+    def describe_failure(self) -> str:
+        """Say why erased texts are still on the disk, or return "" if the last attempt has not failed."""
+        return "" if self._failure is None else describe_unwiped(self._failure)
 
     def begin(self) -> None:
         """Ask for an attempt, since texts were erased."""

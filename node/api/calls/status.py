@@ -12,7 +12,7 @@ from node.api.request import NodeRequest
 
 
 class FailedPart(TypedDict):
-    part: str  # "disk", "store", "index", "own log", "peers" or "settings"
+    part: str  # "disk", "store", "erasure", "index", "own log", "peers" or "settings"
     why: str
     told: NotRequired[SentenceParts]  # the same sentence, for translation
 

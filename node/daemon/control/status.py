@@ -9,13 +9,13 @@ from ledger.authority.evaluate import Standing
 from node.api.calls.checkpoints import EntryBacklog
 from node.api.calls.operating import PeerRow, PeersAnswer, PeerTraffic, StrangerRow
 from node.api.calls.rows import IncomingEntries, SentenceParts
-from node.api.calls.status import DisagreeingNode, FailedPart, StatusAnswer
+from node.api.calls.status import DisagreeingNode, StatusAnswer
 from node.daemon.driver import Driver
 from node.daemon.health_watch import own_clock
 from node.engine.link_choice import is_metered
 from node.home.last_seen import cut_off_ms
 from node.home.layout import why_settings_are_invalid
-from node.requests.status.handler import IndexFacts, failed_parts, find_waiting_readings, ledger_status
+from node.requests.status.handler import IndexFacts, failed_part, failed_parts, find_waiting_readings, ledger_status
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from node.system.clock import now, wall_ms
@@ -47,10 +47,11 @@ def running_status(
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,
         "failed_services": [cast("SentenceParts", serialize_message(reason)) for reason in service_failures],
         "unwell": [
-            *_failed_part("store", driver.rescue.describe()),
+            *failed_part("store", driver.rescue.describe()),
+            *failed_part("erasure", driver.wiper.describe_failure()),
             *failed_parts(sources, driver.home, index_trouble, driver.own.failure, driver.dialler.wrong),
-            *_failed_part("peers", _why_proxy_fails(driver)),
-            *_failed_part("settings", why_settings_are_invalid(driver.home)),
+            *failed_part("peers", _why_proxy_fails(driver)),
+            *failed_part("settings", why_settings_are_invalid(driver.home)),
         ],
         "readings": find_waiting_readings(sources),
         "disagreements": disagreements(driver),
@@ -73,10 +74,6 @@ def running_status(
 def _why_proxy_fails(driver: Driver) -> str:
     """Return why the proxy is unusable, if the node has no link. With a link, it may dial nobody."""
     return "" if driver.transport is None or driver.engine.peers or driver.offline else driver.transport.proxy_trouble()
-
-
-def _failed_part(part: str, why: str) -> list[FailedPart]:
-    return [{"part": part, "why": str(why), "told": cast("SentenceParts", serialize_message(why))}] if why else []
 
 
 def _refused_by(driver: Driver) -> list[str]:

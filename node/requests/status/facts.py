@@ -32,6 +32,7 @@ _Explanation = Callable[[StatusAnswer], Iterable[tuple[str, str | Notice]]]
 _PART_NAMES: Final = {
     "disk": noted("disk"),
     "store": noted("store"),
+    "erasure": noted("erasure"),
     "index": noted("search index"),
     "settings": noted("the node would not start again"),
     "own log": noted("signing"),

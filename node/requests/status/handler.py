@@ -6,13 +6,15 @@ from typing import NamedTuple, cast
 
 from keys.errors import LocalError, StorageError
 from keys.signing import PublicKey
-from keys.translatable import translatable, with_advice
+from keys.translatable import serialize_message, translatable, with_advice
 from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
 from node.api.calls.checkpoints import CheckpointStatus
+from node.api.calls.rows import SentenceParts
 from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords, WaitingReadings
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
+from node.home.scrub import why_stopped_node_is_unwiped
 from node.home.write_check import why_unwritable
 from node.requests.audit_log.journal import ReadingJournal
 from node.requests.status.void_records import find_void_records
@@ -91,11 +93,19 @@ def stopped_status(sources: Sources, home: Home, *, indexed: bool = True, index_
         **ledger_status(sources, indexed=indexed),
         "running": False,
         "peers": 0,
-        "unwell": failed_parts(sources, home, index_trouble),
+        "unwell": [
+            *failed_part("erasure", why_stopped_node_is_unwiped(home, sources.ledger)),
+            *failed_parts(sources, home, index_trouble),
+        ],
         "readings": find_waiting_readings(sources),
         "disagreements": [],
         "clock": clock_view(sources.ledger, sources.me, wall_ms(), {}),
     }
+
+
+def failed_part(part: str, why: str) -> list[FailedPart]:
+    """Return the row of one part of a node, or no row if `why` is empty."""
+    return [{"part": part, "why": str(why), "told": cast("SentenceParts", serialize_message(why))}] if why else []
 
 
 def failed_parts(

@@ -386,7 +386,7 @@ def test_disk_that_refuses_a_write_changes_nothing(tmp_path: Path) -> None:
         cwd=ROOT, capture_output=True, text=True, timeout=120, check=True,
     )  # fmt: skip
     first, second = run.stdout.splitlines()
-    assert first.startswith("StorageError the disk that holds")
+    assert first.startswith("DiskFullError the disk that holds")
     assert second == "[b'kept']"
     storage = open_lmdb(tmp_path)
     with storage.read() as view:

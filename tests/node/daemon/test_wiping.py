@@ -123,6 +123,9 @@ def test_wipe_that_finds_no_room_holds_only_checkpoints_and_ends_when_there_is_r
         filler.write_bytes(bytes(disk_usage(small).free - 2_500_000))
         lone.order(ADMIN)
         assert "erased texts are still on the disk" in lone.node.home.log_path.read_text()
+        (why,) = (part["why"] for part in lone.node.status()["unwell"] if part["part"] == "erasure")
+        assert "too full" in why
         lone.check_alerts_pass_and_checkpoints_wait()
         filler.unlink()
         lone.check_wiped_when_attested()
+        until(lambda: not lone.node.status()["unwell"], 60, "status says that all is well")
