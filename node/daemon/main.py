@@ -41,6 +41,7 @@ from node.daemon.control.access import open_home_to
 from node.daemon.control.handlers import LiveRequests
 from node.daemon.control.server import serve_control
 from node.daemon.driver import Driver
+from node.daemon.files.sweeping import sweep_regularly
 from node.daemon.health_watch import watch_health
 from node.daemon.signing.address_watch import AddressWatcher
 from node.daemon.signing.hit_desk import DeskService
@@ -209,6 +210,7 @@ def _services(driver: Driver, transport: Transport) -> dict[str, Callable[[], Aw
         "fetching files": driver.fetching,
         "seeking files": partial(driver.calls.seek, driver.traffic.exchange.unheld),
         "choosing files": driver.fetching_by_policy,
+        "stray files": partial(sweep_regularly, driver.home, driver.ledger),
         "own files": partial(driver.traffic.copies.follow, driver.ledger, driver.projection, driver.indexing.indexed),
         "copies of files": driver.traffic.copies.ask,
         "sealed files here": driver.sealed_copies.follow,

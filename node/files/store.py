@@ -5,11 +5,12 @@ An attachment names the hash of the list. So each chunk can be verified alone, a
 chunks that two files share are stored once.
 """
 
+import fcntl
 import os
 import re
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from hashlib import file_digest, sha256
 from heapq import heappop, heappush
@@ -29,6 +30,8 @@ from keys.files import (
     written_file,
 )
 from keys.signing import PublicKey
+from node.files.strays import find_stray_chunks
+from node.system.scratch_folder import locked_folder
 from protocol.entry import EntryId
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
 from protocol.sealed_file import PIECE_BYTES_MAX, open_piece, seal_piece
@@ -109,6 +112,21 @@ class FileStore:
         With `key`, the stored chunks are encrypted (`protocol/sealed_file.py`); the size and SHA-256 are still those of
         the file itself. Raises LocalError.
         """
+        with self._adding():
+            return self._add_file(path, key)
+
+    @contextmanager
+    def _adding(self) -> Iterator[None]:
+        """Keep `delete_strays` away from chunks whose list is not stored yet, however long that takes."""
+        with ExitStack() as until_listed:
+            try:
+                owned_folder(self._folder)
+                until_listed.enter_context(locked_folder(self._folder, fcntl.LOCK_SH))
+            except OSError as error:
+                raise LocalError("{path} cannot be written: {strerror}", path=self._folder, strerror=error) from None
+            yield
+
+    def _add_file(self, path: Path, key: bytes | None) -> tuple[bytes, int, bytes]:
         file_hash, size, chunks, unsaved = sha256(), 0, list[bytes](), dict[bytes, bytes]()
         try:
             with path.open("rb") as file:
@@ -214,6 +232,26 @@ class FileStore:
     def sweep(self) -> None:
         """Delete the partial chunks that a killed process left. This lists all chunks, at 1 us each."""
         self._delete(path for folder in self._folder.glob("??") for path in list_abandoned_temporaries(folder))
+
+    def delete_strays(self, find_attached: Callable[[], set[bytes]], settled_ns: int | None = None) -> bool:
+        """Delete the chunks that no stored list names, and return False if some had to be spared.
+
+        `find_attached` returns the lists that unencrypted steps name. A chunk that was stored after `settled_ns` may
+        belong to a file that is on its way, and is spared. Raises StorageError.
+        """
+        if not self._folder.is_dir():
+            return True
+        try:
+            with locked_folder(self._folder, fcntl.LOCK_EX | fcntl.LOCK_NB):
+                strays = find_stray_chunks(self._folder, lambda: find_attached() | self.pinned() | self.steps().keys())
+                paths = [*map(self.path, strays)]
+                settled = [path for path in paths if settled_ns is None or path.stat().st_mtime_ns <= settled_ns]
+                self._delete(settled)
+        except (BlockingIOError, FileNotFoundError):  # a file is being attached, or erased
+            return False
+        except OSError as error:
+            raise StorageError("{path} cannot be read: {strerror}", path=self._folder, strerror=error) from None
+        return len(settled) == len(paths)
 
     def _delete(self, paths: Iterable[Path]) -> None:
         try:

@@ -8,7 +8,7 @@ from typing import Final, cast
 
 from keys.errors import LocalError
 from keys.files import discard_durably, list_abandoned_temporaries, replace_file, sync_disk
-from ledger.entries.eraser import files_to_go, scan_attachments
+from ledger.entries.eraser import attached, files_to_go, scan_attachments
 from ledger.entries.ledger import Ledger
 from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
@@ -143,11 +143,17 @@ def _copy_home(home: Home, folder: Path) -> bool:
     try:
         with settled_view(home, storage) as (view, settled):
             storage.copy_to(folder / "store", view)
-            erased_files, attached_files = files_to_go(view)  # the home has them until it is next wiped
+            erased_files, _kept = files_to_go(view)  # the home has them until it is next wiped
+            attached_files = attached(view)
+        save_files(home, Home(folder))
+        with storage.read() as view:
+            # The step of a later file may be erased before a restored node gets it. Then nothing would name the file.
+            later_files = attached(view) | files_to_go(view)[0]
     finally:
         storage.close()
-    save_files(home, Home(folder))
-    FileStore(Home(folder).files_path).drop(erased_files, attached_files)
+    files = FileStore(Home(folder).files_path, is_foreign=True)
+    files.drop((erased_files | later_files) - attached_files, attached_files)
+    files.delete_strays(lambda: attached_files)
     sync_disk(folder)  # before the settings, which make it a home
     replace_file(folder / "charter", home.charter_file())
     save_settings(home, Home(folder))

@@ -8,7 +8,7 @@ delete what the first one left.
 """
 
 import re
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
@@ -24,6 +24,7 @@ from node.app.core.session import Session
 from node.app.enrolment.existing import find_existing_home
 from node.app.enrolment.new_home import NewNodeKey, NodePlan, create_node_key
 from node.app.reading.store import open_reader, write_bundle_file
+from node.files.store import FileStore
 from node.home import Home, open_home
 from node.home.bundle_import import commit_bundle
 from node.home.command_lines import command_for
@@ -51,10 +52,13 @@ def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, ent
     home, warnings = Home(path, settings), list[str]()
     with open_reader(source) as ledger:
         damage, unfetched = inspect_home(source, ledger)
+        attached_files = ledger.attached()
     if path.exists() and path.samefile(source.path):
         _adopt_copy(home, key)
     else:
         entries, warnings = _fill_home(source, home, key)
+    with suppress(StorageError):  # the node tries again when it starts
+        FileStore(home.files_path).delete_strays(lambda: attached_files)
     if damage.pieces:
         text = _("{count} pieces of attached files are damaged in the copy, and were left out")
         warnings.append(text.format(count=damage.pieces))
