@@ -17,7 +17,7 @@ from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.sqlite.sqlite_index import Search
 from node.app.reading.store import open_reader
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.home import Home
 from protocol.acts import Certify, Revoke, parse_act
 from protocol.codec import Value

@@ -113,7 +113,8 @@ class IndexFile:
             db.execute("PRAGMA synchronous = NORMAL")  # whatever a power cut loses is indexed again
             db.execute(f"PRAGMA journal_size_limit = {_LOG_BYTES_MAX}")
             set_up_connection(db, self._path.parent)
-            db.execute("PRAGMA schema_version")  # the first statement that needs SQLite's side files
+            version = db.execute("PRAGMA user_version").fetchone()[0]  # the first that needs SQLite's side files
+            self._check_version(version)
         except sqlite3.OperationalError as error:
             db.close()
             if file is None or error.sqlite_errorcode & 0xFF not in _SIDE_FILE_ERRORS:
@@ -123,6 +124,9 @@ class IndexFile:
             db.close()
             raise
         return db
+
+    def _check_version(self, version: int) -> None:
+        """Raise StorageError if a file that was just opened, with this schema version, must not be used."""
 
     def _connect_read_only(self) -> sqlite3.Connection:
         """Open a read-only connection, for a disk on which SQLite cannot create its side files."""

@@ -11,7 +11,8 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from ledger.search.sqlite.connections import problem, set_up_connection
+from keys.errors import StorageError
+from ledger.search.sqlite.connections import IndexFile, problem, set_up_connection
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from protocol.entry import EntryId
 
@@ -57,10 +58,12 @@ def copy_live_index(path: Path, copy: Path) -> None:
 
 def is_current_index(path: Path) -> bool:
     """Return whether this program would use the index in a file. It builds any other again before it answers."""
+    if not path.is_file():  # connecting would create it
+        return False
     try:
-        with closing(sqlite3.connect(path)) as db:
+        with closing(IndexFile(path)) as file, file.connection() as db:
             return bool(db.execute("PRAGMA user_version").fetchone()[0] == SCHEMA_VERSION)
-    except sqlite3.DatabaseError:
+    except StorageError:
         return False
 
 

@@ -6,7 +6,6 @@ from typing import Final
 from keys.errors import IndexBehindError, LocalError
 from keys.files import delete_durably, owned_file
 from keys.translatable import deserialize_message
-from ledger.search.sqlite.projection import Projection
 from node.api.calls.operating import ReindexRequest
 from node.api.calls.status import StatusRequest
 from node.api.request import send
@@ -33,11 +32,11 @@ def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
     """Have the running node rebuild its index, and wait. Return the number of entries, and the records by type."""
     with open_node(home) as node, progress() as bar:
         entries = send(node, ReindexRequest())["entries"]
-        done, deadline_ns = -1, 0
+        done, deadline_ns, counts = -1, 0, dict[str, int]()
         while done < entries:
             time.sleep(0.05)
             status, previous = send(node, StatusRequest()), done
-            done = status["projected"]
+            done, counts = status["projected"], status["types"] | {"": status["malformed"]}
             bar.count(done, entries)
             troubles = [
                 deserialize_message(part.get("told")) or part["why"]
@@ -48,7 +47,7 @@ def _reindex_running(home: Home) -> tuple[int, dict[str, int]]:
                 deadline_ns = mono_ns() + _STUCK_NS
             elif mono_ns() > deadline_ns:
                 raise IndexBehindError(troubles[0])
-    return entries, Projection(home.search_path).counts()
+    return entries, counts
 
 
 def _reindex_stopped(home: Home) -> tuple[int, dict[str, int]]:

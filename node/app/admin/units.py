@@ -23,7 +23,7 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.store import open_reader
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.client.sealed_access import fetch, fetch_people, team_words
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of

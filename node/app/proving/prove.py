@@ -25,7 +25,7 @@ from node.app.proving.sealed_proof import Shown, confirm_disclosure, find_sealed
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.reports.proof import render_proof
 from node.requests.views.rows import writer_row
 from node.system.suggested_commands import suggesting_with

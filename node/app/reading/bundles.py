@@ -18,7 +18,7 @@ from node.app.core.session import Session
 from node.app.reading.purpose import ask
 from node.app.reading.store import damage_notices, open_reader, write_bundle_file
 from node.client import open_node
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.home import Home
 from node.home.lost_store import renew
 from node.home.write_check import why_unwritable

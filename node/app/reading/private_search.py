@@ -8,13 +8,13 @@ from contextlib import ExitStack, closing, contextmanager
 
 from ledger.entries.in_memory import InMemory
 from ledger.search.sqlite.projection import MemoryIndex
-from ledger.search.sqlite.sqlite_index import Search
 from node.api.masking import content_rows, hide_or_collect
 from node.app.core.session import Session
 from node.app.reading.purpose import log_reading, reader
 from node.app.reading.sealed import note_or_hide
 from node.app.reading.store import open_reader
 from node.client import Node
+from node.client.local_index import open_node_index
 from node.client.sealed_access import DecryptedView, fetch
 from node.home.layout import is_closed
 from node.requests.handlers.router import RequestRouter
@@ -59,8 +59,8 @@ def open_private_search(session: Session, node: Node) -> Iterator[PrivateSearch]
     with ExitStack() as stack:
         has_access = not is_closed(home) and home.search_path.is_file()
         if has_access:
-            index = stack.enter_context(closing(Search(home.search_path)))
-            plain = RequestRouter(stack.enter_context(open_reader(home)), index)
+            ledger = stack.enter_context(open_reader(home))
+            plain = RequestRouter(ledger, stack.enter_context(closing(open_node_index(home, ledger))))
         else:
             no_entries = InMemory(sealed.charter_file, sealed.charter, sealed.held.people.authority)
             plain = RequestRouter(no_entries, stack.enter_context(closing(MemoryIndex())))

@@ -1,4 +1,4 @@
-"""Answers the request "select" while a node of version 0.5 or earlier is still running after an upgrade."""
+"""Answers the request "select" for a running node that cannot: of version 0.5 or earlier, or without an indexer."""
 
 from node.api.calls.selection import SelectAnswer, SelectRequest
 from node.api.calls.states import PlainRecordsRequest, SealedRecordsRequest
@@ -9,7 +9,7 @@ from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.app.reading.store import open_reader
 from node.client import Node
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.home.layout import is_closed
 from node.requests.handlers.router import RequestRouter
 from node.text.i18n import _
@@ -38,6 +38,17 @@ def select_at_older_node(session: Session, node: Node, request: SelectRequest) -
         )
         notify(Notice(text))
     return answer
+
+
+def select_in_store(session: Session, node: Node, request: SelectRequest) -> SelectAnswer:
+    """Select without the node's index, unless sealed entries may add something: only the node can decrypt them."""
+    if request.plain:
+        return _read_plain(session, node, request)
+    with open_reader(session.home) as ledger:
+        has_sealed_entries = bool(up_to_date(session.home, ledger).sealed(0, 1))
+    if has_sealed_entries:
+        return send(node, request)
+    return _empty_answer() if request.only_added else _read_plain(session, node, request)
 
 
 def _read_plain(session: Session, node: Node, request: SelectRequest) -> SelectAnswer:

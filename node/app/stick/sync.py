@@ -38,7 +38,7 @@ from node.app.stick.needs import MissingEntries
 from node.app.stick.receipts import has_met, words_request, write_receipts
 from node.app.stick.statements import KnownWords
 from node.client import open_node
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.files.store import FileStore
 from node.home import Home
 from node.home.blocked_agencies import load_unlinked

@@ -15,7 +15,7 @@ from node.app.reading.reader import open_reading
 from node.app.reading.store import open_reader
 from node.app.records.selection import RecordSelection, fetch_states
 from node.app.tables.export_rows import ExportedState, read_plain
-from node.client.offline import up_to_date
+from node.client.local_index import is_indexer_stalled, up_to_date
 from node.home.layout import is_closed
 from node.system.clock import wall_ms
 
@@ -24,12 +24,11 @@ StateReader = Callable[[Iterable[bytes], bool], Iterable[ExportedState]]
 
 
 def open_source(session: Session) -> "StoreExport | NodeExport":
-    """Return the source that this account can use. Call it before selecting, as it may bring the index up to date."""
+    """Return the source that this account can use. Call it before selecting, as it waits for the node's index."""
     if is_closed(session.home):
         return NodeExport(session)
     with open_reader(session.home) as ledger:
-        up_to_date(session.home, ledger).close()  # so an export is complete even if the node's indexer has failed
-    return StoreExport(session)
+        return StoreExport(session, selects_in_store=is_indexer_stalled(session.home, ledger))
 
 
 @dataclass(slots=True)
@@ -38,6 +37,7 @@ class StoreExport:
 
     session: Session
     damage: str = ""  # of the store, once it has been read
+    selects_in_store: bool = False  # so that an export is complete even if the node's indexer has failed
 
     @contextmanager
     def reading(self, selection: RecordSelection) -> Iterator[StateReader]:
@@ -64,6 +64,7 @@ class NodeExport:
 
     session: Session
     damage: str = ""
+    selects_in_store: bool = False
 
     @contextmanager
     def reading(self, selection: RecordSelection) -> Iterator[StateReader]:

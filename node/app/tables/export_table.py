@@ -75,9 +75,10 @@ def export_records(
         if only is not None:
             selection = select_by_id(session, node, only)
         else:
-            selection = select_records(session, node, words, counted=counted, plain=not sealed)
+            in_store = source.selects_in_store
+            selection = select_records(session, node, words, counted=counted, plain=not sealed, in_store=in_store)
             if not sealed:
-                omissions = count_sealed_omissions(session, node, words, counted=counted)
+                omissions = count_sealed_omissions(session, node, words, counted=counted, in_store=in_store)
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
         name_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
     remarks, exercise = RowRemarks(), session.home.charter().exercise or ""

@@ -18,7 +18,7 @@ from node.cli.terminal.output import note, print_json, red, say, table
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
 from node.cli.views.key_changes import ended_words
-from node.client.offline import up_to_date
+from node.client.local_index import up_to_date
 from node.text.formatting import when, who_of
 from node.text.i18n import _
 from protocol.entry import EntryId

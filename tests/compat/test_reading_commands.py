@@ -1,0 +1,103 @@
+"""After an upgrade without a restart, or the reverse, no command that reads changes the running node's index."""
+
+import os
+import shlex
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+import pytest
+
+import hamkor
+from ledger.search.sqlite.projection import SCHEMA_VERSION
+from node.cli.parsing.reading_commands import READING
+from node.home import Home
+from node.home.layout import is_alive
+from tests.support.cluster import until
+from tests.support.paths import ROOT
+from tests.support.released import RELEASES, released_program
+from tests.support.sealed_town import Town
+from tests.support.sealed_town import town as town
+
+pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
+WHY = "--why 'case 7'"
+ARGUMENTS = {
+    "find": ["01A777BC", f"Yashirinov Anvar {WHY}"],
+    "export": ["all.bundle", f"all.csv --format csv {WHY}"],
+    "report": ["since:2026 -o report.html"],
+    "prove": ["{case} --partial -o proof " + WHY],
+    "authority": ["--at {case}"],
+    "as-of": ["mia-hq 0d stats"],
+    "checkpoint export": ["mia-hq -o checkpoint"],
+    "council show": ["0000000"],
+    "who": ["Karimov"],
+    "watch": [],  # it never ends, and only asks the node
+    **{name: ["{case}"] for name in ("show", "history", "fetch", "receipts")},
+}
+ALSO_READING = ["backup copies", "copy copy", "stick usb", "heads -o heads", "audit mia-hq --charter charter --answers"]
+
+
+def identify_index():
+    with closing(sqlite3.connect("mia-hq/search.db")) as db:
+        return db.execute("PRAGMA user_version").fetchone(), db.execute("SELECT number FROM identity").fetchone()
+
+
+@contextmanager
+def node_of(program: Path):
+    command = [sys.executable, "-m", "node.cli", "--home", "mia-hq", "run"]
+    with subprocess.Popen(command, env=os.environ | {"PYTHONPATH": str(program)}, stdout=subprocess.DEVNULL) as node:
+        try:
+            until(lambda: is_alive(Home(Path("mia-hq"))), 120, "the node listens")
+            yield
+        finally:
+            node.terminate()
+
+
+def check_new_alert_is_listed(town: Town):
+    town.ok("alert send --to mia-hq --target 01B204CA Stop --yes", "Karimov")
+    until(lambda: "01B204CA" in town.run("wanted")[1], 60, "the alert is listed", poll_s=0.5)
+
+
+@pytest.fixture
+def previous(tmp_path_factory):
+    return released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])
+
+
+def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_release(town, previous):
+    case = town.json("add case title=Denov handling.tlp=AMBER", "Karimov")["ids"][0]
+    town.ok("add person 'names=Yashirinov Anvar' vehicles=01A777BC --to Karimov --yes", "Karimov")
+    town.ok("add vehicle plate=01A777BC", "Karimov")
+    Path("usb").mkdir()
+    with node_of(previous):
+        assert town.json("find Denov " + WHY)["hits"]
+        index = identify_index()
+        assert index[0] != (SCHEMA_VERSION,)
+        lines = [f"{name} {words}" for name in sorted(READING) for words in ARGUMENTS.get(name, [""])]
+        for line in (*lines, *ALSO_READING):
+            _status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
+            assert "should not happen" not in notes, line
+            assert identify_index() == index, line
+        assert "01A777BC" in Path("all.csv").read_text()
+        assert Path("proof").exists()
+        assert "a bundle; marked records in it: 1" in town.ok(f"consultations {case} {WHY}")
+
+        client = hamkor.Client("mia-hq", why="case 7")
+        assert client.find("01A777BC")
+        assert client.get(case)
+        client.stats(), [*client.changes()], [*client.wanted()]
+        with pytest.raises(hamkor.Error, match="attest"):  # no other agency's node runs
+            client.prove(case, "second proof", wait_s=0)
+        assert identify_index() == index
+        check_new_alert_is_listed(town)
+
+
+def test_node_rebuilds_the_index_that_a_released_command_has_replaced(town, previous):
+    with node_of(ROOT):
+        town.ok("add vehicle plate=01A777BC", "Karimov")
+        command = [sys.executable, *shlex.split("-m node.cli --home mia-hq backup copies")]
+        subprocess.run(command, env=os.environ | {"PYTHONPATH": str(previous)}, check=True, capture_output=True)
+        check_new_alert_is_listed(town)
+        assert identify_index()[0] == (SCHEMA_VERSION,)
+        assert len(town.json("find 01A777BC")["hits"]) == 1
