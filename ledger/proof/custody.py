@@ -12,6 +12,7 @@ from ledger.proof.signers import ProofSigners
 from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement
 from ledger.records.document import Operation
 from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_handover, compare_with_last
+from ledger.records.lab_results import BEFORE, LATER, LabResult
 from ledger.records.view import plain
 from ledger.search.exhibit_state import ExhibitState, trace_custody
 from protocol.codec import Value
@@ -19,7 +20,11 @@ from protocol.entry import EntryId
 
 Row = dict[str, Value]
 _STATED_FIELDS: Final = (*CONDITION_FIELDS, "to", "for_unit", "reason", "remark")
-_FINDINGS: Final = ("differences", "alternatives", "doubt", "is_order_open", "has_no_effect")  # other steps decide them
+_RESULT_FIELDS: Final = ("substance", "substance_as_written", "used_g", "report_no")
+_FINDINGS: Final = (  # other steps decide them
+    "differences", "alternatives", "doubt", "is_order_open", "has_no_effect",
+    "lacks_receipt", "is_withdrawn", "timing",
+)  # fmt: skip
 _MINUTE_MS: Final = 60_000  # the precision of shown times
 
 
@@ -100,6 +105,18 @@ class _Chain:
         for handover in self._state.handovers:
             yield self._describe_give(handover)
             yield from (self._describe_answer(handover, answer) for answer in handover.answers)
+        yield from map(self._describe_result, self._state.results)
+
+    def _describe_result(self, result: LabResult) -> Row:
+        step = result.step
+        stated = {name: plain(step.fields.get(name)) for name in _RESULT_FIELDS}
+        findings: Row = {
+            "gap": self._signers.find_gap(step, step),
+            "lacks_receipt": not result.has_held,
+            "is_withdrawn": result.is_withdrawn,
+            "timing": {"give": result.give.id.hex(), "signed": result.timing} if result.give else None,
+        }
+        return self._make_row(step) | stated | findings
 
     def _describe_give(self, handover: Handover) -> Row:
         give, state = handover.give, self._state
@@ -159,6 +176,9 @@ class _Chain:
             taken = (step for pair in pairs for step in pair)
             pending = (move.give for move in state.handovers if move.is_pending)
             pairs = [*pairwise([self._creation, *taken, *pending])]
+        for result in state.results:
+            if result.give is not None and result.timing in (BEFORE, LATER):
+                pairs.append((result.step, result.give) if result.timing == BEFORE else (result.give, result.step))
         return {later.id for step, later in pairs if later.time_ms // _MINUTE_MS < step.time_ms // _MINUTE_MS}
 
     def _describe_signature(self, op: Operation) -> Row:

@@ -1,10 +1,16 @@
-"""Decides whom the `to` of a handover calls (SPEC.md 11.4). Taking, the lists and the write rules all ask here."""
+"""Decides whom the `to` of a handover calls (SPEC.md 11.4), and the `officer` of a request (SPEC.md 11.2).
+
+Taking, the lists and the write rules all ask here.
+"""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final
 
+from ledger.authority.careers import Careers
 from ledger.authority.evaluate import Authority, Standing
+from ledger.records.field_values import named_officer, names
+from protocol.codec import Value
 
 _WORD: Final = re.compile(r"\w+")
 
@@ -29,3 +35,18 @@ def list_called(authority: Authority, to: object, fold: Callable[[str], str]) ->
     """Return the present certificates of all keys that `to` calls, also of those that have ended. Cost: O(keys)."""
     name = fold(to).strip() if isinstance(to, str) else ""
     return [standing for standing in authority.standings.values() if is_called(authority, standing, name, fold)]
+
+
+def list_called_officers(authority: Authority, to: object, fold: Callable[[str], str]) -> list[Standing]:
+    """Return those of `list_called` who are officers and can still sign."""
+    return [key for key in list_called(authority, to, fold) if key.rank == "officer" and key.ended is None]
+
+
+def list_meant_officers(careers: Careers, request: Mapping[str, Value], fold: Callable[[str], str]) -> list[Standing]:
+    """Return those whom a request's `officer` calls, among the officers who can answer for its units now."""
+    name = fold(named_officer(request)).strip()
+    if not name:
+        return []
+    staff = {member.key: member for unit in names(request.get("to")) for member in careers.list_staff(unit)}
+    officers = (member for member in staff.values() if member.rank == "officer")
+    return [officer for officer in officers if is_called(careers.authority, officer, name, fold)]

@@ -45,12 +45,13 @@ def order_handovers(
     return search.try_all_orders() or search.order_by_logs()
 
 
-class _Logs:
-    """The `give` steps and their completing `take` steps by writer, and what each is known to follow."""
+class CustodyLogs:
+    """The `give` steps, their completing `take` steps and any `results` by writer, and what each is known to follow."""
 
-    def __init__(self, handovers: Sequence[Handover]) -> None:
-        steps = sorted(_list_steps(handovers), key=lambda step: (step.author, step.seq, step.id))
+    def __init__(self, handovers: Sequence[Handover], results: Sequence[Operation] = ()) -> None:
+        steps = sorted([*_list_steps(handovers), *results], key=lambda step: (step.author, step.seq, step.id))
         ordered_ids = {step.id for move in handovers for step in (move.give, move.take) if step is not None}
+        ordered_ids.update(result.id for result in results)
         by_author: dict[bytes, list[Operation]] = {step.author: [] for step in steps}
         self._numbers = {author: number for number, author in enumerate(by_author)}
         self._positions: dict[EntryId, int] = {}
@@ -88,6 +89,10 @@ class _Logs:
         """Return the next step of each log, if all that it follows is done."""
         heads = (log[count] for log, count in zip(self.logs, done, strict=True) if count < len(log))
         return [step for step in heads if all(map(int.__le__, self._pasts[step.id], done))]
+
+    def count_earlier(self, step: Operation) -> int:
+        """Return how many steps this one is known to follow."""
+        return sum(self._pasts[step.id])
 
     def is_before(self, step: Operation, later: Operation) -> bool:
         """Return whether the logs and the names show that one step came before another. The registration did."""
@@ -133,7 +138,7 @@ class _Search:
         place_of: Callable[[Operation], str],
         reclaimed: Container[EntryId],
     ) -> None:
-        self._logs = _Logs(handovers)
+        self._logs = CustodyLogs(handovers)
         self._handovers = {handover.give.id: handover for handover in handovers}
         self._gives_by_take = {move.take.id: move.give for move in handovers if move.take is not None}
         self._receipts = {creation.id: creation} | {move.take.id: move.take for move in handovers if move.take}

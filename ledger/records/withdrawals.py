@@ -1,4 +1,4 @@
-"""Decides which comments and files of a record have been withdrawn (SPEC.md 10.1)."""
+"""Decides which comments, results and files of a record have been withdrawn (SPEC.md 10.1)."""
 
 from collections.abc import Sequence
 from typing import Final
@@ -6,26 +6,27 @@ from typing import Final
 from ledger.records.document import FILE, WITHDRAWN, Document, Operation, changes
 from protocol.entry import EntryId
 
-WITHDRAWABLE_STEPS: Final = ("comment", "attach")
+STATEMENT_STEPS: Final = ("comment", "result")  # only their writer's agency takes them back, by a step `withdraw`
+WITHDRAWABLE_STEPS: Final = (*STATEMENT_STEPS, "attach")
 
 
 def list_withdrawing_agencies(step: str, writer: str, originator: str) -> set[str]:
     """Return who may withdraw a step: its writer's agency, and for a file also that of the record."""
-    return {writer} if step == "comment" else {writer, originator} if step == "attach" else set()
+    return {writer} if step in STATEMENT_STEPS else {writer, originator} if step == "attach" else set()
 
 
 def is_withdrawn(document: Document, step_id: EntryId, agency: str) -> bool:
-    """Return whether the comment with this id was withdrawn by `agency`, which wrote it."""
+    """Return whether the comment or result with this id was withdrawn by `agency`, which wrote it."""
     return any(value.agency == agency for value in document.slots.get(WITHDRAWN + step_id.hex(), {}).values())
 
 
 def find_withdrawn(document: Document, steps: Sequence[Operation]) -> list[EntryId]:
-    """Return the ids of those steps that are a withdrawn comment, or that attach a file which is gone again."""
+    """Return the ids of those steps that are a withdrawn statement, or that attach a file which is gone again."""
     return [step.id for step in steps if _is_withdrawn_step(document, step)]
 
 
 def _is_withdrawn_step(document: Document, step: Operation) -> bool:
-    if step.step == "comment":
+    if step.step in STATEMENT_STEPS:
         return is_withdrawn(document, step.id, step.agency)
     files = (slot for slot, value in changes(step) if slot.startswith(FILE) and value is not None)
     return not step.apart and any(slot not in document.slots for slot in files)

@@ -8,6 +8,7 @@ from ledger.records.conditions import ConditionHistory, CorrectedCondition, Give
 from ledger.records.custody_order import order_handovers
 from ledger.records.document import Operation
 from ledger.records.exhibits import Handover, HandoverRights, Possession, Receivers, compute_possession, custody
+from ledger.records.lab_results import BEFORE, CustodyChain, LabResult, place_results
 from ledger.search.operations import step_operations
 from protocol.entry import EntryId
 
@@ -22,6 +23,7 @@ class ExhibitState:
     comparisons: dict[EntryId, GiveComparison]  # only of the `give` steps that differ, or may differ, from the record
     open_ids: frozenset[EntryId] = frozenset()  # the `give` steps whose position in that order is not certain
     last_receipts: list[Operation] = field(default_factory=list)  # by which its holders may have got it last
+    results: list[LabResult] = field(default_factory=list)
 
     def find_next_give(self, correction: CorrectedCondition) -> Operation | None:
         """Return the first `give` that a correction came before. Without one, it belongs at the end."""
@@ -29,14 +31,20 @@ class ExhibitState:
         return next((give for give in gives if came_before(correction.step, give)), None)
 
     def list_steps(self) -> Iterator[Operation]:
-        """Yield each `give` with its answers, and the corrections between them, in order."""
-        corrections: dict[EntryId | None, list[Operation]] = {}
+        """Yield each `give` with its answers, and the corrections and results between them, in order."""
+        # By the id of the `give` that they precede or follow. What belongs at the end follows None.
+        before: dict[EntryId | None, list[Operation]] = {}
+        after: dict[EntryId | None, list[Operation]] = {}
         for correction in self.corrections:
             give = self.find_next_give(correction)
-            corrections.setdefault(give.id if give else None, []).append(correction.step)
+            (before if give else after).setdefault(give.id if give else None, []).append(correction.step)
+        for result in self.results:
+            side = before if result.timing == BEFORE else after
+            side.setdefault(result.give.id if result.give else None, []).append(result.step)
         for handover in self.handovers:
-            yield from (*corrections.get(handover.give.id, ()), handover.give, *handover.answers)
-        yield from corrections.get(None, ())
+            give = handover.give
+            yield from (*before.get(give.id, ()), give, *handover.answers, *after.get(give.id, ()))
+        yield from after.get(None, ())
 
     def reorder(self, rows: Sequence[_Row], get_id: Callable[[_Row], str]) -> list[_Row]:
         """Return rows of the exhibit's steps with those of `list_steps` in that order. The others stay in place."""
@@ -70,4 +78,8 @@ def trace_custody(creation: Operation, steps: Sequence[Operation], rights: Hando
     history = ConditionHistory(creation, steps)
     comparisons = history.compare_gives(handovers, place_of, order)
     last_receipts = [receipt for receipt in order.last_receipts if place_of(receipt) in possession.holders]
-    return ExhibitState(order.handovers, possession, history.corrections, comparisons, order.open_ids, last_receipts)
+    changed_mass_ids = {give_id for give_id, comparison in comparisons.items() if "net_mass_g" in comparison.stated_by}
+    results = place_results(steps, CustodyChain(order.handovers, place_of, possession.past_holders, changed_mass_ids))
+    return ExhibitState(
+        order.handovers, possession, history.corrections, comparisons, order.open_ids, last_receipts, results
+    )

@@ -6,7 +6,7 @@ records.
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import NamedTuple, Protocol
 
 from keys.signing import PublicKey
@@ -85,6 +85,11 @@ class OpenWorkIndex(Protocol):
 
     def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
         """Select the newest alerts that a unit must acknowledge, or the most urgent requests that it must answer."""
+
+    def owed_by_name(
+        self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False
+    ) -> list[EntryId]:
+        """Select the most urgent requests that a unit must answer, and whose folded `officer` passes the test."""
 
     def awaited(
         self,

@@ -31,6 +31,11 @@ def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
     return [unit["unit"] for unit in units if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
 
 
+def is_meant_for(row: RecordRow, key: bytes | None) -> bool:
+    """Return whether a row of a board is that of a request which names the officer with this key."""
+    return key is not None and key.hex() in (cast("RfiRow", row).get("officer_keys") or ())
+
+
 def is_pending(move: CustodyMove) -> bool:
     """Return whether a handover still waits for its receiver."""
     return move["take"] is None and move.get("doubt") != "reclaimed" and not move.get("called_off")

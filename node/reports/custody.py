@@ -13,7 +13,8 @@ from node.reports.html import when_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import caveat_text, describe_condition_correction, describe_uncertain_condition
 from node.text.i18n import noted
-from node.text.labels import format_amount_for_reader, label, or_not_stated, value_text
+from node.text.lab_results import describe_timing
+from node.text.labels import describe_finding, describe_use, format_amount_for_reader, label, or_not_stated, value_text
 
 _Row = Mapping[str, Any]
 CUSTODY_TITLE: Final = noted("Chain of custody")
@@ -30,6 +31,7 @@ _ACTIONS: Final = {
     "reclaim": noted("stated that it is still with that unit"),
     "recall": noted("WITHDREW the handover"),
     "reject": noted("DECLINED the handover"),
+    "result": noted("stated a laboratory result"),
     "amend": noted("CORRECTED the record"),
     "accept": noted("CORRECTED the record"),
 }
@@ -90,6 +92,18 @@ def summarise_differences(view: _Row, _: Translate) -> list[str]:
             text = _("CORRECTED by {who} on {time}: {changes}")
             found.append(text.format(who=who(row, _), time=when_of(row["time_ms"]), changes=changes))
         lines += [_label_unattested(line, row, _) for line in found]
+    return _flatten(lines)
+
+
+def summarise_results(view: _Row, _: Translate) -> list[str]:
+    """Return a sentence for each result of a laboratory, with what it declares as used up and when that was signed."""
+    lines = []
+    for row in (row for row in view["custody"] if row["step"] == "result"):
+        statement = _("{who} states: {finding}").format(who=who(row, _), finding=describe_finding(row))
+        parts = [statement, describe_use(row), *_list_result_findings(row, _)]
+        if row.get("depends_on_unattested"):
+            parts.append(_(_DEPENDS))
+        lines.append(_label_unattested("; ".join(parts) + ".", row, _))
     return _flatten(lines)
 
 
@@ -184,6 +198,8 @@ def list_statements(row: _Row, _: Translate) -> list[str]:
         lines.append(_("on behalf of {unit}, as the signer states").format(unit=value_text(row["for_unit"])))
     if "corrected" in row:
         return _flatten(lines + describe_condition_correction(row["replaced"], row["corrected"]))
+    if row["step"] == "result":
+        return _flatten([*lines, describe_finding(row), describe_use(row)])
     lines.append(_describe_condition(row))
     lines += [f"{label(name)}: {value_text(row[name])}" for name in ("reason", "remark") if row[name] is not None]
     return _flatten(lines)
@@ -195,6 +211,7 @@ def list_findings(row: _Row, _: Translate) -> list[str]:
     lines += describe_uncertain_condition(row.get("alternatives"), {**row})
     if row.get("lacks_steps"):
         lines.append(_("the giver refers to a change of the record that is not in this chain"))
+    lines += _list_result_findings(row, _)
     lines += _list_doubts(row, _)
     if row.get("depends_on_unattested"):
         lines.append(_(_DEPENDS))
@@ -207,9 +224,21 @@ def list_findings(row: _Row, _: Translate) -> list[str]:
     return _flatten(lines)
 
 
+def _list_result_findings(row: _Row, _: Translate) -> Iterator[str]:
+    """A row lacks the findings that the attested steps do not settle, and any other step than a result has none."""
+    if timing := row.get("timing"):
+        yield describe_timing(timing["signed"], timing["give"])
+    elif "timing" in row:
+        yield _("this proof has no handover by the laboratory, so it cannot tell which was signed first")
+    if row.get("is_withdrawn"):
+        yield _("WITHDRAWN by its signer's agency")
+
+
 def _list_doubts(row: _Row, _: Translate) -> Iterator[str]:
     if row.get("doubt"):
         yield _(_DOUBTS[row["doubt"]])
+    if row.get("lacks_receipt"):
+        yield _("NO RECEIPT: this proof does not show that the unit which states this result has held the exhibit")
     if row.get("is_order_open"):
         yield caveat_text("order_open")
     if row.get("overrides"):

@@ -37,7 +37,17 @@ from node.reports.proof_answers import (
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import change_lines
 from node.text.i18n import noted
-from node.text.labels import gist, label, page_lines, relation_label, step_label, type_label, value_text
+from node.text.labels import (
+    describe_finding,
+    describe_use,
+    gist,
+    label,
+    page_lines,
+    relation_label,
+    step_label,
+    type_label,
+    value_text,
+)
 from protocol.body import CORRECTING_STEPS
 from protocol.proof import BEGIN, END
 from protocol.schema import type_names, type_schema
@@ -394,6 +404,8 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
         return _("its text was erased together with the record's text")
     if [*step["fields"]] == ["text"]:  # a comment needs no label
         return page_lines("text", step["fields"]["text"])
+    if step["step"] == "result":
+        return f"{describe_finding(step['fields'])}\n{describe_use(step['fields'])}"
     lines: list[str] = []
     for change in step["changes"]:
         name, value, old_values = change["field"], change.get("value"), change["replaces"]

@@ -6,7 +6,7 @@ Each answer says which program confirms it. `hamkor verify` prints the same sent
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from node.reports.custody import summarise_differences, summarise_doubts, summarise_last_signers
+from node.reports.custody import summarise_differences, summarise_doubts, summarise_last_signers, summarise_results
 from node.reports.html import escaped, when_of, zone_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.cut_list import cut_list
@@ -74,6 +74,7 @@ def answer_custody(view: _View, _: Translate) -> list[ProofAnswer]:
     answers = [
         ProofAnswer(_("Who signed for it last in this proof?"), [*map(Sentence, summarise_last_signers(view, _))]),
         ProofAnswer(_("Did its seal or mass change?"), _alarms(summarise_differences(view, _)) or [agreeing]),
+        ProofAnswer(_("What has a laboratory reported?"), [*map(Sentence, summarise_results(view, _))]),
         ProofAnswer(_("What is in doubt?"), _alarms(summarise_doubts(view, _))),
     ]
     return [answer for answer in answers if answer.sentences]

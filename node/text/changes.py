@@ -33,6 +33,7 @@ _CAVEATS: Final = {
     "completes_nothing": noted("does not complete the handover"),
     "given_twice": noted("GIVEN TWICE: this unit handed it over more often than it received it"),
     "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),
+    "never_held": noted("STATED BY A UNIT THAT NEVER HELD THE EXHIBIT"),
     "reclaimed": noted("UNDONE: the unit for which it was given says that it still has it"),
     "order_open": noted("ORDER UNKNOWN: the signed steps do not settle which handover this one followed"),
     "no_effect": noted("HAS NO EFFECT"),

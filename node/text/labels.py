@@ -7,7 +7,7 @@ those too.
 import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
@@ -18,6 +18,7 @@ from ledger.search.language.gazetteer import (
     region_name,
     substance_codes,
     substance_name,
+    substance_of,
     unit_of,
 )
 from node.text.field_lines import fields_of, lines_of
@@ -180,7 +181,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "controlled_delivery": noted("controlled delivery"), "surveillance": noted("surveillance"),
     "search": noted("search operation"), "checkpoint": noted("road checkpoint"), "scanner": noted("scanner"),
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
-    "question": noted("question"), "task": noted("task"),
+    "question": noted("question"), "task": noted("task"), "result": noted("laboratory result"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
     "cancelled": noted("cancelled"), "replaced": noted("replaced"), "handed_over": noted("handed over"),
 }  # fmt: skip
@@ -319,6 +320,8 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         return _("corrected: {fields}").format(fields=describe_set_fields(fields))
     if step in ("end", "withdraw") or (step == "attach" and fields.get("detach") is True):
         return _describe_ending(step, fields)
+    if step == "result" and fields:
+        return f"{step_label(step)}: {describe_finding(fields)}; {describe_use(fields)}"
     if "chunks" in fields:
         return f"{step_label(step)}: {fields.get('name')}"
     if step == "link" and "to" in fields:
@@ -340,6 +343,32 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
 
 
+def describe_finding(result: Mapping[str, Any]) -> str:
+    """Return the drug in a laboratory's result, what is left of it, and the report."""
+    text = _("{substance}, {mass} left, report {number}").format(
+        substance=_describe_substance(result),
+        mass=_describe_mass(result.get("net_mass_g")),
+        number=or_not_stated(result.get("report_no")),
+    )
+    return " ".join(text.split())  # no signed text may begin a line of its own, where it could pass for a finding
+
+
+def describe_use(result: Mapping[str, Any]) -> str:
+    text = _("declared as used up: {mass}").format(mass=_describe_mass(result.get("used_g")))
+    return " ".join(text.split())
+
+
+def _describe_substance(result: Mapping[str, Any]) -> str:
+    """Return the drug's name, and the signer's own words if they say more than that."""
+    code, words = value_text(result.get("substance") or "?"), value_text(result.get("substance_as_written") or "")
+    name = substance_name(code, language())
+    return f"{name} («{words}»)" if words and substance_of(words) != code else name
+
+
+def _describe_mass(grams: Value) -> str:
+    return or_not_stated(None) if grams is None else format_amount_for_reader(value_text(grams), "g")
+
+
 def _labelled_value(name: str, value: Value) -> str:
     if name == "net_mass_g" and not shows_codes():
         return _("net mass {mass}").format(mass=amount_text(str(value), "g"))
@@ -353,7 +382,10 @@ def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
         return _("the alert is in force again") if fields.get("undo") else causes.get(str(fields.get("cause")), step)
     if step == "attach":
         return _("a file is withdrawn: {reason}").format(reason=or_not_stated(fields.get("reason")))
-    text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
+    if fields.get("kind") == "result":
+        text = _("result {id} is restored") if fields.get("undo") else _("result {id} is withdrawn: {reason}")
+    else:
+        text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
     return text.format(id=str(fields.get("comment"))[:7], reason=or_not_stated(fields.get("reason")))
 
 

@@ -12,7 +12,7 @@ from node.text.i18n import translate
 NoticeKind = Literal[
     "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field",
     "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
-    "not_in_force", "still_open", "taken_over",
+    "not_in_force", "still_open", "taken_over", "no_officer",
 ]  # fmt: skip
 
 

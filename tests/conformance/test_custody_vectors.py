@@ -17,6 +17,7 @@ def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
     ledger = imported(bytes.fromhex(case["hex"]))
     with closing(build_index(tmp_path / "search.db", ledger, lambda *_: None)) as index, index.connection() as db:
         rows = RequestRouter(ledger, index).answer({"op": "moves", "record": bytes.fromhex(case["record"])})
+        exhibits = RequestRouter(ledger, index).answer({"op": "custody"})["rows"]
         holders = [unit for (unit,) in db.execute("SELECT unit FROM work_units WHERE type = 'evidence' ORDER BY unit")]
     moves = {row["give"]["id"]: row for row in rows}
     found = {
@@ -32,6 +33,9 @@ def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
         "called_off": sorted(step["id"] for move in rows for step in move["called_off"]),
     }
     assert found == {name: case[name] for name in found}
+    results = (result for exhibit in exhibits for result in exhibit["results"])
+    placed = {result["id"]: {name: result[name] for name in ("has_held", "give", "timing")} for result in results}
+    assert placed == case.get("results", {})
 
 
 @pytest.mark.parametrize("case", [case for case in valid("custody") if "erased" in case and "hex" in case], ids=name_of)

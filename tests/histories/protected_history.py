@@ -18,6 +18,7 @@ _STEPS = (  # whether the record is the officer's own, its type, and the command
     (False, "rfi", "rfi ack {id}"),
     (False, "alert", "alert ack {id} text={word}"),
     (True, "evidence", "evidence give {id} --to {unit} --seal {word} --mass 10"),
+    (False, "evidence", "evidence result {id} --substance heroin --left 9 --used 1 --report {word}"),
     (True, "asset", "asset move {id} --unit {unit} --reason {word}"),
     (False, "sop", "sop ack {id}"),
 )
@@ -108,10 +109,10 @@ class History:
 
     def create(self, officer, level):
         to, text = UNITS[OTHER[officer]], self.word(level)
-        seizure = self.pick("seizure")
+        seizure, task = self.pick("seizure"), f" kind=task officer={OTHER[officer]}"
         type_name, fields = self.draw.choice([
             ("alert", f"kind=alert status=actual to={to} instruction={text} targets={self.word(level, is_plate=True)}"),
-            ("rfi", f"to={to} urgency=routine question={text}"),
+            ("rfi", f"to={to} urgency=routine question={text}" + task * (len(self.actions) % 2)),
             ("case", f"title={text}"),
             ("person", f"names={text} handling.review_at=2026-01-05"),
             ("evidence", f"exhibit_no={len(self.actions)} object={text} record={{{seizure}:.9}}"),

@@ -149,6 +149,12 @@ CASES = {
     "reply": [*answering("reply {id} {word}", "rfi"), *answering("reply {id} {word} --sealed --yes", "rfi")],
     "rfi reply": [Case("rfi", "fix {plain} to=scc-hq; T:rfi reply {plain} Here records={id}")],
     "rfi refuse": answering("rfi refuse {id} {word}", "rfi"),
+    "rfi task": [
+        Case("case", "rfi task --case {id} --to scc-hq --officer Tosheva {word} --yes"),
+        Case("case", "rfi task --to scc-hq 'See {id:.7}'"),
+    ],
+    "rfi done": [Case("rfi", "fix {id} to=scc-hq kind=task officer=Tosheva; T:rfi done {id} {word}")],
+    "evidence result": [Case("evidence", "evidence result {id} --substance opium --left 9 --used 1 --report {word}")],
     "rfi delay": answering("rfi delay {id} {word} --until +2d", "rfi"),
     "evidence give": [Case("evidence", GIVE.replace("scc-hq", to)) for to in ("scc-hq", "Tosheva", "Тошева")],
     "evidence take": [Case("evidence", f"{GIVE}; T:evidence take {{id}} --seal A --mass 10 --remark {{word}}")],
@@ -244,6 +250,10 @@ class CarelessProgram(CarelessWriter):
             lambda: client.step(plain, "comment", {"text": f"As in {ids['seizure'][:7]}"}),
             lambda: client.step(ids["evidence"], "give", {"to": "Tosheva", "seal_no": word, "net_mass_g": 10}),
             lambda: client.same(self.add("person", "Open"), ids["person"]),
+            lambda: client.step(
+                ids["evidence"], "result", {"substance": "opium", "net_mass_g": 9, "used_g": 1, "report_no": word}
+            ),
+            lambda: client.task({"to": ["scc-hq"], "question": word}, case=self.add("case", "Open", options)),
             lambda: client.retract(ids["seizure"], word),
         ]
         for call in calls:

@@ -171,9 +171,25 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
       .map((name) => (repeatsChange(name) ? compare(give, name, [previous.fields[name]]) : withReceipts(give, name)));
   }
 
+  const results = steps.filter(({ step }) => step === "result");
+  const withResults = [...chain, ...results];
+  const comesAfter = (later, one) => withResults.some((other) => directlyFollows(later, other) && (other === one || comesAfter(other, one)));
+
+  /** Where a laboratory's result stands. */
+  function placed(result) {
+    const place = placeOf(result.author);
+    const inOrder = (orders[0] ?? gives).flatMap((one) => handovers.filter(({ give }) => give === one));
+    const received = inOrder.findLastIndex(({ take }) => take && placeOf(take.author) === place && comesAfter(result, take));
+    const showsLoss = (one) => differences(one)[1]?.every(Boolean);
+    const next = inOrder.slice(received + 1).find((one) => giverOf(one.give) === place && (isCounted(one.give, one.take) || showsLoss(one)));
+    const timing = next === undefined ? "" : comesAfter(next.give, result) ? "before" : comesAfter(result, next.give) ? "later" : "unknown";
+    return { has_held: reached.has(place), give: next?.give.id ?? "", timing };
+  }
+
   const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
   return {
     handovers: Object.fromEntries(handovers.map(({ give, take }) => [give.id, take?.id ?? null])),
+    ...(results.length ? { results: Object.fromEntries(results.map((result) => [result.id, placed(result)])) } : {}),
     holders: [...reached].filter((place) => received(place) > completedBy(place).length).sort(),
     doubts: Object.fromEntries(handovers.filter((one) => isCounted(one.give, one.take)).map(({ give }) => [give.id, giverOf(give)])
       .filter(([, place]) => givenBy(place).length > received(place))

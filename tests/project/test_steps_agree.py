@@ -122,6 +122,7 @@ ASSET = record("asset", serial="7", kind="scanner", holder_unit="mia-hq")
 INTEL = record("intel", report_no="1", reporting_unit="mia-hq", source_grade="B", info_grade="2", narrative="Friday")
 INJECT = record("inject", exercise="Drill", at=FUTURE, synopsis="A lorry turns round")
 GIVE, TAKE = "evidence give {id} --to", "evidence take {give}"
+REPORT = "evidence result {id} --substance heroin --used 5 --report X-17"
 ENDED = {"says": "RETRACTED", "kinds": {"not_in_force"}}
 
 # fmt: off
@@ -176,7 +177,14 @@ CASES = {
     "reject one's own handover": Case(
         "evidence reject", GIVEN, {"give": "{give}", "reason": "x"}, "evidence decline {give} --reason x",
         refusal="only the receiver can decline"),
-    "report a result": Case("evidence result", TAKEN, RESULT, by="Tosheva"),
+    "report a result that does not add up": Case(
+        "evidence result", TAKEN, {**RESULT, "net_mass_g": "90"}, f"{REPORT} --left 90", "Tosheva",
+        says="make 95 g", kinds={"differs"}),
+    "report a result on what one has never held": Case(
+        "evidence result", GIVEN, RESULT, f"{REPORT} --left 95", "Tosheva", says="has not signed", kinds={"custody"}),
+    "report a result twice": Case(
+        "evidence result", then(TAKEN, TOSHEVA, "result", **RESULT), RESULT, f"{REPORT} --left 95", "Tosheva",
+        says="already", signs=False),
     "hand a case over": Case("case transfer", CASE, {"to": "scc-hq", "reason": "x"}, says="stays yours"),
     "hand another agency's case over": Case(
         "case transfer", OTHERS_CASE, {"to": "sss-hq", "reason": "x"}, refusal="only officers of scc"),

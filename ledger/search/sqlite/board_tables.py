@@ -4,12 +4,12 @@
 """
 
 import sqlite3
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
 from ledger.search.open_work import OpenRecord, Shortlist
 from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
-from ledger.search.sqlite.work_rows import GIVE, NOTABLE, QUIET, RETRACTED, SETTLED, STAND_IN, WAITING
+from ledger.search.sqlite.work_rows import GIVE, NOTABLE, OFFICER, QUIET, RETRACTED, SETTLED, STAND_IN, WAITING
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
 
@@ -90,6 +90,21 @@ class BoardTables(NewsTables):
             if type_name == "alert":
                 return selector.select_alerts(f"{_WITH_UNITS} WHERE {waits} AND u.until_ms > :now", _NEWEST_FIRST, most)
             return selector.select_of_unit(waits, most)
+
+    def owed_by_name(
+        self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False
+    ) -> list[EntryId]:
+        source = (
+            f"{_WITH_UNITS} WHERE u.unit = :name AND u.type = '{OFFICER}' AND (:purpose OR NOT w.is_marked)"
+            f" AND {_CONCERNS_UNIT.format('AND u.waits')}"
+        )
+        records = set[OpenRecord]()
+        with self.connection() as db:
+            names = [name for (name,) in db.execute(_RECEIVERS, {"type": OFFICER})]
+            for name in filter(is_own_name, names):
+                selector = _Selector(db, {"type": "rfi", "unit": unit, "name": name, "purpose": has_purpose})
+                records.update(selector.rows(source, _URGENT_FIRST, most))
+        return [record.id for record in sorted(records)[:most]]
 
     def awaited(
         self,

@@ -11,7 +11,8 @@
 | `arrival_counts` | author, span of arrivals and type    | how many records count; author 0 has all, without a type  |
 
 The rows of a marked record hold only what a masked row shows too, so it never expires here and has no handovers. The
-exception is to whom and for whom an exhibit was given. Triggers follow the changed and deleted rows of `docs`.
+exceptions are to whom and for whom an exhibit was given, and the officer whom a request names. Triggers follow the
+changed and deleted rows of `docs`.
 """
 
 import sqlite3
@@ -23,7 +24,7 @@ from typing import Final, NamedTuple
 from ledger.records.causes import alert_is_in_force
 from ledger.records.document import ENDED, Document, Operation
 from ledger.records.exhibits import Receivers, is_listed
-from ledger.records.field_values import expiry_ms
+from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_chain import earlier_alerts
@@ -38,6 +39,7 @@ SPAN_BITS: Final = 11  # 2,048 arrivals are counted together
 EVERYBODY: Final = 0  # in place of an author's number
 GIVE: Final = "give"  # in place of a type in `work_units`: the unit is a folded name to which an exhibit was given
 STAND_IN: Final = "stand_in"  # likewise: an agency or unit that must be told of a step that affects what it holds
+OFFICER: Final = "officer"  # likewise: the folded name of the officer for whom an open request is meant
 # The stages of a record, the most urgent first.
 WAITING: Final = 0  # somebody must acknowledge, answer or take it
 NOTABLE: Final = 1  # an acknowledged alert, or an exhibit with a handover that went wrong
@@ -238,6 +240,8 @@ def _outline_request(request: WorkRecord, receivers: Receivers) -> _Outline:
         _Concern("rfi", unit.unit, unit.is_open, NEVER_MS if unit.due_ms is None else unit.due_ms) for unit in units
     ]
     if deadlines := [concern.until_ms for concern in concerns if concern.waits]:
+        if officer := receivers.fold(named_officer(request.fields)).strip():
+            concerns.append(_Concern(OFFICER, officer, waits=True))
         return _Outline(WAITING, concerns, min(deadlines))
     return _Outline(QUIET if request.is_marked else SETTLED, concerns)
 
@@ -267,7 +271,8 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
         or state.open_ids
         or state.corrections
     )
-    return _Outline(WAITING if pending else NOTABLE if went_wrong else QUIET, [*holders, *takers])
+    has_outside_result = not all(result.has_held for result in state.results)
+    return _Outline(WAITING if pending else NOTABLE if went_wrong or has_outside_result else QUIET, [*holders, *takers])
 
 
 def _outline_operation(operation: WorkRecord, _receivers: Receivers) -> _Outline:

@@ -229,6 +229,9 @@ class RecordAnswer(Validity):
     merged: NotRequired[dict[str, FieldValue]]  # for each field whose values merge, its packed `MergedField`
     proposals: dict[str, OpenProposal]  # by operation
     amendments: NotRequired[list[str]]  # that an acknowledgement or an answer must name (SPEC.md 11.2)
+    to_name: NotRequired[
+        dict[str, list[str]]
+    ]  # of an exhibit: the steps that a `give` or a `result` names, by its type
     saw: NotRequired[dict[str, int]]  # for a step that replaces values: by key, the seq of its last step (SPEC.md 10.1)
     step: NotRequired[NamedStep]
     # Only of an alert, and with a purpose:

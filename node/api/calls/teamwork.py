@@ -64,9 +64,10 @@ class RfiRow(BoardRow):
 
     question: FieldValue
     urgency: FieldValue
-    # A node of an older release leaves out the next two keys.
+    # A node of an older release leaves out the next three keys.
     kind: NotRequired[str]  # "question" or "task"
     officer: NotRequired[str]  # for whom it is meant, as the sender wrote it; "" if it is for the whole unit
+    officer_keys: NotRequired[list[str]]  # of the officers whom that name calls in its units now
     units: list[RfiUnit]
     amendments: list[str]  # that an answer to this text must name
     open: bool  # some unit has not answered
@@ -206,6 +207,24 @@ class CustodyMove(TypedDict):
     may_recall: NotRequired[bool | None]  # likewise: it may withdraw it
 
 
+class ResultRow(TypedDict):
+    """What a laboratory states that it has found in an exhibit. The laboratory is the unit of the author."""
+
+    id: str
+    short: str
+    time_ms: int
+    author: Author
+    substance: FieldValue
+    substance_as_written: FieldValue
+    net_mass_g: FieldValue  # what is left
+    used_g: FieldValue
+    report_no: FieldValue
+    has_held: bool  # the laboratory has held the exhibit at some time
+    is_withdrawn: bool
+    give: str  # the id of the step by which the laboratory handed the exhibit on; "" if it has not
+    timing: str  # with that: the result was signed "before" that step or "later", or it is "unknown"
+
+
 @final
 class ExhibitRow(BoardRow):
     may_hand_on: NotRequired[list[str]]  # only if its holder is dissolved: the agencies that had officers there
@@ -219,6 +238,9 @@ class ExhibitRow(BoardRow):
     net_mass_g: FieldValue
     moves: list[CustodyMove]  # in their order, which no clock decides
     corrections: NotRequired[list[ConditionCorrection]]  # of its seal and mass, oldest first
+    results: NotRequired[list[ResultRow]]  # each after those that it is known to follow
+    past_holders: NotRequired[list[str]]  # the units that have held it at some time, the present holder too
+    seizure: NotRequired[str]  # the id of the seizure that it came from, or ""
 
 
 class CustodyAnswer(BoardAnswer):

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from node.api.calls.teamwork import ExhibitRow
+from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent
@@ -11,6 +11,7 @@ from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.record_state import sender_name, state_word
 from node.text.summaries import row_text
+from node.text.tasks import describe_officer, is_task
 
 
 class CaseLine(NamedTuple):
@@ -28,9 +29,8 @@ class CaseSection(NamedTuple):
 def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None, more: str = "") -> list[CaseSection]:
     """Return the parts of a case file that are not empty, each with its first `rows_max` lines."""
     exhibits = [_exhibit_line(row) for row in case_file.exhibits]
-    questions = [
-        CaseLine("", row_text(row), describe_owing_units(row, now_ms), row["short"]) for row in case_file.open_questions
-    ]
+    open_tasks = [_request_line(row, now_ms) for row in case_file.open_questions if is_task(row)]
+    questions = [_request_line(row, now_ms) for row in case_file.open_questions if not is_task(row)]
     totals = [CaseLine("", total) for total in case_file.seized]
     if amounts := "; ".join(case_file.seized_by_name):
         totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
@@ -42,6 +42,7 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         (_("Case history"), [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]),
         (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
         (_("Exhibits"), exhibits),
+        (_("Open tasks"), open_tasks),
         (_("Open questions"), questions),
         (_("Alerts in force"), alerts),
         (_("Still open"), [CaseLine("", task.text, "", task.record_id[:7]) for task in case_file.tasks]),
@@ -63,6 +64,11 @@ def _event_line(event: RecordEvent, caveat: str) -> CaseLine:
     title = " ".join(filter(None, (*states, event.title, f"[{_('sealed')}]" if event.row.get("sealed") else "")))
     details = " · ".join(filter(None, (event.details, caveat)))
     return CaseLine(event.day, f"{title}: {event.text}", details, event.row["short"])
+
+
+def _request_line(row: RfiRow, now_ms: int) -> CaseLine:
+    details = filter(None, (describe_officer(row), describe_owing_units(row, now_ms)))
+    return CaseLine("", row_text(row), " · ".join(details), row["short"])
 
 
 def _associate_line(associate: Associate) -> CaseLine:

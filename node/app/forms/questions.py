@@ -55,6 +55,7 @@ _ABOUT_KINDS: Final[Mapping[FieldKind | None, str]] = {
     "person": "name",
     "own_name": "name",
 }
+_MASS_FIELDS: Final = ("net_mass_g", "used_g")
 DAY_ONLY_FIELDS: Final = ("seized_at", "activity_at", "at")  # fields that take a day alone; `fill_record` adds the hour
 
 
@@ -83,7 +84,7 @@ class Question:
 
     def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
-        if self.name == "net_mass_g":
+        if self.name in _MASS_FIELDS:
             return amount_text(str(value), "g")
         if self.name == "photos":
             return Path(str(value)).name
@@ -240,7 +241,7 @@ def _derive_question(
     codes: Sequence[str] = resolve(answer_schema).get("enum", ())
 
     def read(text: str, earlier: str = "") -> Value:
-        if name == "net_mass_g":
+        if name in _MASS_FIELDS:
             return parse_grams(text)
         fitted = fit(
             schema,

@@ -14,8 +14,8 @@ from node.app.cases.listing import case_title
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.text.formatting import fit
-from node.text.labels import type_label
 from node.text.summaries import row_text
+from node.text.tasks import kind_label
 
 _NAME_CHARS_MAX: Final = 60
 
@@ -24,7 +24,7 @@ def record_name(record: EntryView) -> str:
     """Return a case's title, or another record's type and summary."""
     if record["type"] == "case":
         return case_title(record)
-    return ": ".join(filter(None, (type_label(record["type"]), row_text(record))))
+    return ": ".join(filter(None, (kind_label(record), row_text(record))))
 
 
 def load_record_names(session: Session, prefixes: Iterable[str], read: Iterable[EntryView] = ()) -> dict[str, str]:

@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 
 from keys.keyfile import KeyOwner
 from node.api.calls.records import ShowAnswer
-from node.api.calls.teamwork import ExhibitRow, RfisRequest
+from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.case_rows import case_status
 from node.api.request import send
 from node.api.row_duties import pending_gives, units_owing
@@ -32,7 +32,7 @@ class RecordSituation:
     officer: KeyOwner
     unit: str
     exhibits: Sequence[ExhibitRow] = ()  # those of a seizure, or an exhibit's own row
-    owing_units: Sequence[str] = ()  # that have yet to answer a request
+    requests: Sequence[RfiRow] = ()  # a request's own row, unless it is retracted
 
     @property
     def is_ours(self) -> bool:
@@ -55,7 +55,7 @@ def _has_not_ended(situation: RecordSituation) -> bool:
 
 
 def _is_answer_owed(situation: RecordSituation) -> bool:
-    return situation.unit in situation.owing_units
+    return any(situation.unit in units_owing(row) for row in situation.requests)
 
 
 def _is_unread_procedure(situation: RecordSituation) -> bool:
@@ -87,7 +87,7 @@ _Rows: TypeAlias = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
 _REPAIRS: Final[_Rows] = (("restore", _always), ("decide", _always))
 _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
     "alert": (("ack", _has_not_ended), ("cancel", _always)),
-    "rfi": (("reply", _is_answer_owed),),
+    "rfi": (("reply", _is_answer_owed), ("done", _is_answer_owed)),
     "sop": (("ack", _is_unread_procedure),),
     "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),
     "case": (("takeover", _always), ("conclude", _is_ours), ("paper", _always)),
@@ -97,12 +97,12 @@ _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
 _OF_OTHER_TYPES: Final[_Rows] = (("to-case", _is_in_no_case),)
 
 
-def load_owing_units(session: Session, node: Node, record: ShowAnswer) -> list[str]:
-    """Return the units that have yet to answer a request; none for another record."""
+def load_request_rows(session: Session, node: Node, record: ShowAnswer) -> list[RfiRow]:
+    """Return a request's row, which says how far each unit has come with it; none for another record."""
     if record["type"] != "rfi":
         return []
     rows = send(node, RfisRequest(only=[bytes.fromhex(record["id"])], **session.purpose()))["rows"]
-    return [unit for row in rows if row["id"] == record["id"] for unit in units_owing(row)]
+    return [row for row in rows if row["id"] == record["id"]]
 
 
 def offer_actions(session: Session, situation: RecordSituation) -> OfferedActions:

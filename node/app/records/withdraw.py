@@ -1,10 +1,10 @@
-"""Withdraws one comment or one file from a record, or puts it back. The record itself stays as it is."""
+"""Withdraws one comment, result or file from a record, or puts it back. The record itself stays as it is."""
 
 from dataclasses import replace
 
 from keys.errors import UsageError
 from ledger.records.document import FILE, WITHDRAWN, fold_steps
-from ledger.records.withdrawals import WITHDRAWABLE_STEPS
+from ledger.records.withdrawals import STATEMENT_STEPS, WITHDRAWABLE_STEPS
 from ledger.search.operations import step_operations
 from node.api.calls.records import RecordRequest
 from node.api.request import send
@@ -51,8 +51,10 @@ def withdraw(session: Session, target: Target, reason: str | None) -> WriteResul
         text = _("{step} {id} is withdrawn already") if reason else _("{step} {id} is not withdrawn")
         return WriteResult(notices=(Notice(text.format(**names)),))
     fields: dict[str, Value]
-    if step["type"] == "comment":
+    if step["type"] in STATEMENT_STEPS:
         fields = {"comment": target.named, **({"undo": True} if reason is None else {"reason": reason})}
+        if step["type"] != "comment":
+            fields["kind"] = step["type"]
         written = write_step(session, target, "withdraw", fields, target.refs([WITHDRAWN + target.named], target.named))
     elif reason is None:
         written = write_step(session, target, "attach", step["file"])

@@ -1,12 +1,14 @@
 """Checks that whoever a sealed record is addressed to can read it, and offers to share it with those who cannot."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from keys.errors import HamkorError, UsageError
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.compartments.scope import compartment
+from ledger.records.called import list_meant_officers
+from ledger.search.language.folding import fold
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
@@ -15,6 +17,7 @@ from node.app.sealing.share import check_may_share, notify_of_sharing, tell_comm
 from node.client.sealed_access import DecryptedView, Sealed
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+from protocol.codec import Value
 from protocol.compartment import Definition, definition
 from protocol.entry import EntryId
 
@@ -26,6 +29,21 @@ def find_shut_out_units(sealed: Sealed, audiences: Iterable[Definition], units: 
     """Return those of the units in which nobody who could respond is among these audiences."""
     readers, careers = _list_readers(sealed, audiences), sealed.postings.careers
     return [unit for unit in units if _are_shut_out(careers.list_staff(unit), readers)]
+
+
+def find_shut_out_officers(
+    sealed: Sealed, audiences: Iterable[Definition], request: Mapping[str, Value], added_units: Container[str]
+) -> list[str]:
+    """Return the names under which to share a request, if none of the officers for whom it is meant can read it.
+
+    `added_units` will be among its readers anyway.
+    """
+    meant = list_meant_officers(sealed.postings.careers, request, fold)
+    if any(officer.unit in added_units for officer in meant):
+        return []
+    if not _are_shut_out(meant, _list_readers(sealed, audiences)):
+        return []
+    return sorted({f"{officer.agency} {officer.name}" for officer in meant})
 
 
 def can_any_read(view: DecryptedView, record: EntryId, people: "Sequence[Standing]") -> bool:

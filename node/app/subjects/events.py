@@ -7,9 +7,10 @@ from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.rows import EntryView, Fields
 from node.text.entities import entities_in
 from node.text.i18n import _
-from node.text.labels import code_label, describe_item, label, time_text, type_label, value_text
+from node.text.labels import code_label, describe_item, label, time_text, value_text
 from node.text.record_state import is_alert_in_force, sender_name
 from node.text.summaries import people_text, row_text
+from node.text.tasks import kind_label
 from protocol.field_meanings import texts_holding
 from protocol.schema import happened
 from protocol.zone import written
@@ -47,7 +48,7 @@ def describe_event(record: EntryView) -> RecordEvent:
     return RecordEvent(
         record,
         event_time_ms(record),
-        type_label(record["type"]),
+        kind_label(record),
         text,
         " · ".join(filter(None, details)),
     )

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -9,9 +10,9 @@ from keys.translatable import translatable
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyMove, CustodyStep, MoveRow, MovesRequest
+from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, MoveRow, MovesRequest
 from node.api.errors import not_understood
-from node.api.request import send
+from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
@@ -24,18 +25,28 @@ from node.text.labels import amount_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
+_Answer = TypeVar("_Answer")
+
 
 def load_moves(session: Session, target: Target) -> list[MoveRow]:
     """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
     if target.record not in target.loaded_moves:
         request = MovesRequest(record=target.record, by=public_key_of(officer_of(session)))
-        if target.mine is not None:
-            moves = request.answer_from(target.mine.desk.look_up(request.as_map()))
-        else:
-            with session.node() as node:
-                moves = send_signed(session, node, request.with_purpose(to_write(session)))
-        target.loaded_moves[target.record] = moves
+        target.loaded_moves[target.record] = _ask_about(session, target, request)
     return target.loaded_moves[target.record]
+
+
+def load_exhibit_row(session: Session, target: Target) -> ExhibitRow | None:
+    """Return an exhibit's row, or None if it is retracted. For a marked one, this is logged as a reading."""
+    rows = _ask_about(session, target, CustodyRequest(only=[target.record]))["rows"]
+    return next((row for row in rows if row["id"] == target.record.hex()), None)
+
+
+def _ask_about(session: Session, target: Target, request: NodeRequest[_Answer]) -> _Answer:
+    if target.mine is not None:
+        return request.answer_from(target.mine.desk.look_up(request.as_map()))
+    with session.node() as node:
+        return send_signed(session, node, request.with_purpose(to_write(session)))
 
 
 def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:

@@ -76,7 +76,7 @@ class Protector:
                 draft = change.draft[0], encode_record(change.type, protection.fields), change.draft[2]
             change = replace(change, fields=protection.fields, after=protection.fields, draft=draft)
         if protection.readers:
-            change = replace(change, readers=protection.readers, told=protection.told)
+            change = replace(change, readers=protection.readers, told=(*change.told, *protection.told))
         if not change.is_sealed:
             self._refuse_sealed_ids(change)
         return change, protection

@@ -112,8 +112,8 @@ def _encode_step(target: Target, step: str, fields: Mapping[str, Value], refs: t
 
 
 def _list_refs(target: Target, step: str, fields: Mapping[str, Value]) -> tuple[EntryId, ...]:
-    """Return the record, the proposal or the amendments that a step answers, and the steps whose values it replaces."""
-    answered = target.amendments if step in RESPONSE_STEPS else ()
+    """Return the record, the steps that this one answers or follows, and those whose values it replaces."""
+    answered = target.amendments if step in RESPONSE_STEPS else target.to_name.get(step, ())
     if (proposal := fields.get("proposal")) in target.proposals:
         answered = [str(proposal)]
     new_values = changes(Operation(EntryId(b""), b"", "", 0, step, fields))

@@ -4,14 +4,15 @@ from collections.abc import Sequence
 from functools import cached_property
 
 from keys.errors import UsageError
+from ledger.authority.careers import Careers
 from ledger.authority.evaluate import Authority, Standing
-from ledger.records.called import is_called_by_place, list_called
+from ledger.records.called import is_called_by_place, list_called, list_called_officers
 from ledger.search.language.folding import fold
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
 from node.app.forms.defaults import other_units
 from node.app.writing.change import RecordChange
-from node.client.sealed_access import fetch_people
+from node.client.sealed_access import fetch, fetch_people
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -54,13 +55,18 @@ class ReceiverCheck:
     def _list_takers(self, to: str) -> Sequence[Standing]:
         """Return the officers for whom an exhibit that is given to this name will wait."""
         giver = self._session.key[1].public
-        called = list_called(self._authority, to, fold)
-        return [key for key in called if key.rank == "officer" and key.ended is None and key.key != giver]
+        return [officer for officer in list_called_officers(self._authority, to, fold) if officer.key != giver]
 
     @cached_property
     def _authority(self) -> Authority:
         with self._session.node() as node:
             return fetch_people(self._session.home.charter(), node).authority
+
+
+def load_careers(session: Session) -> Careers:
+    """Return who serves in which unit."""
+    with session.node() as node:
+        return fetch(session.home, node, ()).postings.careers
 
 
 def list_receivers(session: Session) -> list[tuple[str, str]]:

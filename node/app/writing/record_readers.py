@@ -13,7 +13,7 @@ from ledger.records.field_values import names
 from node.app.core.input_errors import as_usage_error
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.session import Session
-from node.app.sealing.addressee_access import cannot_read_notice, find_shut_out_units
+from node.app.sealing.addressee_access import cannot_read_notice, find_shut_out_officers, find_shut_out_units
 from node.app.sealing.parse_readers import Directory, build_directory
 from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences
 from node.app.sealing.share import check_may_share, tell_command
@@ -122,6 +122,7 @@ class ReaderPlanner:
             return planned
         audience = self.resolve(type_name, fields, planned.readers)
         shut_out = self.list_shut_out([audience, *planned.told], addressees)
+        shut_out += find_shut_out_officers(self._members[0], [audience, *planned.told], fields, shut_out)
         kept_units = {unit for source in sources for unit in source.addressees}
         if warned := [unit for unit in shut_out if unit in kept_units]:
             planned = replace(planned, notices=(*planned.notices, cannot_read_notice(warned)))

@@ -40,6 +40,7 @@ from node.text.record_state import (
     state_word,
 )
 from node.text.summaries import overlap_sentences, printable_fields
+from node.text.tasks import is_task
 
 
 def entry_line(entry: EntryView) -> None:
@@ -88,7 +89,8 @@ def entry_head(entry: EntryView, indent: str = "") -> None:
     author = entry.get("author")
     status = str(entry.get("status"))
     is_brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # officers need no log position
-    title = f"{format_type(entry)} {entry.get('short' if is_brief else 'id')}"
+    kind = _("task") if is_brief and is_task(entry) else format_type(entry)
+    title = f"{kind} {entry.get('short' if is_brief else 'id')}"
     state = "" if status == "ok" else _(status).upper()
     fits_beside_title = len(indent) + len(title) + len(state) + 2 <= terminal_width()
     say_row(indent + bold(title) + (red(f"  {state}") if fits_beside_title and state else ""))

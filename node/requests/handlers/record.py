@@ -139,6 +139,8 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         answer["proposals"][proposal.hex()]["merged"] = merges
     if type_name in CONTENT_FIELDS:
         answer["amendments"] = _amendments_of(sources, type_name, document)
+    if type_name == "evidence":
+        answer["to_name"] = _list_steps_to_name(sources, document)
     answer["saw"] = _list_last_steps(sources, document)
     if entry.kind == "step" and entry.body is not None:
         answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
@@ -162,6 +164,13 @@ def _list_last_steps(sources: Sources, document: Document) -> dict[str, int]:
 def _amendments_of(sources: Sources, type_name: str, document: Document) -> list[str]:
     steps = step_operations(sources.ledger, sources.index.workflow_steps_of(document.record))
     return amendment_ids(type_name, document, steps)
+
+
+def _list_steps_to_name(sources: Sources, exhibit: Document) -> dict[str, list[str]]:
+    from ledger.records.lab_results import list_steps_to_name  # imported late: few records are exhibits
+
+    steps = step_operations(sources.ledger, sources.index.workflow_steps_of(exhibit.record))
+    return {step: [*map(bytes.hex, ids)] for step, ids in list_steps_to_name(steps).items()}
 
 
 def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:

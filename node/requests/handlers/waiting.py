@@ -6,6 +6,8 @@ The index knows which records are open, so the oldest of them is found behind an
 from functools import partial
 
 from keys.signing import PublicKey
+from ledger.records.called import is_called
+from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.api.calls.teamwork import (
     ProgressAnswer,
@@ -22,6 +24,7 @@ from node.requests.views.erased_exhibits import list_erased_exhibits
 from node.requests.views.rows import writer_row
 from node.requests.views.sources import Sources
 from node.requests.views.stand_ins import list_stand_ins
+from protocol.ids import EntryId
 from protocol.limits import SEQ_MAX
 
 
@@ -74,13 +77,26 @@ def _add_messages(
         elif owing and (document.author in own_keys or (unit and row["author"]["unit"] == unit)):
             outgoing.append(row)
     unlisted_count = to_answer.unlisted
-    if unlisted_count and request.also:
-        wanted_ids = set(request.also) - {record.id for record in to_answer.records}
+    wanted_ids = set(request.also)
+    if unlisted_count and type_name == "rfi":
+        wanted_ids.update(_list_meant_for_caller(sources, request, owed_max))
+    wanted_ids -= {record.id for record in to_answer.records}
+    if unlisted_count and wanted_ids:
         all_owed = index.owed(type_name, unit, now_ms, SEQ_MAX, has_purpose=has_purpose).records
         for document in boards.documents([record.id for record in all_owed if record.id in wanted_ids]):
             incoming.append(build_row(document, voices, now_ms))
             unlisted_count -= 1
     return unlisted_count, awaited.unlisted
+
+
+def _list_meant_for_caller(sources: Sources, request: WaitingRequest, most: int) -> list[EntryId]:
+    """Return the requests that name the caller, who must find them however many more urgent ones the unit has."""
+    authority = sources.ledger.authority
+    caller = authority.of(PublicKey(request.by)) if request.by else None
+    if caller is None:
+        return []
+    is_own_name = partial(is_called, authority, caller, fold=fold)
+    return sources.index.owed_by_name(request.unit, is_own_name, most, has_purpose=bool(request.why))
 
 
 def _add_recent_alerts(

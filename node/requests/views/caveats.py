@@ -85,6 +85,9 @@ def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
         caveats |= {step.id: "no_effect" for step in handover.objections if step.id not in valid_ids}
         if handover.take is not None:
             caveats |= dict.fromkeys(valid_ids, "taken_anyway")
+    caveats |= {
+        result.step.id: "never_held" for result in state.results if not (result.has_held or result.is_withdrawn)
+    }
     return {**caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
 
 

@@ -19,7 +19,7 @@ from node.web.core.request import PageCall
 _UNFOLDED_FIELDS: Final = {  # what a long form shows at once, what and where first; the other fields are folded away
     "seizure": ("items", "place", "seized_at", "vehicles", "suspects", "narrative", "phones"),
     "alert": ("instruction", "targets", "valid_until", "to"),
-    "rfi": ("question", "urgency", "to"),
+    "rfi": ("question", "urgency", "to", "officer", "kind"),
     "intel": (
         "narrative",
         "place",

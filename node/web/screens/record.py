@@ -18,7 +18,7 @@ from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.reading.linked import load_linked
-from node.app.records.actions import RecordSituation, load_owing_units, offer_actions
+from node.app.records.actions import RecordSituation, load_request_rows, offer_actions
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
@@ -32,6 +32,7 @@ from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
 from node.web.screens.same_person import load_same_person
 from node.web.screens.steps import build_step_forms
+from node.web.screens.tasks import compare_with_seizures
 from protocol import list_limits
 from protocol.schema import type_names, type_schema
 
@@ -67,6 +68,8 @@ def record(call: PageCall) -> Response:
         actions=actions,
         steps=build_step_forms(call, view, actions.steps),
         exhibits=situation.exhibits,
+        drug_differences=compare_with_seizures(call, situation.exhibits),
+        requests=situation.requests,
         linked=_load_linked(call, view),
         subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
         relation_to_case=relation_to_case,
@@ -97,7 +100,7 @@ def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
         if view["type"] == "seizure":
             exhibit_ids = find_exhibit_ids(call.session, node, view)
         exhibits = load_exhibits(call.session, node, exhibit_ids)
-        return RecordSituation(view, call.shift.owner, unit, exhibits, load_owing_units(call.session, node, view))
+        return RecordSituation(view, call.shift.owner, unit, exhibits, load_request_rows(call.session, node, view))
 
 
 def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:

@@ -27,10 +27,12 @@ from node.app.teamwork.exhibits import (
     give_exhibit,
     take_exhibit,
 )
+from node.app.teamwork.lab_results import report_result
 from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import acknowledge
+from node.app.teamwork.tasks import report_done
 from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers
@@ -42,6 +44,7 @@ from node.web.core.request import PageCall, Responder
 from node.web.screens.case import take_over
 from node.web.screens.files import attach_uploads
 from node.web.screens.same_person import answer_same
+from node.web.screens.tasks import correct_seized_drug, give_tasks, list_units_for_task
 from protocol.codec import Value
 from protocol.field_meanings import kind_of
 
@@ -51,6 +54,9 @@ _TITLES: Final = {
     "reply-sealed": noted("Answer sealed"),
     "delay": noted("Answer later"),
     "refuse": noted("Refuse to answer"),
+    "done": noted("Done"),
+    "task": noted("Give a task"),
+    "result": noted("Report a laboratory result"),
     "give": noted("Hand over"),
     "take": noted("Take over"),
     "reclaim": noted("Reclaim"),
@@ -75,6 +81,8 @@ _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "cancel": ("reason",),
     "tell": ("recipients",),
     "retract": ("reason",),
+    "done": ("remark",),
+    "task": (),
     "restore": (),
     "reinstate": (),
 }
@@ -92,7 +100,7 @@ class StepForm(NamedTuple):
     @property
     def is_immediate(self) -> bool:
         """Whether the step is signed by one tap if it is the main action."""
-        return self.name in ("ack", "restore", "takeover")
+        return self.name in ("ack", "done", "restore", "takeover")
 
 
 def build_step_forms(call: PageCall, record: ShowAnswer, steps: Sequence[str]) -> dict[str, StepForm]:
@@ -101,7 +109,10 @@ def build_step_forms(call: PageCall, record: ShowAnswer, steps: Sequence[str]) -
     if "transfer" in steps:
         receivers = other_units(call.session)
     titles = _CASE_TITLES if record["type"] == "case" else _TITLES
-    return {step: StepForm(step, _(titles[step]), _build_questions(record["type"], step), receivers) for step in steps}
+    forms = {step: StepForm(step, _(titles[step]), _build_questions(record["type"], step), receivers) for step in steps}
+    if "task" in forms:
+        forms["task"] = forms["task"]._replace(receivers=list_units_for_task(call))
+    return forms
 
 
 def take_step(call: PageCall) -> Response:
@@ -114,7 +125,7 @@ def take_step(call: PageCall) -> Response:
 
 def _build_questions(type_name: str, step: str) -> list[Question]:
     if step in _TEXT_FIELDS:
-        return [Question(name, label(name), str, needed=True) for name in _TEXT_FIELDS[step]]
+        return [Question(name, label(name), str, needed=step != "done") for name in _TEXT_FIELDS[step]]
     questions = step_questions(type_name, step)
     return [question for question in questions if kind_of(type_name, question.name, step) not in _UNASKED_KINDS]
 
@@ -191,6 +202,12 @@ def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
     return ExhibitCondition(str(fields.pop("seal_no")), parse_grams(str(fields.pop("net_mass_g"))))
 
 
+def _report_result(call: PageCall, id_: str) -> WriteResult:
+    fields = _read_fields(call, "evidence", "result")
+    masses_g = {name: parse_grams(str(fields[name])) for name in ("net_mass_g", "used_g")}
+    return report_result(call.session, id_, {**fields, **masses_g})
+
+
 def _call_off(call: PageCall, id_: str) -> WriteResult:
     if (target := target_of(call.session, id_)).type == "case":
         return write_step(call.session, target, call.part("step"), _read_fields(call, "case", call.part("step")))
@@ -237,6 +254,10 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "reply-sealed": _reply,
     "delay": _delay,
     "refuse": _refuse,
+    "done": lambda call, id_: report_done(call.session, id_, call.field("remark"), seen=_seen(call)),
+    "task": give_tasks,
+    "result": _report_result,
+    "correct-drug": correct_seized_drug,
     "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),
     "reinstate": lambda call, id_: restore_alert(call.session, id_),

@@ -59,6 +59,11 @@ class _CustodyStory(RecordStory):
     def call_off(self, who: str, give: EntryId, name: str) -> EntryId:
         return self.step(who, self.exhibit, name, [give], give=give.hex(), reason="a mistake")
 
+    def report(self, who: str, *named: EntryId) -> EntryId:
+        """Write a laboratory's result that names these steps."""
+        fields = {"substance": "heroin", "net_mass_g": "95", "used_g": "5", "report_no": "X-1"}
+        return self.step(who, self.exhibit, "result", named, **fields)
+
     def correct(self, who: str, **fields: str) -> EntryId:
         return self.step(who, self.exhibit, "amend", set=fields)
 
@@ -413,6 +418,50 @@ def _make_vacancy_cases() -> Iterator[Case]:
     yield story.expect(name, "imt-4", doubts={give: "reclaimed", onward: "not_held"})
 
 
+def _make_result_cases() -> Iterator[Case]:
+    """Yield cases about where a laboratory's result stands."""
+
+    def begin() -> tuple[_CustodyStory, str]:
+        story = _CustodyStory()
+        story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
+        return story, story.add_officer("Chemist", "scc", "scc-hq")
+
+    def place(result: EntryId, timing: str = "", give: EntryId | None = None, *, has_held: bool = True) -> Case:
+        return {result.hex(): {"has_held": has_held, "give": give.hex() if give else "", "timing": timing}}
+
+    story, chemist = begin()
+    results = place(story.report(chemist)) | place(story.report(_CENTRE), has_held=False)
+    yield story.expect("anybody states a result, and it moves nothing", "scc-hq") | {"results": results}
+
+    story, chemist = begin()
+    early, unnamed = story.report(_CUSTOMS), story.report(chemist)
+    give = story.give(_CUSTOMS, "mia-hq", net_mass_g="95")
+    results = place(early, "before", give) | place(unnamed, "unknown", give)
+    results |= place(story.report(chemist, give), "later", give)
+    name = "logs and names order a result, and it removes no difference"
+    yield story.expect(name, "scc-hq", changed=[give]) | {"results": results}
+
+    story, chemist = begin()
+    story.take(_POLICE, story.give(_CUSTOMS, "mia-hq"))
+    story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
+    second = story.report(_CUSTOMS)
+    results = place(second, "before", story.give(_CUSTOMS, "ncdc-hq"))
+    yield story.expect("a result belongs to the last receipt that it follows", "scc-hq") | {"results": results}
+
+    story, chemist = begin()
+    recall = story.call_off(_CUSTOMS, story.give(_CUSTOMS, "ncdc-hq"), "recall")
+    results = place(story.report(_CUSTOMS))
+    name = "a result is not compared with a handover that was called off"
+    yield story.expect(name, "scc-hq", called_off=[recall]) | {"results": results}
+
+    story, chemist = begin()
+    give = story.give(_CUSTOMS, "ncdc-hq", net_mass_g="95")
+    recall = story.call_off(_CUSTOMS, give, "recall")
+    results = place(story.report(_CUSTOMS), "later", give)
+    name = "unless that handover shows the loss"
+    yield story.expect(name, "scc-hq", changed=[give], called_off=[recall]) | {"results": results}
+
+
 def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `custody.json`."""
     about = (
@@ -420,9 +469,11 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
         " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
         " `take` states another seal or mass; `changed`: those that state another than their unit had recorded;"
         " `unordered`: those for which it is unknown what that was; `open`: those whose position is open;"
-        " `called_off`: the steps that validly withdraw or decline."
+        " `called_off`: the steps that validly withdraw or decline; `results`, if there are any: for each,"
+        " whether its place `has_held` the exhibit, its `give`, and whether it was signed `before` that, `later`, or"
+        " the `timing` is `unknown`."
         " Or `erased`: how the exhibit is listed without its text, by the bundle or by one `order`."
     )
     cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
     cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases(), *_make_order_cases()]
-    return about, [*cases, *make_erased_exhibit_cases()], []
+    return about, [*cases, *make_erased_exhibit_cases(), *_make_result_cases()], []

@@ -11,6 +11,7 @@ from ledger.records.document import LINK, TAG
 from ledger.records.field_values import time_ms
 from ledger.records.imported import is_retracted_by_import
 from node.api.calls.records import ShowRequest
+from node.api.calls.rows import EntryView
 from node.api.request import send
 from node.app.core.plain_text_rules import refuse_mark
 from node.app.core.session import Session
@@ -145,16 +146,19 @@ class Rules:
 
     def _has_acknowledged(self, target: Target) -> bool:
         """Return whether the officer has acknowledged the record's present text for their present unit."""
-        request, officer = ShowRequest(prefix=target.record.hex()), self.session.officer
+        officer = self.session.officer
+        authors = (step["author"] for step in self.list_standing_steps(target, "ack"))
+        return any((author["key"], author["unit"]) == (officer.public.hex(), officer.unit) for author in authors)
+
+    def list_standing_steps(self, target: Target, step_type: str) -> list[EntryView]:
+        """Return a record's steps of one type that count, and that are about its present text."""
+        request = ShowRequest(prefix=target.record.hex())
         if target.mine is None:
             record = send(self.session, request)
         else:
             record = request.answer_from(target.mine.desk.look_up(request.as_map()))
-        return any(
-            (step["author"]["key"], step["author"]["unit"]) == (officer.public.hex(), officer.unit)
-            for step in (record["steps"] if record else ())
-            if step["type"] == "ack" and step["status"] == "ok" and not step.get("caveat")
-        )
+        steps = (step for step in (record["steps"] if record else ()) if step["type"] == step_type)
+        return [step for step in steps if step["status"] == "ok" and not step.get("caveat")]
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Return the changes with what only the ledger or the person's answer can add to them. Raises UsageError."""

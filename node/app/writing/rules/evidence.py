@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, cast
 from keys.errors import UsageError
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
+from ledger.records.lab_results import RESULT
 from ledger.records.qualifiers import with_qualifiers
 from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
@@ -43,12 +44,13 @@ from protocol.field_meanings import kind_of
 
 if TYPE_CHECKING:
     from node.app.writing.receivers import ReceiverCheck
+    from node.app.writing.rules.lab_result import ResultRules
 
 _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a factor of 1000
 
 
 class ExhibitRules(Rules):
-    announced_steps: Sequence[str] = ("give", *ANSWER_STEPS)
+    announced_steps: Sequence[str] = ("give", *ANSWER_STEPS, RESULT)
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
@@ -58,6 +60,8 @@ class ExhibitRules(Rules):
         yield from super().check(change)
         if change.target is not None:
             yield from self._check_handover(change, change.target)
+        if change.target is not None and change.step == RESULT:
+            yield from self._result_rules.check(change, change.target)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
         is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
@@ -109,6 +113,8 @@ class ExhibitRules(Rules):
     def describe_held_state(self, step: RecordChange) -> str:
         if self._is_called_off_already(step):
             return _("the handover is already withdrawn or declined")
+        if step.target is not None and step.step == RESULT:
+            return self._result_rules.describe_repetition(step, step.target)
         return super().describe_held_state(step)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
@@ -134,6 +140,12 @@ class ExhibitRules(Rules):
 
         return ReceiverCheck(self.session)
 
+    @cached_property
+    def _result_rules(self) -> "ResultRules":
+        from node.app.writing.rules.lab_result import ResultRules  # imported late: few steps are results
+
+        return ResultRules(self.session)
+
     def _resolve_receiver(self, typed_name: str) -> str:
         """Return the unit that a word such as "customs" means, if the person agrees: it could be an officer's name."""
         from node.app.forms.unit_lookup import UnitNames  # imported late: scripts do not need it
@@ -153,6 +165,8 @@ class ExhibitRules(Rules):
         for step, _entry_id in signed:
             if step.target is not None and step.step in (RECALL, REJECT):
                 yield self._describe_calling_off(step.target, str(step.fields["give"]))
+            elif step.target is not None and step.step == RESULT:
+                yield from self._result_rules.offer_correction(step, step.target)
         (change, entry_id), *others = signed
         if not (change.step or others) and can_ask():
             yield Notice("", _("To hand it over: hamkor evidence give {id}").format(id=entry_id.hex()[:7]))

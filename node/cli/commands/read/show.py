@@ -1,6 +1,7 @@
 """`hamkor show`: show a record's current state, and what happened to it."""
 
 from node.api.calls.records import ShowAnswer
+from node.api.request import send
 from node.app.reading.reader import open_reading
 from node.app.records.show import load_entry
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
@@ -27,6 +28,8 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
         outcome = load_entry(session, node, id_)
         entry = outcome.entry
         ties = _describe_ties(session, node, entry) if entry and entry["type"] == "person" and not session.json else []
+        if entry and entry["type"] == "rfi" and not session.json:
+            ties = _describe_task(node, entry)
     if entry is None:
         return print_not_found(outcome.notices, as_json=session.json)
     if session.json:
@@ -50,6 +53,20 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
     else:
         entry_page(entry)
     return 0
+
+
+def _describe_task(node: Node, request: ShowAnswer) -> list[str]:
+    """Return a line for each unit that has a task, with its deadline. A question has none."""
+    from node.text.tasks import describe_progress, is_task  # imported late, like the next: few records are tasks
+
+    if not is_task(request):
+        return []
+    from node.api.calls.teamwork import RfisRequest
+
+    # Without a purpose, a marked task is not read a second time. Its masked row has the deadlines too.
+    rows = send(node, RfisRequest(only=[bytes.fromhex(request["id"])]))["rows"]
+    units = (unit for row in rows if row["id"] == request["id"] for unit in row["units"])
+    return [describe_progress(request, unit, wall_ms()) for unit in units]
 
 
 def _describe_ties(session: TerminalSession, node: Node, person: ShowAnswer) -> list[str]:

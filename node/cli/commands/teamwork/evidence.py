@@ -1,6 +1,7 @@
 """`hamkor evidence`: exhibits and their handovers, confirmed by both sides."""
 
 import argparse
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +32,12 @@ from node.cli.commands.teamwork.exhibit_questions import (
     register_exhibit,
     split_trailing_id,
 )
+from node.cli.commands.teamwork.exhibit_results import (
+    add_result_arguments,
+    describe_drug_differences,
+    evidence_result,
+    print_results,
+)
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
 from node.cli.terminal.output import note, say_lines, say_row, terminal_width
@@ -40,6 +47,7 @@ from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text, when, who_of
 from node.text.i18n import _
+from node.text.lab_results import list_results_at
 from node.text.labels import label
 from node.text.record_state import state_sentences
 from protocol import list_limits
@@ -93,6 +101,16 @@ def declare(parser: Parser) -> None:
     )
     _add_reason(sub)
 
+    sub = command(
+        commands,
+        "result",
+        evidence_result,
+        _("report what a laboratory has found in an exhibit"),
+        "hamkor evidence result 3fa9c1d --substance heroin --left 995 --used 5 --report X-1717",
+    )
+    add_result_arguments(sub)
+    _add_key(sub)
+
     sub = command(commands, "list", evidence_list, _("list exhibits and their handovers"), "hamkor evidence list")
     add_all(sub)
     add_why(sub)
@@ -126,7 +144,7 @@ def evidence_menu(session: TerminalSession) -> int | WriteResult:
     """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
     options = (_("register an exhibit"), _("hand over an exhibit"), _("accept an exhibit"), _("show the list"))
     calling_off = (_("withdraw a handover"), _("decline an exhibit"))
-    match choose(_("What do you want to do?"), Unranked((*options, *calling_off))):
+    match choose(_("What do you want to do?"), Unranked((*options, *calling_off, _("report a laboratory result")))):
         case 0:
             return register_exhibit(session)
         case 1:
@@ -137,8 +155,10 @@ def evidence_menu(session: TerminalSession) -> int | WriteResult:
             return evidence_list(session)
         case 4:
             return evidence_withdraw(session, id_=None, reason=None)
-        case _:
+        case 5:
             return evidence_decline(session, id_=None, reason=None)
+        case _:
+            return evidence_result(session)
 
 
 def evidence_give(
@@ -197,13 +217,14 @@ def _call_off(session: TerminalSession, id_: str | None, step: str, reason: str 
 
 def evidence_list(session: TerminalSession, *, all_: bool = False) -> int:
     """List the exhibits with all their handovers. Exit with 1 if there is none."""
+    print_rows = partial(_print_exhibits, session)
     if not is_shortened(session, all_=all_):
-        return print_board(session, CustodyRequest(), _print_exhibits)
+        return print_board(session, CustodyRequest(), print_rows)
     short = ShortList("hamkor evidence list --all", _urgency_of)
     return print_board(
         session,
         CustodyRequest(settled_max=list_limits.BOARD_ROWS, open_max=list_limits.BOARD_CANDIDATES),
-        _print_exhibits,
+        print_rows,
         short,
     )
 
@@ -212,10 +233,13 @@ def _urgency_of(exhibit: ExhibitRow) -> int | None:
     """Put the exhibits that wait to be taken before those with a handover that went wrong."""
     if pending_gives(exhibit):
         return 0
+    if not all(result["has_held"] for result in exhibit.get("results") or ()):
+        return 1
     return 1 if exhibit.get("corrections") or any(map(move_warnings, exhibit.get("moves") or ())) else None
 
 
-def _print_exhibits(board: CustodyAnswer) -> None:
+def _print_exhibits(session: TerminalSession, board: CustodyAnswer) -> None:
+    offers = describe_drug_differences(session, board["rows"])
     for exhibit in board["rows"]:
         if exhibit.get("masked"):
             say_row(f"{exhibit['short']}  {masked_text(exhibit)}")
@@ -234,7 +258,11 @@ def _print_exhibits(board: CustodyAnswer) -> None:
             say_row(f"    {label('holder_unit')}: {holder(exhibit)}")
         for move in exhibit["moves"]:
             say_lines(warning_lines(describe_corrections(exhibit, move["give"]["id"]), 4))
+            print_results(list_results_at(exhibit, move["give"]["id"], is_before=True))
             _print_move(move)
+            print_results(list_results_at(exhibit, move["give"]["id"]))
+        print_results(list_results_at(exhibit, ""))
+        say_lines(warning_lines(offers.get(exhibit["id"], ()), 4))
         say_lines(warning_lines(closing_warnings(exhibit), 4))
 
 

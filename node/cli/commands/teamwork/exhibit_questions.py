@@ -88,6 +88,17 @@ def choose_exhibit(session: TerminalSession, id_: str | None, *, giving: bool) -
     return registered.ids[0].hex()
 
 
+def choose_held_exhibit(session: TerminalSession) -> str:
+    """Offer the exhibits that the officer's unit holds, and return the id of one. Raises UsageError."""
+    held = [exhibit for exhibit in list_exhibits(session) if can_give(session, exhibit)]
+    if not held:
+        raise UsageError("Your unit holds no exhibit.")
+    listed = cut_list(held, list_limits.MENU_ROWS, "hamkor evidence list --all")
+    print_cut_notice(listed)
+    options = [fit(_menu_text(exhibit), terminal_width() - 12) for exhibit in listed.rows]
+    return listed.rows[choose(_("Which exhibit?"), options if len(options) == 1 else Unranked(options))]["id"]
+
+
 def choose_handover(session: TerminalSession, step: str) -> str:
     """Offer the handovers that the officer may withdraw or decline, and return the id of one. Raises UsageError."""
     handovers = [(row, give) for row in list_exhibits(session) for give in list_gives_to_call_off(row, step)]

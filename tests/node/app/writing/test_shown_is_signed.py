@@ -43,6 +43,10 @@ def is_told(record):
     return any(step["type"] == "tell" for step in record["steps"])
 
 
+def is_reply(step):
+    return step["type"] == "reply"
+
+
 def is_wanted(record):
     return PLATE in record["wanted"]
 
@@ -167,6 +171,13 @@ CASES = {
     "rfi reply": [Case("rfi", "rfi reply {id} Nobody", by="Tosheva")],
     "rfi refuse": [Case("rfi", "rfi refuse {id} Secret", by="Tosheva")],
     "rfi delay": [Case("rfi", "rfi delay {id} Busy --until +2d", by="Tosheva")],
+    "rfi task": [Case("case", "rfi task --case {id} --to scc-hq,imt-4 Search")],
+    "rfi done": [
+        Case("rfi", "rfi done {id}", lambda record: any(map(is_reply, record["steps"])), "Tosheva", more="kind=task")
+    ],
+    "evidence result": [
+        Case("evidence", "evidence result {id} --substance heroin --left 24345 --used 5 --report X-17"),
+    ],
     "evidence give": [Case("evidence", GIVE), Case("evidence", GIVE, by="Tosheva")],
     "evidence take": [
         Case("evidence", "evidence take {id} --seal A1 --mass 24350", by="Tosheva", first=(GIVE, "Karimov"))

@@ -1,0 +1,50 @@
+"""Report what a laboratory has found in an exhibit, and correct the exhibit's seizure if that states another drug.
+
+The checks are those of `node/app/writing/rules/lab_result.py`.
+"""
+
+from collections.abc import Mapping
+
+from keys.errors import UsageError
+from ledger.records.lab_results import RESULT
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.forms.fields import amended_fields
+from node.app.merging.list_edits import assigned_names
+from node.app.teamwork.sending import declined
+from node.app.writing.path import DeclinedError, write_changes, write_step
+from node.app.writing.read import read_correction
+from node.app.writing.target import shown_target, target_of
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.codec import Value
+
+
+def report_result(session: Session, id_: str, fields: Mapping[str, Value]) -> WriteResult:
+    try:
+        return write_step(session, target_of(session, id_, "evidence"), RESULT, fields)
+    except DeclinedError:
+        return declined()
+
+
+def correct_drug(session: Session, seizure_id: str, position: int, *, stated: str, found: str) -> WriteResult:
+    """Replace the drug `stated` in one item of a seizure. For another agency than the seizure's, this is a proposal.
+
+    Raises UsageError if the item has changed since the officer was shown it.
+    """
+    seizure = shown_target(session, id_=seizure_id)
+    if _get_drug(seizure.values, position) not in (stated, found):
+        raise UsageError("The record has changed since you opened it. Open it again.")
+    own_proposals = (row for row in seizure.proposals.values() if row["agency"] == session.officer.agency)
+    if any(_get_drug(proposal["set"], position) == found for proposal in own_proposals):
+        return WriteResult(notices=(Notice(_("Your agency has proposed this correction already.")),))
+    words = [f"items[{position}].substance={found}"]
+    changed = amended_fields(words, seizure.values)
+    return write_changes(session, [read_correction(session, seizure, changed, assigned=assigned_names(words))])
+
+
+def _get_drug(seizure: Mapping[str, object], position: int) -> object:
+    """Return the code of the drug in one item of a seizure's fields, or None if there is no such item."""
+    items = seizure.get("items")
+    drug = dict(enumerate(items)).get(position) if isinstance(items, list) else None
+    return drug.get("substance") if isinstance(drug, dict) else None

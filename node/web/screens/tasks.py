@@ -1,0 +1,53 @@
+"""What the forms for tasks and for laboratory results offer, and the actions that they run."""
+
+import re
+from collections.abc import Sequence
+
+from node.api.calls.members import UnitsRequest
+from node.api.calls.teamwork import ExhibitRow
+from node.api.request import send
+from node.app.cases.task_sending import send_tasks
+from node.app.core.results import WriteResult
+from node.app.forms.questions import field_questions
+from node.app.teamwork.lab_results import correct_drug
+from node.app.teamwork.sending import Audience
+from node.app.teamwork.tasks import choose_assignees
+from node.app.writing.drug_difference import DrugDifference, load_drug_differences
+from node.system.clock import wall_ms
+from node.text.i18n import _
+from node.web.core.lines import typed_time_ms
+from node.web.core.request import PageCall
+from protocol.codec import Value
+
+
+def list_units_for_task(call: PageCall) -> list[tuple[str, str]]:
+    """Return (short name, name and title) of each unit. The officer's own is last: a task may be for a colleague."""
+    units = send(call.session, UnitsRequest())
+    rows = sorted(units, key=lambda row: row["unit"] == call.shift.owner.unit)
+    return [(row["unit"], f"{row['unit']} {row['title']}".strip()) for row in rows]
+
+
+def give_tasks(call: PageCall, case_id: str) -> WriteResult:
+    """Send a task from a case to each unit that the form has ticked."""
+    text = call.required("question", _("What should be done?"))
+    officers = [name.strip() for name in re.split("[,;]", call.field("officers")) if name.strip()]
+    fields: dict[str, Value] = {"urgency": "urgent" if call.field("urgent") else "normal"}
+    if deadline := call.field("due_at"):  # "in 2 hours" counts from when it was typed
+        [question] = field_questions("rfi", "due_at", typed_time_ms(call.field(":due_at")) or wall_ms())
+        fields["due_at"] = question.read(deadline)
+    assignees = choose_assignees(call.session, call.fields("to"), officers)
+    audience = Audience.ADDRESSEES if call.field("sealed") else Audience.EVERY_AGENCY
+    return send_tasks(call.session, text, assignees, case_id=case_id, audience=audience, fields=fields)
+
+
+def correct_seized_drug(call: PageCall, seizure_id: str) -> WriteResult:
+    stated, found = call.required("stated"), call.required("found")
+    return correct_drug(call.session, seizure_id, call.number("position"), stated=stated, found=found)
+
+
+def compare_with_seizures(call: PageCall, exhibits: Sequence[ExhibitRow]) -> dict[str, DrugDifference]:
+    """Return `load_drug_differences`, without a reading if no exhibit has a result."""
+    if not any(exhibit.get("results") for exhibit in exhibits):
+        return {}
+    with call.reading() as node:
+        return load_drug_differences(call.session, node, exhibits)

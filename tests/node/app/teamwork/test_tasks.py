@@ -1,0 +1,114 @@
+"""A task waits for its officer and for their unit, has a deadline on both sides, and belongs to its case."""
+
+import pytest
+
+import hamkor
+from node.api.calls.teamwork import WaitingRequest
+from node.api.request import send
+from tests.support.sealed_town import PASSPHRASE, Town, first_screen
+from tests.support.sealed_town import town as town
+from tests.support.writing_officers import KARIMOV, MARKED, PAST, TOSHEVA, Officer
+
+WHY = "--why 'case 7'"
+SOON = "2095-01-01 10:00"
+
+
+def give(officer: Officer = TOSHEVA, /, **fields: object) -> str:
+    return officer.add("rfi", **{"to": ["mia-hq"], "kind": "task", "urgency": "normal", "question": "Post"} | fields)
+
+
+def list_requests(town: Town, at: str = "mia-hq") -> dict[str, dict]:
+    return {row["id"]: row for row in town.json(f"rfi list {WHY}", at=at)["rows"]}
+
+
+def test_task_comes_first_for_its_officer_and_the_rest_of_the_unit_may_do_it(town, monkeypatch):
+    give(question="Sooner", due_at=SOON)
+    task = give(question="Set up a post", officer="Саидов", due_at="2096-01-01 10:00")
+
+    own, colleagues = (first_screen(town, monkeypatch, name) for name in ("Saidov", "Karimov"))
+    assert own.index("[FOR YOU] task: Set up a post") < own.index("Sooner")
+    assert colleagues.index("Sooner") < colleagues.index("[for Саидов] task: Set up a post")
+    assert "due 2096-01-01 10:00" in own
+
+    assert "only mia-hq can report" in town.refused(f"rfi done {task}", "Umarov")
+    town.ok(f"rfi done {task}", "Karimov")
+    assert "already" in town.ok(f"rfi done {task}", "Saidov")
+    assert not list_requests(town)[task]["open"]
+    assert "to mia-hq  done" in town.ok("rfi list")
+
+
+def test_both_sides_see_that_a_task_is_overdue_until_a_later_time_is_named(town, monkeypatch):
+    task = give(due_at=PAST)
+    assert "OVERDUE" in first_screen(town, monkeypatch, "Karimov")
+    assert "not done yet by mia-hq (due 2020-01-01 10:00, OVERDUE" in first_screen(town, monkeypatch, "Tosheva")
+    town.ok(f"rfi delay {task} --until '{SOON}' 'no car'", "Karimov")
+    assert f"not done yet by mia-hq (due {SOON}" in first_screen(town, monkeypatch, "Tosheva")
+
+
+def test_officer_finds_their_task_behind_more_urgent_ones_unless_that_would_tell_of_a_marked_one(town):
+    urgent = give(due_at=SOON)
+    own, marked = give(officer="Saidov"), give(officer="Saidov", handling=MARKED)
+    give(officer="Karimov")
+    session = Officer("Saidov").start_session()
+
+    answer = send(session, WaitingRequest(unit="mia-hq", by=session.officer.public, owed_max=1))
+
+    assert [row["id"] for row in answer["rows"]] == [urgent, own], marked
+    assert answer["unlisted"]["owed_questions"] == 2
+
+
+def test_writer_is_told_whom_the_name_calls(town):
+    def check(name: str) -> str:
+        task = KARIMOV.draft_record("rfi", to=["scc-hq"], urgency="normal", question="Who?", officer=name)
+        return " ".join(KARIMOV.check(task))
+
+    assert check("тошева") == ""
+    assert check("Aliyev").startswith("doubt: No officer of scc-hq answers to «Aliyev»")
+    assert "Aliyev (imt-4)" in check("Aliyev")
+    question = KARIMOV.add("rfi", to=["scc-hq"], urgency="normal", question="Who?", officer="Tosheva")
+    assert "No officer of imt-4" in KARIMOV.check_fix(question, to=["imt-4"])[0]
+    assert "is a question" in town.refused(f"rfi done {question}", "Tosheva")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_sealed_task_is_refused_if_only_a_colleague_of_its_officer_could_read_it(town):
+    line = "add rfi to=imt-4 kind=task urgency=normal question=Post officer={} --to Yusupov --yes"
+    assert "scc Aliyev cannot read it" in town.refused(line.format("Aliyev"), "Karimov")
+    task = town.json(line.format("Yusupov"), "Karimov")["ids"][0]
+    assert "scc Aliyev cannot read it" in town.refused(f"fix {task} officer=Aliyev", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("protection", ["", "handling.tlp=AMBER", "handling.tlp=RED --to Umarov"])
+def test_case_sends_each_unit_its_own_task_and_lists_those_that_are_open(town, monkeypatch, protection):
+    case = town.json(f"add case title=Burgut {protection} --yes", "Karimov")["ids"][0]
+    line = f"rfi task --case {case} --to scc-hq,imt-4 --officer Aliyev --officer Tosheva Zupost --yes"
+    first, second = town.json(line, "Karimov")["ids"]
+    town.carry("mia-hq", "scc-hq")
+    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+
+    news = town.ok("news", "Tosheva", "scc-hq")
+    assert "[FOR YOU]" in news
+    assert "Zupost" in news
+    assert ("Burgut" in news) == ("--to" not in protection)
+    town.ok(f"rfi done {first}", "Tosheva", "scc-hq")
+    town.carry("scc-hq", "mia-hq")
+    open_tasks = town.page(case, "Umarov").partition("Open tasks")[2].partition("Still open")[0]
+    assert (first[:7] in open_tasks, second[:7] in open_tasks, "for Aliyev" in open_tasks) == (False, True, True)
+    monkeypatch.delenv("HAMKOR_WHY")
+    assert ("Zupost" in town.run(f"show {second}", at="scc-hq")[1]) == (not protection)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_program_gives_a_task_from_a_sealed_case_once(town):
+    case = KARIMOV.add("case", ["mia-hq"], title="Burgut")
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    fields = {"to": ["scc-hq"], "officer": "Tosheva", "question": "Zupost"}
+    first, again = (client.task(fields, case=case, once="post") for _attempt in range(2))
+    assert (again.id, again.is_new) == (first.id, False)
+    assert first.id[:7] in town.page(case, "Karimov").partition("Open tasks")[2]
+    with pytest.raises(hamkor.RefusedError, match="one unit"):
+        client.task(fields | {"to": ["scc-hq", "imt-4"]})
