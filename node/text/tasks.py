@@ -1,6 +1,6 @@
 """Words a request that is a task or that names an officer, and its deadline, for every list and screen."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, cast
 
 from ledger.records.field_values import named_officer, request_kind
@@ -41,6 +41,12 @@ def describe_officer(row: "AnyRecordRow") -> str:
 def describe_state(row: "AnyRecordRow", unit: "RfiUnit") -> str:
     """Return a request's state with one unit. A task that has its reply is done."""
     return _("done") if is_task(row) and unit["state"] == "replied" else _(unit["state"])
+
+
+def describe_outstanding(row: "AnyRecordRow", units: Iterable[str]) -> str:
+    """Say that these units have not done a task, or have not answered a question."""
+    text = _("not done yet by {units}") if is_task(row) else _("no answer yet from {units}")
+    return text.format(units=", ".join(units))
 
 
 def describe_deadline(row: "AnyRecordRow", unit: "RfiUnit", now_ms: int) -> str:

@@ -32,7 +32,7 @@ class CaseContents:
     questions: Sequence[RfiRow]
     alerts: Sequence[CaseAlert]  # in force
     alert_gaps: Sequence[str]  # clauses on where no alerts were looked for
-    full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved exhibits, by id
+    full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved or examined exhibits, by id
 
     @property
     def seizures(self) -> list[StateRow]:
@@ -108,5 +108,5 @@ def _load_full_views(
 ) -> dict[str, ShowAnswer]:
     """Only these records' steps belong to the story, so only they are read in full."""
     ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
-    ids += [row["id"] for row in exhibits if row["moves"]]
+    ids += [row["id"] for row in exhibits if row["moves"] or row.get("results")]
     return {id_: view for id_ in ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}

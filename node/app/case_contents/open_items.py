@@ -19,6 +19,7 @@ from node.text.i18n import _
 from node.text.labels import value_text
 from node.text.notices import Notice
 from node.text.record_state import sender_name
+from node.text.tasks import describe_outstanding
 from protocol import list_limits
 
 
@@ -54,7 +55,7 @@ def describe_staying_exhibits(exhibits: Sequence[ExhibitRow]) -> Notice:
 
 def _message_tasks(contents: CaseContents) -> Iterator[CaseTask]:
     for row in filter(units_owing, contents.questions):
-        yield CaseTask(_("no answer yet from {units}").format(units=", ".join(units_owing(row))), row["id"])
+        yield CaseTask(describe_outstanding(row, units_owing(row)), row["id"])
     for alert in contents.alerts:
         yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(alert)), alert["id"])
 

@@ -28,6 +28,7 @@ from node.client import Node
 from node.text.case_handovers import HandoverFact, list_handover_facts
 from node.text.changes import describe_handover_differences
 from node.text.i18n import _
+from node.text.lab_results import describe_use_and_timing, is_timing_doubtful, result_warnings, state_result
 from node.text.labels import describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
@@ -104,6 +105,7 @@ def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:
     for row in contents.exhibits:
         if row["id"] in contents.full_views:
             yield from _handover_events(row, contents.full_views[row["id"]])
+            yield from _result_events(row, contents.full_views[row["id"]])
 
 
 def _file_events(earlier_case: ShowAnswer) -> Iterator[RecordEvent]:
@@ -153,6 +155,15 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         yield RecordEvent(
             record, last["time_ms"], _("handover"), text, details, is_step=True, is_alarm=bool(differences)
         )
+
+
+def _result_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
+    for result in exhibit.get("results") or ():
+        warnings = result_warnings(result)
+        text = "; ".join([state_result(result), describe_use_and_timing(result), *warnings])
+        is_alarm = bool(warnings) or is_timing_doubtful(result)
+        title, details = step_label("result"), describe_exhibit(exhibit)
+        yield RecordEvent(record, result["time_ms"], title, text, details, is_step=True, is_alarm=is_alarm)
 
 
 def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:

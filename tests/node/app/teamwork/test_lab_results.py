@@ -86,6 +86,8 @@ def test_writer_is_warned_of_what_the_list_will_show(town):
     assert "NEVER HELD" not in read_list(town)
     UMAROV.step(exhibit, "result", **RESULT)
     assert "sss-hq HAS NEVER HELD THIS EXHIBIT" in read_list(town)
+    case = KARIMOV.add("case", title="Burgut", links=[{"to": exhibit, "relation": "includes"}])
+    assert "sss-hq HAS NEVER HELD THIS EXHIBIT" in " ".join(town.page(case).split())
 
 
 @pytest.mark.slow
