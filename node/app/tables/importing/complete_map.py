@@ -23,7 +23,7 @@ from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.row_fields import cell_at
-from node.app.tables.rows.row_kinds import SortedRow
+from node.app.tables.rows.row_sorter import SortedRow
 from node.app.tables.table_rows import Table
 from node.text.i18n import _, translate
 from node.text.notices import Notice

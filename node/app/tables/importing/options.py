@@ -6,7 +6,8 @@ from pathlib import Path
 from typing import Literal
 
 from node.app.tables.column_maps import Map
-from node.app.tables.rows.row_kinds import RowKind, SortedRow
+from node.app.tables.rows.row_evidence import RowKind
+from node.app.tables.rows.row_sorter import SortedRow
 from node.text.i18n import _
 from node.text.notices import Notice
 

@@ -21,7 +21,8 @@ from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_fields import cell_at, has_lost_letter
-from node.app.tables.rows.row_kinds import RowKind, SortedRow, TotalDifference
+from node.app.tables.rows.row_evidence import RowKind
+from node.app.tables.rows.row_sorter import SortedRow, TotalDifference
 from node.app.tables.table_rows import Table
 from node.app.tables.workbooks.layout import cell_name
 from node.text.notices import Notice, notice_of

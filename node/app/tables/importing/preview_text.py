@@ -16,7 +16,7 @@ from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.options import RowWithRecord
 from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
-from node.app.tables.rows.row_kinds import RowKind
+from node.app.tables.rows.row_evidence import RowKind
 from node.text.field_lines import lines_of
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _, language, noted
