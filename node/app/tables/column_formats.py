@@ -125,27 +125,29 @@ class Column:
 
         Raises UsageError if a spreadsheet has altered the value beyond recovery.
         """
-        if self.kind == "date":
-            if _PLAIN_DATE.fullmatch(text):
-                return text
-        elif isinstance(text, NumberCell):
-            return str(text)
-        elif (simple := _ONE_READING.fullmatch(text)) and simple[1] in self.ways:
-            return text.replace(",", ".")
+        return self._read_date(text) if self.kind == "date" else self._read_number(text)
+
+    def _read_date(self, text: str) -> str:
+        if _PLAIN_DATE.fullmatch(text):
+            return text
         if _SCIENTIFIC.fullmatch(text):
-            if self.kind == "number" and _SMALL_FLOAT.fullmatch(text):
-                return f"{Decimal(text):f}"
-            raise UsageError(
-                "{text}: the spreadsheet has shortened this number; make the column wider and save the table again",
-                text=text,
-            )
-        if self.kind == "date" and _SERIAL_DATE.fullmatch(text):
+            raise _shortened_number_error(text)
+        if _SERIAL_DATE.fullmatch(text):
             raise UsageError(
                 "{text}: this is a spreadsheet's day number; format the column as a date and save the table again",
                 text=text,
             )
-        if self.kind == "date":
-            return self._start_of_span(self._choose_reading(text, self._date_readings(text)))
+        return self._start_of_span(self._choose_reading(text, self._date_readings(text)))
+
+    def _read_number(self, text: str) -> str:
+        if isinstance(text, NumberCell):
+            return str(text)
+        if (simple := _ONE_READING.fullmatch(text)) and simple[1] in self.ways:
+            return text.replace(",", ".")
+        if _SCIENTIFIC.fullmatch(text):
+            if not _SMALL_FLOAT.fullmatch(text):
+                raise _shortened_number_error(text)
+            return f"{Decimal(text):f}"
         if self.ways == {","} and not (self.said or self.groups_by_points) and _ONE_POINT.fullmatch(text):
             return self._ask_about_point(text)
         readings = {mark: number for mark in sorted(self.ways) if (number := number_in(text, mark)) is not None}
@@ -200,11 +202,17 @@ class Column:
             return {}
         first, _mark, second, year, rest = slashed.groups()
         month_and_day = {"dmy": (second, first), "mdy": (first, second)}
-        return {
-            order: f"{year}-{int(month):02}-{int(day):02}{rest}"
-            for order, (month, day) in month_and_day.items()
-            if order in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31
-        }
+        readings = {}
+        for order, (month, day) in month_and_day.items():
+            if order in self.ways and 1 <= int(month) <= 12 and 1 <= int(day) <= 31:
+                readings[order] = f"{year}-{int(month):02}-{int(day):02}{rest}"
+        return readings
+
+
+def _shortened_number_error(text: str) -> UsageError:
+    return UsageError(
+        "{text}: the spreadsheet has shortened this number; make the column wider and save the table again", text=text
+    )
 
 
 def clock_time(text: str) -> str:

@@ -151,39 +151,55 @@ def no_fields_error(name: str) -> UsageError:
 
 
 def _are_valid_options(options: object) -> bool:
-    return (
-        isinstance(options, dict)
-        and all(name in _OPTIONS and isinstance(setting, _OPTIONS[name]) for name, setting in options.items())
-        and options.get("decimal", ".") in (".", ",")
-        and options.get("dates", "dmy") in ORDERS
-        and all(isinstance(text, str) for text in (*options.get("ignore", ()), *options.get("places", {}).values()))
-        and all(type(line) is int for line in (*options.get("data_lines", ()), *options.get("skip_lines", ())))
-    )
+    if not isinstance(options, dict):
+        return False
+    if not all(name in _OPTIONS and isinstance(setting, _OPTIONS[name]) for name, setting in options.items()):
+        return False
+    if options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
+        return False
+    texts = (*options.get("ignore", ()), *options.get("places", {}).values())
+    lines = (*options.get("data_lines", ()), *options.get("skip_lines", ()))
+    return all(isinstance(text, str) for text in texts) and all(type(line) is int for line in lines)
 
 
 def _parse_source(file: str, name: str, definition: Any) -> FieldSource:
     """Parse the entry for the field `name` in a map's [fields] table. Raises UsageError."""
     definition = definition if isinstance(definition, dict) else {"column": definition}
-    if definition.keys() <= _SOURCE_KEYS and len({"column", "columns", "value"} & set(definition)) == 1:
-        columns = definition.get("columns", [definition["column"]] if "column" in definition else [])
-        texts = [definition.get(key, "") for key in ("value", "default", "split", "grams")]
-        separator, values = definition.get("with", " "), definition.get("values", {})
-        if (
-            isinstance(columns, list)
-            and isinstance(values, dict)
-            and all(isinstance(text, str) for text in (*columns, *texts, separator))
-            and all(column.strip() for column in columns)
-            and (columns or ("value" in definition and not texts[3]))
-            and not any(isinstance(value, dict | list) for value in values.values())
-        ):
-            value_map = {str(cell): str(value) for cell, value in values.items()}
-            constant, default, split, grams = texts
-            return FieldSource(name, tuple(columns), constant, value_map, default, separator, split, grams)
-    raise UsageError(
-        '{file}: {field} must be "COLUMN", a table with column, values and default, or a table with only value',
-        file=file,
-        field=name,
+    if not _is_valid_source(definition):
+        raise UsageError(
+            '{file}: {field} must be "COLUMN", a table with column, values and default, or a table with only value',
+            file=file,
+            field=name,
+        )
+    return FieldSource(
+        name,
+        tuple(_columns_in(definition)),
+        value=definition.get("value", ""),
+        values={str(cell): str(value) for cell, value in definition.get("values", {}).items()},
+        default=definition.get("default", ""),
+        joined=definition.get("with", " "),
+        split=definition.get("split", ""),
+        grams=definition.get("grams", ""),
     )
+
+
+def _is_valid_source(definition: dict[str, Any]) -> bool:
+    """Return whether an entry has either columns or one value for all rows, and only known keys of the right types."""
+    if not definition.keys() <= _SOURCE_KEYS or len({"column", "columns", "value"} & definition.keys()) != 1:
+        return False
+    columns, values = _columns_in(definition), definition.get("values", {})
+    if not isinstance(columns, list) or not all(isinstance(column, str) and column.strip() for column in columns):
+        return False
+    if not isinstance(values, dict) or any(isinstance(value, dict | list) for value in values.values()):
+        return False
+    if not all(isinstance(definition.get(key, ""), str) for key in ("value", "default", "split", "grams", "with")):
+        return False
+    return bool(columns) or ("value" in definition and not definition.get("grams"))
+
+
+def _columns_in(definition: dict[str, Any]) -> Any:
+    """Return the columns that an entry names. They are a list of texts only if the entry is valid."""
+    return [definition["column"]] if "column" in definition else definition.get("columns", [])
 
 
 def written_map(found: Map) -> str:

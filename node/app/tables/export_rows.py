@@ -115,9 +115,9 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
 def _without_stale_masses(fields: Fields) -> Fields:
     """Return a record's fields without a mass that a correction by an earlier release left beside another unit."""
     items = fields.get("items")
-    stale = (
-        [drug for drug in items if isinstance(drug, dict) and has_stale_mass(drug)] if isinstance(items, list) else []
-    )
+    if not isinstance(items, list):
+        return fields
+    stale = [drug for drug in items if isinstance(drug, dict) and has_stale_mass(drug)]
     if not stale:
         return fields
     return fields | {"items": [without_calculated_mass(drug) if drug in stale else drug for drug in fields["items"]]}

@@ -46,7 +46,7 @@ from node.app.tables.importing.map_choice import (
 )
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.plan import ImportPlan, RowSource
-from node.app.tables.importing.preview import ImportPreview
+from node.app.tables.importing.preview import ImportPreview, UnreadColumn
 from node.app.tables.importing.preview_text import guess_notice, set_aside_notice
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.signing import retract_records
@@ -254,12 +254,7 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
     table, plan, preview = _preview_and_ask(session, table, choice, options)
     if not options.dry_run and (error := wide_change_error(plan)):  # before a confirmation that would be in vain
         raise error
-    kept = (
-        source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
-    )
-    is_changed = replace(table.map, sources=tuple(kept)) != choice.map  # the unit is asked for each time
-    needs_a_look = is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences
-    is_confirmed = choice.is_confirmed and not (is_asking and needs_a_look)
+    is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, preview))
     while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):
         if (changed_map := ask_for_change(table)) is None:
             return ImportResult(declined_map=table.map)
@@ -267,10 +262,29 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
         plan, preview = _show_plan(session, table, (), options, may_ask=True)
     are_reasons_shown = is_asking and not (is_confirmed or options.dry_run)
     result = sign_plan(session, plan, preview, are_reasons_shown=are_reasons_shown)
-    if not options.dry_run and not choice.is_users_map and (result.counts.refused or not is_confirmed):
-        was_asked = is_asking or (choice.is_remembered and not choice.guesses)
-        remember_map(session, choice.header, table, was_asked=was_asked, has_refused_rows=bool(result.counts.refused))
+    has_refused_rows = bool(result.counts.refused)
+    if not options.dry_run and (has_refused_rows or not is_confirmed):
+        _remember_proposed_map(session, table, choice, is_asking=is_asking, has_refused_rows=has_refused_rows)
     return replace(result, warnings=(*map(guess_notice, preview.guesses), *result.warnings))
+
+
+def _needs_another_look(table: Table, choice: MapChoice, preview: ImportPreview) -> bool:
+    """Return whether a person should confirm a map again: answers have changed it, or the table has a surprise."""
+    # The unit is asked for each time, so that answer is no change.
+    kept = (
+        source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
+    )
+    is_changed = replace(table.map, sources=tuple(kept)) != choice.map
+    return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences)
+
+
+def _remember_proposed_map(
+    session: Session, table: Table, choice: MapChoice, *, is_asking: bool, has_refused_rows: bool
+) -> None:
+    """Keep the map for the next table with this header, unless it is the person's own."""
+    if not choice.is_users_map:
+        was_asked = is_asking or (choice.is_remembered and not choice.guesses)
+        remember_map(session, choice.header, table, was_asked=was_asked, has_refused_rows=has_refused_rows)
 
 
 def _preview_and_ask(
@@ -312,12 +326,7 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
     if not can_ask():
         hint = translatable("add --yes, or give your own column map with --map")
         raise UsageError("cannot ask for confirmation without a terminal", hint=hint)
-    unread = [
-        f"{column.name} ({column.example[:_EXAMPLE_CHARS]})"
-        for column in preview.unread
-        if column.name and column.example and not column.is_hidden
-        if column.position != "#1" or column.example not in ("1", "1.")  # row numbers
-    ]
+    unread = [f"{column.name} ({column.example[:_EXAMPLE_CHARS]})" for column in preview.unread if _may_matter(column)]
     if unread:
         text = _("NOT READ: {columns}. To import one of these columns, answer no.")
         notify(Notice(text.format(columns=", ".join(unread))))
@@ -325,3 +334,9 @@ def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -
     session.memory.readers_shown = Protector(session).describe_readers(preview.type, protection)
     notify(Notice(session.memory.readers_shown))
     return agreed(_("Is this right?"))
+
+
+def _may_matter(column: UnreadColumn) -> bool:
+    """Return whether a person may miss a column that is not read."""
+    has_row_numbers = column.position == "#1" and column.example in ("1", "1.")
+    return bool(column.name and column.example) and not (column.is_hidden or has_row_numbers)

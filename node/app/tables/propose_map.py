@@ -196,13 +196,13 @@ class _Proposer:
         if field in ("seized_at", SUBSTANCE):  # «Дата изъятия» beats «Дата»
             exact = [index for index in exact if matches[index].is_specific] or exact
         best = self._names[exact[0]]
-        return [
-            index
-            for index in exact
-            if index == exact[0]
-            or normalize(self._names[index]) == normalize(best)
-            or (field in _CRITICAL_FIELDS and not is_same_mass_in_other_unit(best, self._names[index]))
-        ]
+
+        def is_as_good(name: str) -> bool:
+            if normalize(name) == normalize(best):
+                return True
+            return field in _CRITICAL_FIELDS and not is_same_mass_in_other_unit(best, name)
+
+        return [index for index in exact if is_as_good(self._names[index])]
 
     # -- several columns for a field --------------------------------------------------------------
 
@@ -242,42 +242,58 @@ class _Proposer:
 
     def _take_drug_columns(self) -> None:
         """Make an item of each column that is named after a drug, if no column names the drugs."""
-        drugs = {index: named for index, name in enumerate(self._names) if name and (named := drug_named(name))}
+        drugs: dict[int, tuple[str, str]] = {}  # column -> its drug and its unit
+        for index, name in enumerate(self._names):
+            if name and (drug_and_unit := drug_named(name)):
+                drugs[index] = drug_and_unit
         has_date = "seized_at" in self._sources or "seized_at" in self._candidates
         if self._exact(SUBSTANCE) or not has_date or all(drug == "other" for drug, _unit in drugs.values()):
             return
-        unlisted = {
-            index: (name, unit)
-            for index, (name, unit) in enumerate(split_unit(name.rpartition(" / ")[2]) for name in self._names)
-            if unit and index not in drugs and own_code(name) and not is_total_label(name)
-        }
-        unlisted = {index: drug for index, drug in unlisted.items() if not match_name("seizure", self._names[index])}
+        unlisted = self._find_unlisted_drugs(drugs)
         columns = {drug: index for index, drug in reversed(drugs.items())}
         number = 0
         for index, (drug, unit) in sorted((drugs | unlisted).items())[:_ITEMS_MAX]:
             if unit == "g" and (drug, "kg") in columns:
                 continue  # it is read with the kilograms
             item, grams = f"items[{number}]", columns.get((drug, "g")) if unit == "kg" else None
-            self._sources[f"{item}.substance"] = FieldSource(f"{item}.substance", value=drug)
-            self._sources[f"{item}.amount"] = FieldSource(
-                f"{item}.amount", (self._column(index),), grams="" if grams is None else self._column(grams)
-            )
-            self._sources |= {f"{item}.unit": FieldSource(f"{item}.unit", value=unit)} if unit else {}
-            self._sources[f"{item}.form"] = FieldSource(f"{item}.form", value="unspecified")
-            self.used.update((index,) if grams is None else (index, grams))
+            self._take_item(item, drug, unit, index, grams)
             if index in unlisted or judge_drug_column(self._names[index]) == "ask":
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
             number += 1
         for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
             self._candidates.pop(field, None)
 
+    def _find_unlisted_drugs(self, drug_columns: Collection[int]) -> dict[int, tuple[str, str]]:
+        """Return the name and unit of each other column that may be a drug's: it has a unit, and fits no field."""
+        unlisted = {}
+        for index, header in enumerate(self._names):
+            name, unit = split_unit(header.rpartition(" / ")[2])
+            if not unit or index in drug_columns:
+                continue
+            if own_code(name) and not is_total_label(name) and not match_name("seizure", header):
+                unlisted[index] = name, unit
+        return unlisted
+
+    def _take_item(self, item: str, drug: str, unit: str, index: int, grams_index: int | None) -> None:
+        """Read an item such as "items[2]" from the column of one drug, and from its column of grams if it has two."""
+        grams = "" if grams_index is None else self._column(grams_index)
+        self._sources[f"{item}.substance"] = FieldSource(f"{item}.substance", value=drug)
+        self._sources[f"{item}.amount"] = FieldSource(f"{item}.amount", (self._column(index),), grams=grams)
+        if unit:
+            self._sources[f"{item}.unit"] = FieldSource(f"{item}.unit", value=unit)
+        self._sources[f"{item}.form"] = FieldSource(f"{item}.form", value="unspecified")
+        self.used.update((index,) if grams_index is None else (index, grams_index))
+
     def _add_amount_candidates(self) -> None:
         """Let a column that is just called "kg" be the amount, and one that ends in a unit of mass perhaps."""
-        has_exact = bool(self._exact(AMOUNT))
+        if AMOUNT in self._sources or self._exact(AMOUNT):
+            return
         used_columns = {index for matches in self._candidates.values() for index in matches} | self.used
-        for index, name in enumerate(self._names) if AMOUNT not in self._sources and not has_exact else ():
+        for index, name in enumerate(self._names):
+            if not name or index in used_columns:
+                continue
             bare_name, unit = split_unit(name)
-            if name and index not in used_columns and (unit in GRAMS or unit_named(name) or (unit and not bare_name)):
+            if unit in GRAMS or unit_named(name) or (unit and not bare_name):
                 rest = "" if unit_named(name) else " ".join(list_words(bare_name))
                 self._candidates.setdefault(AMOUNT, {})[index] = NameMatch(AMOUNT, len(self._names), rest)
 
@@ -298,8 +314,12 @@ class _Proposer:
         places = [place for index in place_columns for place in self._samples.get(index, ())]
         if len(places) < _FOREIGN_PLACES_MIN or fits(REGION, places):
             self.options["unknown_regions"] = True
+        self._take_country()
+
+    def _take_country(self) -> None:
+        """Note the column that says in which country the drugs were seized, if there is one."""
         country = self._parts.get("country")
-        if country is None and "departure_country" in sources:  # beside that, "country" is where it was seized
+        if country is None and "departure_country" in self._sources:  # beside that, "country" is where it was seized
             country = next((i for i, name in enumerate(self._names) if normalize(name) in ("country", "strana")), None)
         if country is not None:
             self.options["country"] = self._column(country)

@@ -20,8 +20,8 @@ from node.app.tables.rows.header_columns import HeaderColumns, missing_columns_e
 from node.app.tables.rows.header_finder import matching_columns
 from node.app.tables.rows.row_fields import FieldPlan, cell_at, read_fields, see_time
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
-from node.app.tables.rows.row_sorter import RowSorter
 from node.app.tables.rows.row_regions import RegionFinder
+from node.app.tables.rows.row_sorter import RowSorter
 from node.app.tables.rows.row_units import UnitChecker, doubt_pieces, with_format_words
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
 from node.app.tables.rows.stamps import Stamp, find_stamps, stamped_mark

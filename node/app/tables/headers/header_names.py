@@ -312,7 +312,7 @@ def joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
     parts = [below for above, below in pairs if below not in ("", above)]
     if any(map(str.isdigit, "".join(parts))):
         return []
-    recognised = [part for part in parts if unit_named(part) or is_column_name(part) or drug_named(part)]
+    recognised = [part for part in parts if _may_be_in_header(part)]
     has_merged_cells = any(below and not above for above, below in pairs) and len(recognised) > 1
     if not (has_merged_cells or (parts and all(map(unit_named, parts)))):
         return []
@@ -322,3 +322,7 @@ def joined_names(upper: Sequence[str], lower: Sequence[str]) -> list[str]:
         joint = ", " if unit_named(below) else " / "
         names.append(group + joint + below if group not in ("", below) else below or above)
     return names
+
+
+def _may_be_in_header(text: str) -> bool:
+    return bool(unit_named(text) or is_column_name(text) or drug_named(text))

@@ -60,9 +60,13 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
     for name in changed_names(row, facts):
         merge, said, current = ThreeWayMerge(overrides=is_edit), row.fields.get(name), facts.values.get(name)
         value = merge.apply(name, facts.imported.get(name), said, current)
-        if (merge.has_clash and not is_edit) or name in facts.target.conflicting or (name == ITEMS and not value):
+        would_remove_all_items = name == ITEMS and not value
+        if name in facts.target.conflicting or would_remove_all_items:
             disputed.append(name)
-        if name not in facts.target.conflicting and (value == said or value != current) and (value or name != ITEMS):
+            continue
+        if merge.has_clash and not is_edit:
+            disputed.append(name)
+        if value == said or value != current:
             changes[name] = value
     names = tuple(changes)
     others = {name + AS_WRITTEN: _words_for(name, changes[name], facts.values, row.fields) for name in names}
@@ -130,16 +134,21 @@ def _words_for(name: str, value: Value, record: Mapping[str, Any], row: Mapping[
     if value == row.get(name) or name != ITEMS:
         return row.get(name + AS_WRITTEN)
     sides = [pair for side in (record, row) for pair in zip(side[ITEMS], side.get(ITEM_WORDS, ()), strict=False)]
-    words: list[Value] = [
-        {
-            part: word
-            for old, old_words in sides
-            for part, word in old_words.items()
-            if old == item or (part in old and all(old[key] == item.get(key) for key in ("substance", part)))
-        }
-        for item in cast("list[dict[str, Value]]", value)
-    ]
+    words: list[Value] = [_words_for_item(item, sides) for item in cast("list[dict[str, Value]]", value)]
     return words if any(words) else None
+
+
+def _words_for_item(item: Mapping[str, Value], sides: Iterable[tuple[Any, Any]]) -> dict[str, Value]:
+    """Return the words for each part of a merged item. `sides` has the items before the merge, each with its words."""
+    words: dict[str, Value] = {}
+    for old, old_words in sides:
+        words |= {part: word for part, word in old_words.items() if _has_part_of(item, old, part)}
+    return words
+
+
+def _has_part_of(item: Mapping[str, Value], old: Mapping[str, Value], part: str) -> bool:
+    """Return whether a merged item is the old one, or is the same drug and has kept this part of it."""
+    return old == item or (part in old and all(old[key] == item.get(key) for key in ("substance", part)))
 
 
 def operation_draft(target: Target, step: str, fields: Mapping[str, Value], slots: Sequence[str]) -> Draft:
@@ -167,33 +176,49 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
     fields = dict(row.fields)
     for name in facts.imported.keys() - heads:
         fields[name] = facts.imported[name]
-    if "narrative" not in heads:  # it may also have values of other columns that were not understood
-        lines = [line for line in str(fields.pop("narrative", "")).split("\n") if not is_kept_line(line)]
-        lines += filter(is_kept_line, str(row.fields.get("narrative", "")).split("\n"))
-        fields |= {"narrative": text} if (text := "\n".join(lines).strip()) else {}
-    drugs, old_drugs = with_qualifiers(fields).get("items"), with_qualifiers(facts.imported).get("items")
-    if isinstance(drugs, list) and isinstance(old_drugs, list):
-        parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")}
-        parts |= {"mass_g", "mass_from", QUALIFIERS}
-        drug_columns = {
-            known_substance(source.value) or own_code(source.value)
-            for source in sources
-            if source.field.endswith(".substance") and source.value
-        }
-        new_drugs = [drug for drug in drugs if isinstance(drug, dict)]
-        items: list[Value] = []
-        for old in (drug for drug in old_drugs if isinstance(drug, dict)):
-            new = next((drug for drug in new_drugs if drug["substance"] == old["substance"]), None)
-            if new is not None:
-                new_drugs.remove(new)
-                items.append(new | {part: value for part, value in old.items() if part not in parts})
-            elif drug_columns and old["substance"] not in drug_columns:
-                items.append(old)
-        if any(drug not in drugs for drug in items):
-            fields["items"] = [*items, *new_drugs]
-            fields.pop("items" + AS_WRITTEN, None)  # the words are by position, which may have changed
-            store_qualifiers(fields)
+    if "narrative" not in heads:
+        _renew_kept_lines(fields, str(row.fields.get("narrative", "")))
+    _keep_unread_items(fields, facts.imported, sources, given)
     return row._replace(fields=fields)
+
+
+def _renew_kept_lines(fields: dict[str, Value], row_narrative: str) -> None:
+    """Replace the lines of the narrative that keep values which were not understood by those that the row has now."""
+    lines = [line for line in str(fields.pop("narrative", "")).split("\n") if not is_kept_line(line)]
+    lines += filter(is_kept_line, row_narrative.split("\n"))
+    if text := "\n".join(lines).strip():
+        fields["narrative"] = text
+
+
+def _keep_unread_items(
+    fields: dict[str, Value], imported: Mapping[str, Value], sources: Sequence[FieldSource], given: set[str]
+) -> None:
+    """Put back the imported drugs, and parts of drugs, that have no column now. The fields in `given` have one."""
+    drugs, old_drugs = with_qualifiers(fields).get("items"), with_qualifiers(imported).get("items")
+    if not (isinstance(drugs, list) and isinstance(old_drugs, list)):
+        return
+    read_parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")}
+    read_parts |= {"mass_g", "mass_from", QUALIFIERS}
+    drugs_with_columns = _drugs_with_own_columns(sources)
+    new_drugs = [drug for drug in drugs if isinstance(drug, dict)]
+    items: list[Value] = []
+    for old in (drug for drug in old_drugs if isinstance(drug, dict)):
+        new = next((drug for drug in new_drugs if drug["substance"] == old["substance"]), None)
+        if new is not None:
+            new_drugs.remove(new)
+            items.append(new | {part: value for part, value in old.items() if part not in read_parts})
+        elif drugs_with_columns and old["substance"] not in drugs_with_columns:
+            items.append(old)
+    if any(drug not in drugs for drug in items):
+        fields["items"] = [*items, *new_drugs]
+        fields.pop("items" + AS_WRITTEN, None)  # the words are by position, which may have changed
+        store_qualifiers(fields)
+
+
+def _drugs_with_own_columns(sources: Sequence[FieldSource]) -> set[str | None]:
+    """Return the codes of the drugs after which a table names columns, as in «Героин, г»."""
+    names = (source.value for source in sources if source.field.endswith(".substance") and source.value)
+    return {known_substance(name) or own_code(name) for name in names}
 
 
 def may_adopt(row: CheckedRow, facts: RecordFacts) -> bool:

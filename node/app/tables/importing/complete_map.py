@@ -4,7 +4,7 @@ Each answer becomes part of the map. Those about units and single rows hold for 
 """
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -78,11 +78,13 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
     column_map = table.map
     amount_index = table.place_of(AMOUNT)
     amount_name = "" if amount_index is None else table.names[amount_index]
+
+    def needs_decision(index: int) -> bool:
+        name = table.names[index].strip()
+        return not name or bool(amount_name and is_same_mass_in_other_unit(amount_name, name))
+
     indexes = [
-        index
-        for index in table.unread()
-        if not (name := table.names[index].strip()) or (amount_name and is_same_mass_in_other_unit(amount_name, name))
-        if index not in table.layout.hidden_columns and index in table.first_values
+        index for index in _visible_unread_columns(table) if needs_decision(index) and index in table.first_values
     ]
     numbers = _first_numbers(table, indexes)
     for index in indexes:
@@ -93,6 +95,10 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
         else:
             notify(Notice(_("column {column} has no name, and is left out").format(column=f"#{index + 1}")))
     return column_map
+
+
+def _visible_unread_columns(table: Table) -> list[int]:
+    return [index for index in table.unread() if index not in table.layout.hidden_columns]
 
 
 def mark_of_all_rows(table: Table) -> str:
@@ -199,21 +205,14 @@ def _add_agencies(session: Session, table: Table) -> Map:
     If nobody can be asked about a name, the column stays unread, and a notice says so.
     """
     old_source = next((source for source in table.map.sources if source.field == "counting_agency"), None)
-    unread = [index for index in table.unread() if index not in table.layout.hidden_columns]
-    candidates = [index for index in unread if normalize(table.names[index]) in _AGENCY_HEADERS]
-    index = table.place_of("counting_agency") if old_source else next(iter(candidates), None)
+    candidates = (index for index in _visible_unread_columns(table) if normalize(table.names[index]) in _AGENCY_HEADERS)
+    index = table.place_of("counting_agency") if old_source else next(candidates, None)
     if table.type != "seizure" or index is None:
         return table.map
     source = old_source or FieldSource("counting_agency", (table.names[index].strip(),))
     with session.node() as node:
         titles = agency_titles(node)
-    names = [name for name in dict.fromkeys(table.column(index)) if not is_empty(name) and name not in source.values]
-    agencies, unknown = dict[str, str](), list[str]()
-    for name in names:
-        if len(unknown) <= _AGENCIES_ASKED_MAX and len(codes := find_agencies(name, titles)) == 1:
-            agencies[name] = codes[0]
-        else:
-            unknown.append(name)
+    agencies, unknown = _match_agencies(table.column(index), source, titles)
     if unknown and (not titles or not can_ask() or len(unknown) > _AGENCIES_ASKED_MAX):
         if old_source is None:
             warning = _("column {column} is left out: all rows are counted for {agency}")
@@ -224,6 +223,21 @@ def _add_agencies(session: Session, table: Table) -> Map:
         agencies[name] = list(titles)[choose(_("{name}: which agency?").format(name=name), options)]
     others = [other for other in table.map.sources if other is not old_source]
     return replace(table.map, sources=(*others, replace(source, values={**source.values, **agencies})))
+
+
+def _match_agencies(
+    cells: Iterable[str], source: FieldSource, titles: Mapping[str, str]
+) -> tuple[dict[str, str], list[str]]:
+    """Return the agency for each name that fits just one, and the other names. Those that `source` has are skipped."""
+    agencies, unknown = dict[str, str](), list[str]()
+    for name in dict.fromkeys(cells):
+        if is_empty(name) or name in source.values:
+            continue
+        if len(unknown) <= _AGENCIES_ASKED_MAX and len(codes := find_agencies(name, titles)) == 1:
+            agencies[name] = codes[0]
+        else:
+            unknown.append(name)
+    return agencies, unknown
 
 
 def ask_about_places(column_map: Map, unclear: Mapping[str, Sequence[str]]) -> Map:

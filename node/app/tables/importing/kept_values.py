@@ -1,7 +1,7 @@
 """Keeps an optional description that is not understood in a record's notes, so that its row need not be refused."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any, Final
 
@@ -30,20 +30,39 @@ def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tup
     if "narrative" not in schema["properties"] or not isinstance(fields.get("narrative", ""), str):
         return fields, []
     own_names = {*schema["properties"], *([UNPAIRED_BIRTHS] if "suspects" in schema["properties"] else ())}
-    for name in [name for name in _DESCRIPTIONS if name in fields and name in own_names]:
-        is_list = isinstance(fields[name], list)
-        values = fields.pop(name) if is_list else [fields.pop(name)]
-        unclear = [value for value in values if not is_understood(name, [value] if is_list else value)]
-        kept += [f"{name}: {value}" for value in unclear]
-        if clear := [value for value in values if value not in unclear]:
-            fields[name] = clear if is_list else clear[0]
-        elif name == "date_of_birth" and (birth := _BIRTH_AND_PLACE.fullmatch("".join(map(str, values)))):
-            fields |= {name: birth[1]} if is_understood(name, birth[1]) and _is_birthplace(birth[2]) else {}
-    for index, item in enumerate(items if isinstance(items := fields.get("items"), list) else ()):
-        if isinstance(item, dict) and "form" in item and not is_understood("items", [{"form": item["form"]}]):
-            kept.append(f"form: {item['form']}")
-            fields["items"] = [*fields["items"][:index], item | {"form": "unspecified"}, *fields["items"][index + 1 :]]
+    for name in _DESCRIPTIONS:
+        if name in fields and name in own_names:
+            kept += _take_unclear_values(fields, name, is_understood)
+    kept += _take_unclear_forms(fields, is_understood)
     return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept]).strip()}, kept
+
+
+def _take_unclear_values(fields: dict[str, Any], name: str, is_understood: Callable[[str, Any], bool]) -> list[str]:
+    """Remove the values of a field that are not understood, and return a line for each."""
+    is_list = isinstance(fields[name], list)
+    values = fields.pop(name) if is_list else [fields.pop(name)]
+    unclear = [value for value in values if not is_understood(name, [value] if is_list else value)]
+    if clear := [value for value in values if value not in unclear]:
+        fields[name] = clear if is_list else clear[0]
+    elif name == "date_of_birth" and (birth := _BIRTH_AND_PLACE.fullmatch("".join(map(str, values)))):
+        date, place = birth.groups()
+        if is_understood(name, date) and _is_birthplace(place):
+            fields[name] = date
+    return [f"{name}: {value}" for value in unclear]
+
+
+def _take_unclear_forms(fields: dict[str, Any], is_understood: Callable[[str, Any], bool]) -> list[str]:
+    """Make each form of a drug that is not understood "unspecified", and return a line for each."""
+    items = fields.get("items")
+    if not isinstance(items, list):
+        return []
+    lines = []
+    items = fields["items"] = list(items)  # the row's own list stays as it is
+    for index, item in enumerate(items):
+        if isinstance(item, dict) and "form" in item and not is_understood("items", [{"form": item["form"]}]):
+            lines.append(f"form: {item['form']}")
+            items[index] = item | {"form": "unspecified"}
+    return lines
 
 
 def _is_understood(type_name: str, now_ms: int, name: str, value: Any) -> bool:

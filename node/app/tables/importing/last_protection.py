@@ -108,12 +108,10 @@ def _find_latest_records(session: Session, plan: ImportPlan, *, reads_marked: bo
         answer = send(search.node, request)
         if reads_marked and answer["marked_left_out"]:
             answer = send(search.node, request.with_purpose(to_write(session)))
-    records = [
-        match
-        for match in answer["hits"]
-        if match["kind"] == "record" and match["author"]["agency"] == agency
-        if match["fields"].get("import_source") == source
-    ]
+    own_records = (
+        match for match in answer["hits"] if match["kind"] == "record" and match["author"]["agency"] == agency
+    )
+    records = [record for record in own_records if record["fields"].get("import_source") == source]
     return sorted(records, key=lambda record: -record["time_ms"])
 
 

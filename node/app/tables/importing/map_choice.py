@@ -184,7 +184,11 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
     """Ask about each guess, with no default, and return the table with the map that follows from the answers."""
     header, left_out = Row(table.header, table.names), table.map.ignored(table.names)
     column_map, samples, accepted = table.map, None, set[str]()
-    while guess := next((guess for guess in guesses if guess.columns[1:] or guess.columns[0] not in accepted), None):
+
+    def is_open(guess: Guess) -> bool:
+        return len(guess.columns) > 1 or guess.columns[0] not in accepted
+
+    while guess := next(filter(is_open, guesses), None):
         if len(guess.columns) > 1:
             question = _("Which column is the field «{field}»?").format(field=field_label(guess.field))
             options = Unranked([*guess.columns, _("none of these")])
@@ -203,11 +207,14 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
 
 def ask_about_vague_columns(table: Table) -> Table:
     """Ask whether unread columns such as "Car" and "Name" hold a seizure's plates and suspects. There is no default."""
+    if table.type != "seizure":
+        return table
+    visible = [index for index in table.unread() if index not in table.layout.hidden_columns]
     candidates = [
         (field, index)
-        for field, names in (_VAGUE_NAMES.items() if table.type == "seizure" else ())
-        for index in table.unread()
-        if index not in table.layout.hidden_columns and normalize(table.names[index]) in map(normalize, names)
+        for field, names in _VAGUE_NAMES.items()
+        for index in visible
+        if normalize(table.names[index]) in map(normalize, names)
     ]
     samples = sample_columns(table.sheet.rows(), Row(table.header, table.names)) if candidates else {}
     for field, index in candidates:

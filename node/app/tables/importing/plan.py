@@ -144,10 +144,7 @@ class ImportPlan:
             with session.node() as node:
                 self._keep_keys(node, table.sorter.left_out_keys if table and options.source else ())
                 self._look_for_vanished_rows(node)
-        self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest)) if self._alike else 0
-        if table and table.type == "seizure" and len(self._new) and is_unodc_table(table.names):
-            with session.node() as node:
-                self.on_record = count_known_seizures(node, table.names, (new.row for new in self.new_rows()))
+        self._count_duplicates()
 
     @property
     def has_questions(self) -> bool:
@@ -237,15 +234,18 @@ class ImportPlan:
             if checked is None:
                 self._counts["hidden"] += 1
             elif isinstance(checked, Notice):
-                if not (row.key or row.record) and any(earlier.status in STANDING for earlier in findings.own):
-                    self._counts["known"] += (
-                        1  # these very cells were imported after a question, or after they were fixed
-                    )
-                    continue
-                self.has_unidentified_rows |= not row.key
-                self._refuse(row, checked)
+                self._place_invalid(row, checked, findings)
             elif not self._place_by_record(node, row, checked, findings, is_back=is_back):
                 self._place_as_new(node, row, checked, findings)
+
+    def _place_invalid(self, row: ImportedRow, reason: Notice, findings: RowFindings) -> None:
+        """Refuse a row that gives no record, unless these very cells were imported after a question or a fix."""
+        is_identified_by_cells = not (row.key or row.record)
+        if is_identified_by_cells and any(earlier.status in STANDING for earlier in findings.own):
+            self._counts["known"] += 1
+        else:
+            self.has_unidentified_rows |= not row.key
+            self._refuse(row, reason)
 
     def _refuse(self, row: ImportedRow, reason: Notice) -> None:
         self._counts["refused"] += 1
@@ -378,6 +378,15 @@ class ImportPlan:
         for note in notes_for(row, record, is_sealed=is_sealed or record in self.reader.sealed, second_id=second_id):
             self.new_notes.append(note)
 
+    def _count_duplicates(self) -> None:
+        """Count the new rows that seem to be on record already: from another file, or as a seizure of a UNODC table."""
+        if self._alike:
+            self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest))
+        table = self.table
+        if table and table.type == "seizure" and len(self._new) and is_unodc_table(table.names):
+            with self._session.node() as node:
+                self.on_record = count_known_seizures(node, table.names, (new.row for new in self.new_rows()))
+
     # -- rows that the origin no longer has -------------------------------------------------------
 
     def _keep_keys(self, node: Node, keys: Iterable[str]) -> None:
@@ -409,25 +418,8 @@ class ImportPlan:
 
     def _match_new_rows(self, node: Node, vanished: dict[bytes, None], earlier_count: int) -> None:
         """Remove from `vanished` the records that new rows stand for, unless the file was replaced by another table."""
-        moved: list[tuple[CheckedRow, bytes]] = []
-        candidates = {digest: [*filter(vanished.__contains__, records)] for digest, records in self._alike.items()}
-        if self._alike:
-            moved += [(new.row, twins.pop()) for new in self._new if (twins := candidates.get(new.row.digest))]
-        moved_lines, rest = {row.line for row, _record in moved}, vanished.keys() - {record for _row, record in moved}
-        changed = []
-        if 0 < len(rest) <= _LOOKALIKES_MAX and len(moved) < len(self._new):
-            all_facts = (self.reader.facts(node, record) for record in vanished if record in rest)
-            lookalikes = Lookalikes(filter(None, all_facts))
-            rows = (new.row for new in self._new if new.row.line not in moved_lines)
-            changed = [
-                (with_unread_values(row, facts, self._sources), facts)
-                for row in rows
-                if (facts := lookalikes.take(row))
-            ]
-        # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.
-        changed_max = max(_FEW_CHANGED_ROWS, (earlier_count - len(rest)) // _UNCHANGED_ROWS_PER_CHANGED)
-        if 2 * (len(rest) - len(changed)) > earlier_count or len(changed) > changed_max:
-            changed = []
+        moved = self._find_moved_rows(vanished)
+        changed = self._find_changed_rows(node, vanished, moved, earlier_count)
         for row, facts in changed:
             if self._agrees(row, facts):
                 moved.append((row, facts.record))
@@ -444,9 +436,37 @@ class ImportPlan:
             self._not_new.add(row.line)
             del vanished[record]
 
+    def _find_moved_rows(self, vanished: dict[bytes, None]) -> list[tuple[CheckedRow, bytes]]:
+        """Return the new rows that say the same as a vanished record, each with that record."""
+        if not self._alike:
+            return []
+        candidates = {digest: [*filter(vanished.__contains__, records)] for digest, records in self._alike.items()}
+        return [(new.row, twins.pop()) for new in self._new if (twins := candidates.get(new.row.digest))]
+
+    def _find_changed_rows(
+        self, node: Node, vanished: dict[bytes, None], moved: Sequence[tuple[CheckedRow, bytes]], earlier_count: int
+    ) -> list[tuple[CheckedRow, RecordFacts]]:
+        """Return the other new rows that look like a vanished record, each with that record, if they are few."""
+        moved_lines = {row.line for row, _record in moved}
+        unmatched = vanished.keys() - {record for _row, record in moved}
+        if not 0 < len(unmatched) <= _LOOKALIKES_MAX or len(moved) >= len(self._new):
+            return []
+        all_facts = (self.reader.facts(node, record) for record in vanished if record in unmatched)
+        lookalikes = Lookalikes(filter(None, all_facts))
+        rows = (new.row for new in self._new if new.row.line not in moved_lines)
+        changed = [
+            (with_unread_values(row, facts, self._sources), facts) for row in rows if (facts := lookalikes.take(row))
+        ]
+        # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.
+        is_another_table = 2 * (len(unmatched) - len(changed)) > earlier_count
+        changed_max = max(_FEW_CHANGED_ROWS, (earlier_count - len(unmatched)) // _UNCHANGED_ROWS_PER_CHANGED)
+        return [] if is_another_table or len(changed) > changed_max else changed
+
 
 def _has_bare_amount(items: Value) -> bool:
-    drugs = [drug for drug in items if isinstance(drug, dict) and "unit" not in drug] if isinstance(items, list) else []
+    if not isinstance(items, list):
+        return False
+    drugs = [drug for drug in items if isinstance(drug, dict) and "unit" not in drug]
     return any("amount" in drug and not any(map(str.isalpha, str(drug["amount"]))) for drug in drugs)
 
 

@@ -20,8 +20,8 @@ from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.propose_map import Guess
-from node.app.tables.rows.row_fields import cell_at, has_lost_letter
 from node.app.tables.rows.row_evidence import RowKind
+from node.app.tables.rows.row_fields import cell_at, has_lost_letter
 from node.app.tables.rows.row_sorter import SortedRow, TotalDifference
 from node.app.tables.table_rows import Table
 from node.app.tables.workbooks.layout import cell_name
@@ -151,6 +151,9 @@ class PreviewBuilder:
     def build(self, plan: ImportPlan) -> ImportPreview:
         sums, unknown_regions = _sum_new_rows(plan)
         table = plan.table
+        has_questions = plan.has_questions or bool(table and can_ask() and _is_open(table, plan))
+        cannot_retract = plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows
+        stopping_error = wide_change_error(plan) if plan.options.dry_run else None
         preview = ImportPreview(
             file_name=plan.file_name,
             type=plan.options.type or "",
@@ -160,15 +163,15 @@ class PreviewBuilder:
             problems=tuple(plan.problems),
             set_aside=plan.rows_set_aside(),
             disputes=tuple(plan.disputes),
-            has_questions=plan.has_questions or bool(table and can_ask() and _is_open(table, plan)),
+            has_questions=has_questions,
             vanished=len(plan.gone),
             repeated=plan.repeated,
-            cannot_retract=plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows,
+            cannot_retract=cannot_retract,
             is_node_outdated=not plan.notes.is_supported,
             unknown_regions=unknown_regions,
             on_record=plan.on_record,
             doubts=self._doubts_of_written_rows(plan),
-            stop=notice_of(error) if plan.options.dry_run and (error := wide_change_error(plan)) else None,
+            stop=notice_of(stopping_error) if stopping_error else None,
             lowered=sum(change.lowers_mark for change in chain(plan.corrections, plan.lookalikes)),
             kept_values=Cells(plan.checker.kept_count, tuple(plan.checker.kept)),
             lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
@@ -186,6 +189,9 @@ class PreviewBuilder:
     def _with_table(self, preview: ImportPreview, table: Table) -> ImportPreview:
         kinds, hidden = Counter(table.sorter.kinds.values()), sorted(table.columns.read & table.layout.hidden_columns)
         first_rows = islice(table.shown_data(), _FIRST_ROWS_MAX) if self._ranges else ()
+        left_out_counts = [(kind, kinds[kind]) for kind in get_args(RowKind) if kinds[kind] and kind != "unclear"]
+        fields = [self._ranges.get(source.field, _Range("", "")).preview(source) for source in table.map.sources]
+        hidden_names = [cell_at(table.names, index) or f"#{index + 1}" for index in hidden]
         return replace(
             preview,
             stamped_mark=table.stamped_mark,
@@ -195,15 +201,11 @@ class PreviewBuilder:
             header=tuple(table.names),
             first_rows=tuple((line, [*map(str, cells)]) for line, cells in first_rows),
             left_out=table.sorter.listed(are_unclear=False),
-            left_out_counts=tuple(
-                (kind, kinds[kind]) for kind in get_args(RowKind) if kinds[kind] and kind != "unclear"
-            ),
+            left_out_counts=tuple(left_out_counts),
             differences=tuple(table.sorter.differences),
-            fields=tuple(
-                self._ranges.get(source.field, _Range("", "")).preview(source) for source in table.map.sources
-            ),
+            fields=tuple(fields),
             unread=tuple(_unread_columns(table)),
-            hidden_read_columns=tuple(cell_at(table.names, index) or f"#{index + 1}" for index in hidden),
+            hidden_read_columns=tuple(hidden_names),
             unclear_places=tuple(table.regions.unclear if table.regions else ()),
             error_cells=_error_cells(table),
             merged_cells=_merged_cells(table),
@@ -295,12 +297,10 @@ def _unread_columns(table: Table) -> Iterator[UnreadColumn]:
 
 def _error_cells(table: Table) -> Cells:
     columns = table.columns.read
-    cells = [
-        (line, column, text)
-        for line, texts in table.layout.errors.items()
-        for column, text in texts.items()
-        if column in columns and line > table.header and line not in table.hidden_lines
-    ]
+    cells: list[tuple[int, int, str]] = []
+    for line, texts in table.layout.errors.items():
+        if line > table.header and line not in table.hidden_lines:
+            cells += [(line, column, text) for column, text in texts.items() if column in columns]
     return Cells(len(cells), tuple(f"{cell_name(*cell[:2])} {cell[2]}" for cell in cells[:_CELLS_LISTED_MAX]))
 
 

@@ -14,7 +14,7 @@ from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.options import RowWithRecord
-from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
+from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview, UnreadColumn
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.text.field_lines import lines_of
@@ -49,7 +49,8 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
     if preview.map is not None:
         yield Notice(_("these seem to be records of type {type}:").format(type=type_label(preview.type)))
         yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
-        if unread := [column.name for column in preview.unread if column.name and (column.example or not can_ask())]:
+        unread = [column.name for column in preview.unread if _is_worth_naming(column)]
+        if unread:
             yield Notice(_("left out: {columns}").format(columns=abbreviate_list(unread, 30)))
         if preview.sheet:
             yield Notice(_("sheet: {name}").format(name=preview.sheet))
@@ -96,6 +97,11 @@ def _difference_warnings(preview: ImportPreview) -> Iterator[Notice]:
         yield Notice(text.format(line=line, total=f"{drug} {total}".strip(), sum=added))
     if more := len(preview.differences[_LISTED_MAX:]):
         yield Notice(_("more totals that differ from their rows: {count}").format(count=more))
+
+
+def _is_worth_naming(column: UnreadColumn) -> bool:
+    """Return whether to list a column that is left out. A person's screen has no room for the empty ones."""
+    return bool(column.name) and (bool(column.example) or not can_ask())
 
 
 def _field_line(field: FieldPreview, preview: ImportPreview) -> str:
@@ -182,8 +188,10 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
     if preview.counts.hidden:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
         yield Notice(text, _("to import them, unhide them, or use a column map with [options] hidden = true"))
-    if hidden := [column.name or column.position for column in preview.unread if column.is_hidden and column.example]:
-        yield _naming(_("columns that are hidden in the sheet, and left out: {names}"), hidden)
+    hidden = [column for column in preview.unread if column.is_hidden and column.example]
+    if hidden:
+        names = [column.name or column.position for column in hidden]
+        yield _naming(_("columns that are hidden in the sheet, and left out: {names}"), names)
     if preview.hidden_read_columns:
         yield _naming(_("columns that are hidden in the sheet, but read: {names}"), preview.hidden_read_columns)
     errors = _("cells that show an error: {cells}. #N/A is read as empty; rows with other errors are refused")

@@ -49,10 +49,10 @@ class HeaderColumns:
         self.row_id, self.why = (self._indexes_by_name.get(name, [None])[0] for name in (FROM, WHY))
         self.has_drug_columns = any(plan.kind == "substance" and not plan.indexes for plan in self.plans)
         by_field, absent = {plan.source.field: plan for plan in self.plans}, FieldPlan(FieldSource(""), ())
+        amounts = {field: plan for field, plan in by_field.items() if field.endswith("].amount") and plan.indexes}
         self.items = [  # the plans of each amount, and of its drug and its unit
             (plan, *(by_field.get(field.removesuffix("amount") + part, absent) for part in ("substance", "unit")))
-            for field, plan in by_field.items()
-            if field.endswith("].amount") and plan.indexes
+            for field, plan in amounts.items()
         ]
 
     def index_of(self, name: str) -> int:
@@ -112,11 +112,12 @@ class HeaderColumns:
     @cached_property
     def items_in_pieces(self) -> dict[int, str]:
         """By its index, the last word of the header of each item that counts as tablets only because that is «шт.»."""
-        return {
-            int(amount.source.field.partition("[")[2].partition("]")[0] or 0): split_words(name)[-1].strip("()")
-            for amount, _substance, unit in self.items
-            if unit.source.value == "tablet" and counts_pieces(name := cell_at(self.names, amount.indexes[0]))
-        }
+        last_words = {}
+        for amount, _substance, unit in self.items:
+            name = cell_at(self.names, amount.indexes[0])
+            if unit.source.value == "tablet" and counts_pieces(name):
+                last_words[amount.item_index] = split_words(name)[-1].strip("()")
+        return last_words
 
     @cached_property
     def of_items(self) -> frozenset[int]:

@@ -73,6 +73,11 @@ class FieldPlan:
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
+    @property
+    def item_index(self) -> int:
+        """The index of the seized item that the field is part of: 2 for "items[2].amount"."""
+        return int(self.source.field.partition("[")[2].partition("]")[0] or 0)
+
 
 def cell_at(cells: Sequence[str], index: int) -> str:
     """Return the cleaned text of a cell; "" if the row ends before it."""
@@ -105,15 +110,10 @@ def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: C
     reference = str(schema.get("$ref", "")).rpartition("/")[2]
     is_date = resolved.get("format") == "date-time" or reference == "date"
     head, bracket, rest = source.field.partition("[")
-    plan = FieldPlan(source, indexes)
-    if resolved.get("words") == "substance" or reference == "country":
-        plan.kind = "country" if reference == "country" else "substance"
-    elif head in _NAME_FIELDS or source.field.endswith(_COORDINATES):
-        plan.kind = "name" if head in _NAME_FIELDS else "coordinate"
+    plan = FieldPlan(source, indexes, kind=_special_kind(source.field, resolved, reference))
     is_number = len(indexes) == 1 and (reference in _NUMBERS or plan.kind == "coordinate")
-    if indexes and not source.values and (is_date or is_number):
-        map_format = column_map.option("dates" if is_date else "decimal")
-        plan.column = Column(source.columns[0], "date" if is_date else "number", map_format)
+    if indexes and not source.values:
+        plan.column = _column_format(source.columns[0], column_map, is_date=is_date, is_number=is_number)
     plan.is_list = bool(items) and resolve(items).get("type") == "string"
     plan.has_codes = str(items.get("$ref", "")).rpartition("/")[2] not in ("", "text")
     is_converted = bool(indexes) if is_date else len(indexes) == 1 and bool(source.values)
@@ -127,6 +127,24 @@ def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: C
         plan.item_key = rest[3:]
     plan.is_copied = len(indexes) == 1 and not source.values and not source.default
     return plan
+
+
+def _special_kind(field_name: str, schema: Schema, reference: str) -> str:
+    """Return `FieldPlan.kind` for a field. `reference` names its kind of value in the schema."""
+    if reference == "country":
+        return "country"
+    if schema.get("words") == "substance":
+        return "substance"
+    if field_name.partition("[")[0] in _NAME_FIELDS:
+        return "name"
+    return "coordinate" if field_name.endswith(_COORDINATES) else ""
+
+
+def _column_format(name: str, column_map: Map, *, is_date: bool, is_number: bool) -> Column | None:
+    """Return the format that the map gives a column of dates or numbers; None for any other column."""
+    if is_date:
+        return Column(name, "date", column_map.option("dates"))
+    return Column(name, "number", column_map.option("decimal")) if is_number else None
 
 
 def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> dict[str, Value]:
@@ -143,11 +161,7 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             value, unpaired = _pair_with_births(plan, cells, line)
             fields |= {UNPAIRED_BIRTHS: unpaired} if unpaired else {}
         elif plan.is_copied and plan.column is None and not plan.is_list and plan.indexes[0] < len(cells):
-            cell = cells[plan.indexes[0]]
-            if (value := plan.known_cells.get(cell)) is None:
-                value = str(_cell_value(plan, cells, plan.indexes[0], line))
-                if len(plan.known_cells) < _KNOWN_CELLS_MAX and len(cell) <= _KNOWN_CELL_CHARS_MAX:
-                    plan.known_cells[cell] = value
+            value = _cached_cell_value(plan, cells, line)
         else:
             value = _field_value(plan, cells, line)
         if not value:
@@ -163,6 +177,16 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
     return fields
+
+
+def _cached_cell_value(plan: FieldPlan, cells: Sequence[str], line: int) -> str:
+    """Return the value of a field that is the text of one cell. A column of drugs or regions repeats a few texts."""
+    cell = cells[plan.indexes[0]]
+    if (value := plan.known_cells.get(cell)) is None:
+        value = str(_cell_value(plan, cells, plan.indexes[0], line))
+        if len(plan.known_cells) < _KNOWN_CELLS_MAX and len(cell) <= _KNOWN_CELL_CHARS_MAX:
+            plan.known_cells[cell] = value
+    return value
 
 
 def _pair_with_births(plan: FieldPlan, cells: Sequence[str], line: int) -> tuple[Value, str]:
@@ -254,8 +278,8 @@ def _split(plan: FieldPlan, text: str) -> Value:
 
 def split_codes(text: str, separators: str = ",;", *, has_codes: bool = True) -> list[str]:
     """Return the plates, phones or other elements that a cell lists, without placeholders."""
-    parts = map(str.strip, _splitter(separators).split(text))
-    return [part for part in parts if not is_empty(part) and not (has_codes and part.casefold().endswith(NO_NUMBER))]
+    parts = [part for part in map(str.strip, _splitter(separators).split(text)) if not is_empty(part)]
+    return [part for part in parts if not part.casefold().endswith(NO_NUMBER)] if has_codes else parts
 
 
 def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) -> str:

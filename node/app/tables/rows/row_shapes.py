@@ -82,40 +82,52 @@ def texts_of(cells: Sequence[str], columns: HeaderColumns) -> dict[int, str]:
 
 def shape_of(columns: HeaderColumns, sample: Sequence[ShownRow]) -> RowShape:
     """Return the shape of the rows under a header, given the first of them."""
-    fields = ["items[", "seized_at"] if columns.type == "seizure" else type_schema(columns.type)["required"]
-    required = [indexes for name in fields if (indexes := columns.of_field(name))] or [sorted(columns.read) or [0]]
+    required = _required_columns(columns)
     subject = sorted(columns.anchors) if columns.items else required[0]
     remarks = set(range(len(columns.names))) - {*columns.of_field(*_TYPED, *_FREE_TEXTS), *subject}
-    all_texts = (texts_of(row.cells, columns) for row in sample)
-    rows = [texts for texts in all_texts if texts.keys() & subject and not _has_label(texts, subject, remarks)]
-    counts = Counter(index for texts in rows for index in texts if index < len(columns.names))
+    rows = _likely_records(columns, sample, subject, remarks)
     serial = _serial_column(columns, rows)
-    days, usual = columns.of_field("seized_at"), {index for index, count in counts.items() if 2 * count >= len(rows)}
-    describing = set(range(len(columns.names))) - {serial, columns.why, columns.row_id, *days, *columns.of_items}
-    has_descriptions = 2 * sum(bool(texts.keys() & describing) for texts in rows) >= len(rows)
-    region = next(iter(columns.of_field("region")), None)
-    region_count = sum(is_region(texts[region]) for texts in rows if region in texts)
+    usual = _mostly_filled_columns(columns, rows) - {
+        serial,
+        *subject,
+        *columns.of_items,
+        *columns.of_field("narrative"),
+    }
     names = [texts[subject[0]] for texts in rows if subject[0] in texts] if columns.type == "person" else []
-    usual -= {serial, *subject, *columns.of_items, *columns.of_field("narrative")}
-    lone_names = {texts[subject[0]] for texts in rows if names and texts.keys() == {subject[0]}}
     serials = set[int]() if serial is None or serial == columns.key else {serial}
     dates = [plan.indexes[0] for plan in columns.plans if plan.column and plan.column.kind == "date"]
+    dated = [index for index in dates if index in usual]
     return RowShape(
-        columns,
-        required,
-        sorted(usual),
-        [index for index in dates if index in usual],
-        serial,
-        frozenset({*columns.of_field(*_TYPED)} - {*columns.of_field(*_FREE_TEXTS)} | serials),
-        frozenset(remarks - serials),
-        days,
-        sorted(describing) if has_descriptions else [],
-        region if region_count and region_count >= _REGIONS_SHARE_MIN * len(rows) else None,
-        _decimal_mark(columns, sample),
+        columns=columns,
+        required=required,
+        usual=sorted(usual),
+        dated=dated,
+        serial=serial,
+        typed=frozenset({*columns.of_field(*_TYPED)} - {*columns.of_field(*_FREE_TEXTS)} | serials),
+        remarks=frozenset(remarks - serials),
+        days=columns.of_field("seized_at"),
+        describing=_describing_columns(columns, rows, serial),
+        region=_region_column(columns, rows),
+        mark=_decimal_mark(columns, sample),
         has_names=bool(names) and 2 * sum(map(is_like_a_name, names)) >= len(names),
         has_capitals=2 * sum(map(str.isupper, names)) > len(names),
-        has_lone_names=sum(" " in name and is_like_a_name(name) for name in lone_names) >= _LONE_NAMES_MIN,
+        has_lone_names=bool(names) and _count_lone_names(rows, subject[0]) >= _LONE_NAMES_MIN,
     )
+
+
+def _required_columns(columns: HeaderColumns) -> list[list[int]]:
+    """Return the columns of each field that a record needs. If the table has none, any column that is read will do."""
+    fields = ["items[", "seized_at"] if columns.type == "seizure" else type_schema(columns.type)["required"]
+    required = [indexes for name in fields if (indexes := columns.of_field(name))]
+    return required or [sorted(columns.read) or [0]]
+
+
+def _likely_records(
+    columns: HeaderColumns, sample: Sequence[ShownRow], subject: Sequence[int], remarks: set[int]
+) -> list[dict[int, str]]:
+    """Return the texts of the rows to learn from: those that have a subject, and no label."""
+    all_texts = (texts_of(row.cells, columns) for row in sample)
+    return [texts for texts in all_texts if texts.keys() & subject and not _has_label(texts, subject, remarks)]
 
 
 def _has_label(texts: dict[int, str], subject: Sequence[int], remarks: set[int]) -> bool:
@@ -135,6 +147,32 @@ def _serial_column(columns: HeaderColumns, rows: Sequence[dict[int, str]]) -> in
     numbered_count = sum(texts.get(index) in numbers for texts in rows)
     is_unread = index < len(columns.names) and index not in columns.read
     return index if numbers and is_unread and 2 * numbered_count >= len(rows) else None
+
+
+def _mostly_filled_columns(columns: HeaderColumns, rows: Sequence[dict[int, str]]) -> set[int]:
+    counts = Counter(index for texts in rows for index in texts if index < len(columns.names))
+    return {index for index, count in counts.items() if 2 * count >= len(rows)}
+
+
+def _describing_columns(columns: HeaderColumns, rows: Sequence[dict[int, str]], serial: int | None) -> list[int]:
+    """Return all columns but a seizure's number, day and items; none if most rows leave all of them empty."""
+    others = {serial, columns.why, columns.row_id, *columns.of_field("seized_at"), *columns.of_items}
+    describing = set(range(len(columns.names))) - others
+    described_count = sum(bool(texts.keys() & describing) for texts in rows)
+    return sorted(describing) if 2 * described_count >= len(rows) else []
+
+
+def _region_column(columns: HeaderColumns, rows: Sequence[dict[int, str]]) -> int | None:
+    """Return the column that the map reads as the region, if enough of its cells name one."""
+    index = next(iter(columns.of_field("region")), None)
+    region_count = sum(is_region(texts[index]) for texts in rows if index in texts)
+    return index if region_count and region_count >= _REGIONS_SHARE_MIN * len(rows) else None
+
+
+def _count_lone_names(rows: Sequence[dict[int, str]], name_index: int) -> int:
+    """Return how many different whole names stand alone in their rows."""
+    lone_texts = {texts[name_index] for texts in rows if texts.keys() == {name_index}}
+    return sum(" " in text and is_like_a_name(text) for text in lone_texts)
 
 
 def _decimal_mark(columns: HeaderColumns, sample: Sequence[ShownRow]) -> str:

@@ -14,7 +14,7 @@ from node.app.forms.substances import known_substance
 from node.app.tables.headers.header_names import unit_named
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.header_columns import HeaderColumns
-from node.app.tables.rows.row_fields import cell_at
+from node.app.tables.rows.row_fields import FieldPlan, cell_at
 from node.app.tables.workbooks.layout import cell_name
 from node.text.i18n import _
 from protocol.codec import Value
@@ -35,7 +35,7 @@ class UnitChecker:
         """Give each item the unit of its cell's format. If two units disagree, ask; or else raise UsageError."""
         items = fields["items"]
         for amount, _substance, unit in columns.items:
-            number = int(amount.source.field.partition("[")[2].partition("]")[0] or 0)
+            number = amount.item_index
             drug = items[number] if isinstance(items, list) and number < len(items) else None
             if not isinstance(drug, dict) or "amount" not in drug:
                 continue
@@ -43,9 +43,7 @@ class UnitChecker:
             if self._heading_factors and amount.factor == 1 and not any(map(str.isalpha, cell)):
                 self._apply_heading_factor(drug, line, number)
             if amount.grams:
-                for index, expected in ((amount.indexes[0], "kg"), (amount.grams.indexes[0], "g")):
-                    if isinstance(part := cell_at(cells, index), FormattedNumber) and unit_named(part.word) != expected:
-                        raise UsageError(_format_conflict(cell_name(line, index), part.word, expected))
+                _check_kilograms_and_grams(amount, amount.grams, cells, line)
             elif isinstance(cell, FormattedNumber):
                 shown = unit_named(cell.word) or cell.word
                 if given not in ("", shown):
@@ -53,12 +51,16 @@ class UnitChecker:
                     shown = self._ask((columns, number), question, shown, given)
                 drug["unit"] = shown
             elif given in GRAMS and not unit.indexes and not any(map(str.isalpha, cell)):
-                heading_line = self._heading_above(line)
-                if (stated := self._heading_units.get(heading_line, "")) not in ("", given):
-                    question = _("line {line} says {stated}, but the column is in {unit}.").format(
-                        line=heading_line, stated=_(stated), unit=_(given)
-                    )
-                    drug["unit"] = self._ask((heading_line, number), question, stated, given)
+                self._apply_heading_unit(drug, line, number, given)
+
+    def _apply_heading_unit(self, drug: dict[str, Value], line: int, number: int, column_unit: str) -> None:
+        """Ask which unit is meant if the heading above a row names another one than its column."""
+        heading_line = self._heading_above(line)
+        if (stated := self._heading_units.get(heading_line, "")) not in ("", column_unit):
+            question = _("line {line} says {stated}, but the column is in {unit}.").format(
+                line=heading_line, stated=_(stated), unit=_(column_unit)
+            )
+            drug["unit"] = self._ask((heading_line, number), question, stated, column_unit)
 
     def _apply_heading_factor(self, drug: dict[str, Value], line: int, number: int) -> None:
         """Ask whether the factor in the heading above a row applies to its column, and multiply if it does."""
@@ -96,6 +98,14 @@ def doubt_pieces(fields: dict[str, Value], columns: HeaderColumns) -> None:
             is_other_drug = form != "tablet" and known_substance(name) in NEVER_IN_TABLETS
             if is_other_drug or form not in (None, "tablet", "unspecified"):
                 drug["unit"] = word
+
+
+def _check_kilograms_and_grams(kilograms: FieldPlan, grams: FieldPlan, cells: Sequence[str], line: int) -> None:
+    """Raise UsageError if one of the two cells of a weight is shown in another unit than its column has."""
+    for index, expected in ((kilograms.indexes[0], "kg"), (grams.indexes[0], "g")):
+        cell = cell_at(cells, index)
+        if isinstance(cell, FormattedNumber) and unit_named(cell.word) != expected:
+            raise UsageError(_format_conflict(cell_name(line, index), cell.word, expected))
 
 
 def _format_conflict(cell: str, word: str, unit: str) -> str:

@@ -162,9 +162,12 @@ def names_somebody(text: str) -> bool:
     """Return whether a text has two words in a row that may be a person's name, and no region's."""
     words = _NAME_WORD.findall(text[:_TEXT_CHARS_MAX])
     return any(
-        all(word[0].isupper() and word.isalpha() and len(word) > 2 for word in pair) and not _AREA.match(pair[1])
-        for pair in pairwise(words)
+        _is_name_word(first) and _is_name_word(second) and not _AREA.match(second) for first, second in pairwise(words)
     )
+
+
+def _is_name_word(word: str) -> bool:
+    return word[0].isupper() and word.isalpha() and len(word) > 2
 
 
 def has_initials(text: str) -> bool:
