@@ -108,7 +108,8 @@ def export_records(
     notices += name_notices
     if words != query_text or (words and not table.records):
         notices.insert(0, query_notice(words, wall_ms()))
-    if words and not (selection.plain or selection.sealed or omissions.sealed or omissions.plain):
+    has_matches = selection.plain or selection.sealed or omissions.sealed or omissions.plain
+    if words and not has_matches:
         notices += _explain_empty(session, words, counted=counted, sealed=sealed)
     return TableExport(
         records=table.records,
