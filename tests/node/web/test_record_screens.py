@@ -109,6 +109,15 @@ def test_warning_is_never_folded(units: Units, window: Window) -> None:
     assert "30K555AA is also known: 1 alert" in part(screen, 'id="outcome"', "</div>").partition("<details")[0]
 
 
+def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:
+    for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmanov Safar"):
+        units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1985")
+    screen = window.get(window.send("/find", {"words": "Rahmonov Zafar 1985"}))
+    counted, _heading, similar = part(screen, 'id="hits"', "</section>").partition('id="similar"')
+    assert "On record: 2" in screen
+    assert (counted.count('id="hit-'), similar.count('id="hit-')) == (2, 1)
+
+
 @pytest.mark.parametrize(("type_name", "first"), [("seizure", "items"), ("intel", "narrative"), ("rfi", "question")])
 def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_name: str, first: str) -> None:
     form = part(window.get(f"/new/{type_name}"), 'id="writing"', "Sign and send")

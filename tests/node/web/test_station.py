@@ -294,6 +294,17 @@ def test_pairing_follows_the_browser_and_sign_in_warns_an_old_one(units: Units, 
     assert "Chrome 109" not in device.get("/", User_Agent="Chrome/109.0.0.0")
 
 
+def test_pairing_speaks_the_stations_language_unless_another_is_chosen(
+    units: Units, station: StationServer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("node.web.station.gate.language", lambda: "uz")
+    device = Device(address := new_code(units))
+    device.headers["Accept-Language"] = "en-US,en;q=0.9"
+    assert '<html lang="uz"' in device.get(urlsplit(address).path)
+    assert 'action="?language=ru"' in device.get(f"{urlsplit(address).path}?language=ru")
+    assert device.request("POST", f"{urlsplit(address).path}?language=ru").status == 303
+
+
 def test_large_response_is_given_to_the_server_in_pieces() -> None:
     """Given at once, it counts as sent, and a slow reader is cut off like an idle one."""
     content, messages = bytes(range(256)) * 1000, []
