@@ -22,9 +22,9 @@ from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.network.overview import unreachable_units
+from node.app.presentation.record_names import load_record_names
 from node.app.reading.delivery import delivery_notice
 from node.app.reading.reader import ReadingNode
-from node.app.reading.record_names import load_record_names
 from node.app.reading.status import status_notice, trouble_notices
 from node.app.teamwork.news import certificate_notices
 from node.client import Node

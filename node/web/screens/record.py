@@ -17,8 +17,8 @@ from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
+from node.app.presentation.record_actions import RecordSituation, load_request_rows, offer_actions
 from node.app.reading.linked import load_linked
-from node.app.records.actions import RecordSituation, load_request_rows, offer_actions
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry

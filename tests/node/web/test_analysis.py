@@ -202,7 +202,7 @@ def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Wi
     units.write("tosheva", "add", "case", "title=Truck")
     (by_name,) = re.findall('value="([0-9a-f]{64})"', window.post(f"{address}/case").json["dialog"])
     picked = {":picked": "1", ":by-name": by_name}
-    option = re.search(r">(\w+ Truck)<", window.post(f"{address}/case", picked).json["dialog"])[1]
+    option = re.search(r">(Truck [^<]*)<", window.post(f"{address}/case", picked).json["dialog"])[1]
     assert "name only: opium 6 g" in window.get(window.send(f"{address}/case", picked, press=[option]))
 
 

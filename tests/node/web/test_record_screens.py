@@ -110,7 +110,7 @@ def test_warning_is_never_folded(units: Units, window: Window) -> None:
 
 
 def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:
-    for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmanov Safar"):
+    for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmonova Zafar"):
         units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1985")
     screen = window.get(window.send("/find", {"words": "Rahmonov Zafar 1985"}))
     counted, _heading, similar = part(screen, 'id="hits"', "</section>").partition('id="similar"')
