@@ -75,7 +75,9 @@ def test_question_from_the_case_is_open_until_its_answer_comes(units: Units, off
 
 
 def test_case_is_closed_after_a_warning_and_printed(officer: Officer) -> None:
-    officer.click("#record-actions .primary", "Conclude the case")
+    officer.see("#record-actions .primary", "Hand the case over")
+    officer.open_menu()
+    officer.click("[data-opens=close]")
     officer.fill("#close input", "Passed to the prosecutor")
     officer.click("#close button")
     officer.see("dialog", "E-17 has not been accepted by imt-4")

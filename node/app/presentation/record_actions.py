@@ -9,12 +9,13 @@ from dataclasses import dataclass
 from typing import Final, TypeAlias
 
 from keys.keyfile import KeyOwner
+from node.api.calls.members import UnitsRequest
 from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
-from node.api.case_rows import case_status
+from node.api.case_rows import case_status, continued_case_id, list_transfers
 from node.api.request import send
 from node.api.row_duties import pending_gives, units_owing
-from node.app.cases.membership import is_in_a_case
+from node.app.cases.membership import is_in_a_case, member_ids
 from node.app.core.session import Session
 from node.app.subjects.identity import mentions_in
 from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
@@ -33,6 +34,7 @@ class RecordSituation:
     unit: str
     exhibits: Sequence[ExhibitRow] = ()  # those of a seizure, or an exhibit's own row
     requests: Sequence[RfiRow] = ()  # a request's own row, unless it is retracted
+    is_joint_team: bool = False  # the unit is one; it is looked up only for a case
 
     @property
     def is_ours(self) -> bool:
@@ -74,8 +76,14 @@ def _lacks_own_exhibit(situation: RecordSituation) -> bool:
     return sender_name(situation.record) == situation.unit and not situation.exhibits
 
 
-def _is_ours(situation: RecordSituation) -> bool:
-    return situation.is_ours
+def _is_for_an_investigator(situation: RecordSituation) -> bool:
+    """A joint team coordinates, and gives what it has gathered to an agency. A case that it took over stays."""
+    record = situation.record
+    return situation.is_joint_team and bool(member_ids(record)) and not continued_case_id(record)
+
+
+def _is_ours_to_finish(situation: RecordSituation) -> bool:
+    return situation.is_ours and not list_transfers(situation.record, "waiting")
 
 
 def _is_in_no_case(situation: RecordSituation) -> bool:
@@ -90,7 +98,12 @@ _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
     "rfi": (("reply", _is_answer_owed), ("done", _is_answer_owed)),
     "sop": (("ack", _is_unread_procedure),),
     "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),
-    "case": (("takeover", _always), ("conclude", _is_ours), ("paper", _always)),
+    "case": (
+        ("takeover", _always),
+        ("transfer", _is_for_an_investigator),
+        ("conclude", _is_ours_to_finish),
+        ("paper", _always),
+    ),
     "seizure": (("new-evidence", _lacks_own_exhibit), ("to-case", _is_in_no_case)),
     "asset": (("move", _always),),
 }
@@ -103,6 +116,11 @@ def load_request_rows(session: Session, node: Node, record: ShowAnswer) -> list[
         return []
     rows = send(node, RfisRequest(only=[bytes.fromhex(record["id"])], **session.purpose()))["rows"]
     return [row for row in rows if row["id"] == record["id"]]
+
+
+def is_joint_team(node: Node, unit: str) -> bool:
+    """Return whether people of several agencies serve in a unit."""
+    return any(row["unit"] == unit and len(row["agencies"]) > 1 for row in send(node, UnitsRequest()))
 
 
 def offer_actions(session: Session, situation: RecordSituation) -> OfferedActions:

@@ -17,7 +17,7 @@ from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
-from node.app.presentation.record_actions import RecordSituation, load_request_rows, offer_actions
+from node.app.presentation.record_actions import RecordSituation, is_joint_team, load_request_rows, offer_actions
 from node.app.reading.linked import load_linked
 from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
 from node.app.records.links import removable_links
@@ -100,7 +100,9 @@ def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
         if view["type"] == "seizure":
             exhibit_ids = find_exhibit_ids(call.session, node, view)
         exhibits = load_exhibits(call.session, node, exhibit_ids)
-        return RecordSituation(view, call.shift.owner, unit, exhibits, load_request_rows(call.session, node, view))
+        requests = load_request_rows(call.session, node, view)
+        is_team = view["type"] == "case" and is_joint_team(node, unit)
+    return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team)
 
 
 def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:

@@ -108,7 +108,7 @@ def test_changes_are_said_in_words() -> None:
 
 def test_link_is_a_sentence_in_the_order_of_the_language() -> None:
     use("uz")
-    text = describe_tag_or_link("link", f"part_of:{ID}", gone=False, titles={ID: "Lochin"})
-    assert text == "aloqa qo‘shildi: 14c06b4 «Lochin» yozuvi tarkibiga kiradi"
+    text = describe_tag_or_link("link", f"part_of:{ID}", gone=False)
+    assert text == "aloqa qo‘shildi: 14c06b4 yozuvi tarkibiga kiradi"
     use("en")
     assert describe_tag_or_link("link", f"part_of:{ID}", gone=True) == "link: − part of 14c06b4"

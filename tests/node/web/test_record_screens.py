@@ -80,6 +80,8 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     assert main_action(window, exhibit) == "Take over"
     case = units.write("tosheva", "add", "case", "title=Bag")
     assert main_action(window, case) == "Conclude the case"
+    units.write("tosheva", "link", seizure, case, "--relation=part_of")
+    assert main_action(window, case) == "Hand the case over", "imt-4 is a joint team"
     units.write("karimov", "amend", case, "title=Sack")
     assert main_action(window, case) == "Decide"
     assert main_action(window, units.write("karimov", "add", "case", "title=Theirs")) == "Print the case file"
@@ -110,7 +112,7 @@ def test_warning_is_never_folded(units: Units, window: Window) -> None:
 
 
 def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:
-    for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmonova Zafar"):
+    for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmanov Zafar"):
         units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1985")
     screen = window.get(window.send("/find", {"words": "Rahmonov Zafar 1985"}))
     counted, _heading, similar = part(screen, 'id="hits"', "</section>").partition('id="similar"')
