@@ -15,7 +15,8 @@ from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.case_rows import case_status, continued_case_id, list_transfers
 from node.api.request import send
 from node.api.row_duties import pending_gives, units_owing
-from node.app.cases.membership import is_in_a_case, member_ids
+from node.app.case_contents.members import member_ids
+from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
 from node.app.subjects.identity import mentions_in
 from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
