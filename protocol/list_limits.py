@@ -18,6 +18,10 @@ UNREADABLE_IDS = 1000  # sealed entries whose keys one person lacks
 HIT_EXAMPLES = 3
 UNSENT_ENTRIES = 8  # the oldest
 VOID_RECORDS = 100  # the latest
+CARD_ENTRIES = 3  # the latest sightings, comments or answers on one card
+CARD_REQUESTS = 100  # of a unit's urgent requests, and of the answers to its own, only the latest get a card
+CARD_SEIZURES = 1000  # the latest that are compared with a unit's alerts at once
+LATEST_SIGHTINGS = 2000  # of all alerts
 
 # At a terminal.
 FIND_ROWS = 20  # unless --limit is given. A program gets as many partial matches

@@ -20,10 +20,10 @@ def keep_list() -> None:
 
 
 def record_sighting(alert: str, frame: str, plate: str) -> None:
-    text = f"{plate} seen by camera 3, frame {frame}"
+    sighting = {"outcome": "seen", "target": plate, "place": "Boysun post", "text": f"camera 3, frame {frame}"}
     while True:
         try:
-            client.step(alert, "comment", {"text": text}, once=f"camera-3/{frame}/{plate}/{alert}")
+            client.step(alert, "sighting", sighting, once=f"camera-3/{frame}/{plate}/{alert}")
         except (hamkor.UnavailableError, hamkor.UnconfirmedError):  # with `once`, repeating is always safe
             time.sleep(1)
         else:

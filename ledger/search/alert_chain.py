@@ -95,6 +95,20 @@ def list_predecessors(ledger: Ledger, index: AlertSource, alert: Document) -> li
     return ids
 
 
+def find_first_alert(ledger: Ledger, index: AlertSource, alert: Document) -> bytes:
+    """Return the id of the alert with which a chain began, as far back as it can be followed here."""
+    seen_ids = {bytes(alert.record)}
+    while earlier_ids := sorted(set(earlier_alerts(alert)) - seen_ids):
+        members = _load_members(ledger, index, earlier_ids[:1])
+        if not members:
+            return earlier_ids[0]
+        if members[0].agency != alert.agency:
+            break
+        alert = members[0]
+        seen_ids.add(alert.record)
+    return alert.record
+
+
 def find_rival_updates(ledger: Ledger, index: AlertSource, update: Document) -> list[EntryId]:
     """Return the other updates of the same alert that nothing ends, ascending. Their writers were apart."""
     updates = [alert for alert in list_chain(ledger, index, update)[1:] if relation_of(alert) == "updates"]

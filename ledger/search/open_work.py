@@ -57,6 +57,15 @@ class NewStep(NamedTuple):
     author: PublicKey
 
 
+class CardReader(NamedTuple):
+    """The officer for whose cards records are selected."""
+
+    unit: str
+    key: bytes | None
+    now_ms: int
+    has_purpose: bool
+
+
 class OpenWorkIndex(Protocol):
     """The queries for the boards, for what waits, and for the news. `Index` includes them.
 
@@ -126,6 +135,36 @@ class OpenWorkIndex(Protocol):
 
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""
+
+    def sent_alerts(self, reader: CardReader) -> list[EntryId]:
+        """Return the alerts by a reader or their unit that may be in force, and those that these have replaced."""
+
+    def alert_signals(self, reader: CardReader, most: int) -> list[EntryId]:
+        """Return each author's latest sightings, stops and urgent comments on each such alert from or to the unit.
+
+        Of a marked alert without a purpose, they are the latest sightings and comments, whatever they say.
+        """
+
+    def urgent_requests(self, reader: CardReader, most: int) -> list[EntryId]:
+        """Return the newest requests that the unit must answer, and that are or were urgent."""
+
+    def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
+        """Return the latest answers to the requests by a reader or their unit that are or were urgent."""
+
+    def lone_signals(self, most: int) -> list[EntryId]:
+        """Return the latest sightings, comments and answers whose records are not in this index."""
+
+    def new_seizures(self, after: int, since_ms: int, most: int) -> list[EntryId]:
+        """Return the newest seizures that arrived or got a step after `after`.
+
+        Unless they are marked, those that were retracted, or imported and made before `since_ms`, are left out.
+        """
+
+    def sightings_on(self, records: Collection[bytes]) -> list[EntryId]:
+        """Return the steps `sighting` on these records."""
+
+    def latest_sightings(self, most: int) -> list[EntryId]:
+        """Return the steps `sighting` that arrived last."""
 
     def count_came(self, after: int, except_author: bytes) -> int:
         """Count the records that arrived or got a step after `after`, ignoring receipts and one author's entries.

@@ -85,6 +85,8 @@ LABELS: Final[Mapping[str, str]] = {
     "give": noted("handover"), "hide": noted("hidden from other agencies"), "key": noted("key"),
     "media": noted("media type"), "readers": noted("readers"), "remove": noted("removed"), "set": noted("correction"),
     "transfer": noted("handover"), "case": noted("case file"),
+    "outcome": noted("outcome"), "seen_at": noted("when it was seen"), "target": noted("target"),
+    "urgent": noted("urgent"),
     "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {
@@ -116,6 +118,7 @@ _STEPS: Final[Mapping[str, str]] = {
     "retract": noted("retracted"),
     "withdraw": noted("withdrawal"),
     "end": noted("end of the alert"),
+    "sighting": noted("sighting"),
     "accept": noted("accept"),
     "decline": noted("decline"),
     "ack": noted("acknowledged"),
@@ -169,7 +172,7 @@ _LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come 
     "related": noted("related to record {other}"),
 }
 _CODED_FIELDS: Final = frozenset(
-    {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form"}
+    {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form", "outcome"}
 )
 _COUNTRY_FIELDS: Final = ("country", "citizenship", "producing_country", "departure_country", "destination_country")
 _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entry in the catalogue
@@ -183,6 +186,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "test_kit": noted("test kit"), "protective": noted("protective gear"), "radio": noted("radio"),
     "question": noted("question"), "task": noted("task"), "result": noted("laboratory result"),
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
+    "seen": noted("target seen"), "stopped": noted("target stopped"),
     "cancelled": noted("cancelled"), "replaced": noted("replaced"), "handed_over": noted("handed over"),
 }  # fmt: skip
 _ID_DIGITS: Final = 7  # shown of a linked record's id
@@ -322,6 +326,10 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         return _describe_ending(step, fields)
     if step == "result" and fields:
         return f"{step_label(step)}: {describe_finding(fields)}; {describe_use(fields)}"
+    if step == "sighting":
+        return ": ".join(filter(None, (sighting_title(fields), sighting_text(fields))))
+    if step == "comment" and fields.get("urgent") is True and fields.keys() == {"text", "urgent"}:
+        return f"{_('URGENT COMMENT')}: {value_text(fields['text'])}"
     if "chunks" in fields:
         return f"{step_label(step)}: {fields.get('name')}"
     if step == "link" and "to" in fields:
@@ -367,6 +375,19 @@ def _describe_substance(result: Mapping[str, Any]) -> str:
 
 def _describe_mass(grams: Value) -> str:
     return or_not_stated(None) if grams is None else format_amount_for_reader(value_text(grams), "g")
+
+
+def sighting_title(fields: Mapping[str, Value]) -> str:
+    """Say whether a sighting reports a stop. An outcome that only a newer version knows stays as it is."""
+    return code_label("outcome", fields["outcome"]) if fields.get("outcome") else step_label("sighting")
+
+
+def sighting_text(fields: Mapping[str, Value]) -> str:
+    """Return all that a sighting says besides its outcome. What, where and the remark come first."""
+    unlabelled = ("target", "place", "text", "seen_at")
+    texts = [value_text(fields[name]) for name in unlabelled if name in fields]
+    texts += [_labelled_value(name, value) for name, value in fields.items() if name not in (*unlabelled, "outcome")]
+    return ", ".join(texts)
 
 
 def _labelled_value(name: str, value: Value) -> str:

@@ -316,6 +316,15 @@ def check_alerts_and_questions(outputs):
                 assert (progress[record.id]["units"][0]["acknowledged_ms"] is not None) == is_answered
 
 
+def check_signals(outputs):
+    """Only standing seizures are new, and whatever else is selected for a card is a step that counts."""
+    retracted_ids = {record.id for record in outputs.view.present if record.is_retracted and not record.is_marked}
+    new_ids = {row["id"] for row in outputs.ask("new_seizures")["rows"]}
+    assert new_ids <= {record.id for record in outputs.view.of_type("seizure")} - retracted_ids
+    steps = [row for unit in HOME.values() for row in outputs.ask("signals", unit=unit)["rows"]]
+    assert {(row["kind"], row["status"]) for row in steps + outputs.ask("sightings")["rows"]} <= {("step", "ok")}
+
+
 def check_custody(outputs):
     rows = {row["id"]: row for row in outputs.ask("custody")["rows"]}
     for record in outputs.listed("evidence"):
@@ -439,6 +448,7 @@ CHECKS = {
     "conflicts": check_conflicts,
     **dict.fromkeys(["alerts", "requests", "waiting", "progress"], check_alerts_and_questions),
     **dict.fromkeys(["custody", "moves"], check_custody),
+    **dict.fromkeys(["signals", "sightings", "new_seizures"], check_signals),
     "operations": check_operations,
     **dict.fromkeys(["records", "news", "review", "log"], check_lists),
     "changes": check_changes,

@@ -11,12 +11,21 @@ from tests.support.page_world import serving_officer
 # These screens show only what records say now. The others also show corrections, remarks and proposals.
 CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/preview", "/picture/report", "/network", "/review")
 OTHER_SCREENS = ("/", "/frame", "/board", "/handover", "/map")
-RECORD_SCREENS = ("/r/{id}", "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}", "/r/{id}/map")
+RECORD_SCREENS = (
+    "/r/{id}",
+    "/r/{id}/correct",
+    "/r/{id}/update",
+    "/r/{id}/paper",
+    "/r/{id}/new/{type}",
+    "/r/{id}/map",
+    "/r/{id}/sighting",
+)
 SEARCH_SCREENS = ("/found/{token}", "/found/{token}/new/{type}", "/links/{token}", "/found/{token}/map")
 WITHOUT_RECORDS = (
     "/new/{type}",
     "/import",
     "/pocket",
+    "/found/{token}/sighting/{id}",  # it is "/r/{id}/sighting" with one target chosen
     "/import/{token}",
     "/r/{id}/file/{token}",
     "/upload/{token}",

@@ -17,6 +17,7 @@ _STEPS = (  # whether the record is the officer's own, its type, and the command
     (False, "rfi", "reply {id} {word}"),
     (False, "rfi", "rfi ack {id}"),
     (False, "alert", "alert ack {id} text={word}"),
+    (False, "alert", "alert sighting {id} stopped --place {word} --at 2026-03-05T10:00"),
     (True, "evidence", "evidence give {id} --to {unit} --seal {word} --mass 10"),
     (False, "evidence", "evidence result {id} --substance heroin --left 9 --used 1 --report {word}"),
     (True, "asset", "asset move {id} --unit {unit} --reason {word}"),

@@ -103,6 +103,8 @@ SCREENS = {
     "/r/{id}/paper": ["/r/{case}/paper"],
     "/r/{id}/new/{type}": ["/r/{seen}/new/evidence"],
     "/r/{id}/correct": ["/r/{seen}/correct"],
+    "/r/{id}/sighting": ["/r/{alert}/sighting"],
+    "/found/{token}/sighting/{id}": ["/found/{plate}/sighting/{alert}"],
     "/r/{id}/update": ["/r/{alert}/update"],
     "/picture": ["/picture?kind=dates&first=20260101"],
     "/picture/preview": ["/picture/preview?kind=dates&first=20260101"],

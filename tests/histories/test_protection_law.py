@@ -109,6 +109,7 @@ CASES = {
     "conflicts": [Case("rfi", "conflicts {id} --take to=1", is_refused=True)],
     "comment": [
         Case("case", "comment {id} {word}"),
+        Case("alert", "comment {id} {word} --urgent"),
         Case("case", "comment {plain} 'The same gang as {id:.7}'"),
         Case("case", "comment {plain} '{id:.7}dagi guruh'"),
     ],
@@ -144,6 +145,7 @@ CASES = {
         Case("alert", "fix {id} to=scc-hq; alert cancel {id} {word}; alert cancel {id} --undo"),
     ],
     "alert ack": answering("alert ack {id} text={word}", "alert"),
+    "alert sighting": answering("alert sighting {id} stopped --place {word}", "alert"),
     "sop ack": answering("sop ack {id}", "sop"),
     "rfi ack": answering("rfi ack {id} text={word}", "rfi"),
     "reply": [*answering("reply {id} {word}", "rfi"), *answering("reply {id} {word} --sealed --yes", "rfi")],

@@ -91,7 +91,7 @@ WITHOUT_FLAG = {
 SCREENS = (
     "/", "/frame", "/board", "/custody", "/handover", "/cases", "/review", "/network", "/picture", "/r/{id}",
     "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}", "/found/{token}",
-    "/found/{token}/new/{type}", "/links/{token}", "/map", "/found/{token}/map", "/r/{id}/map",
+    "/found/{token}/new/{type}", "/links/{token}", "/map", "/found/{token}/map", "/r/{id}/map", "/r/{id}/sighting",
 )  # fmt: skip
 SCREENS_WITHOUT_SEALED = ("/picture/preview", "/picture/report")  # they are `report` without --sealed
 # Readings differ by design, erasures have their own laws, and only some histories have a case that needs the last.

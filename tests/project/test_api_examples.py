@@ -266,6 +266,6 @@ def test_the_camera_records_each_sighting_once_and_learns_of_new_alerts(office, 
         second = office.write(0, *alert, "targets[]=01A222AA", by=2)
         until(lambda: show("3 01A222AA") or wait_readable([process.stdout], 0.5), HANGS_S, "the new alert is known")
         process.communicate()
-    for record, text in ((first, "01A111AA seen by camera 3, frame 2"), (second, "01A222AA seen by camera 3, frame 3")):
-        steps = office.json(0, "show", record)["steps"]
-        assert [step["fields"]["text"] for step in steps if step["type"] == "comment"] == [text]
+    for record, seen in ((first, ("01A111AA", "camera 3, frame 2")), (second, ("01A222AA", "camera 3, frame 3"))):
+        sightings = [step["fields"] for step in office.json(0, "show", record)["steps"] if step["type"] == "sighting"]
+        assert [(fields["target"], fields["text"]) for fields in sightings] == [seen]

@@ -199,6 +199,17 @@ CASES = {
     "acknowledge a retracted alert": Case(
         "alert ack", then(ALERT, TOSHEVA, "retract", reason="wrong"), {"text": "Seen"}, "alert ack {id} text=Seen",
         **ENDED),
+    "stop a target of a retracted alert": Case(
+        "alert sighting", then(ALERT, TOSHEVA, "retract", reason="wrong"),
+        {"outcome": "stopped", "target": "01A777BC", "place": "Boysun", "seen_at": PAST, "text": "Empty"},
+        f"alert sighting {{id}} stopped Empty --target 01A777BC --place Boysun --at '{PAST}'",
+        says="is not in force", kinds={"not_in_force"}),
+    "see a target in the future": Case(
+        "alert sighting", ALERT, {"outcome": "seen", "seen_at": FUTURE}, f"alert sighting {{id}} seen --at '{FUTURE}'",
+        refusal="is in the future"),
+    "flag a comment on another agency's alert as urgent": Case(
+        "comment", ALERT, {"text": "Armed", "urgent": "yes"}, "comment {id} Armed --urgent",
+        refusal="only scc, which sent the alert", page=("/r/{id}/step/comment", {"text": "Armed", "urgent": "1"})),
     "acknowledge a retracted question": Case(
         "rfi ack", WITHDRAWN_QUESTION, {"text": "Seen"}, "rfi ack {id} text=Seen", **ENDED),
     "acknowledge a procedure": Case("sop ack", PROCEDURE, {"text": "Read"}, "sop ack {id} text=Read"),

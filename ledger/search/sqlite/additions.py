@@ -25,7 +25,7 @@ CREATE TRIGGER forget_additions AFTER DELETE ON docs WHEN old.counts BEGIN
 END;
 """
 _SELECT: Final = "SELECT slot, op, writer, agency, time_ms, seq, value FROM additions WHERE doc = ?"
-_ADDING_STEPS: Final = ("comment", "tag", "link", "attach", "withdraw", "decline")
+_ADDING_STEPS: Final = ("comment", "sighting", "tag", "link", "attach", "withdraw", "decline")
 
 
 def read_document(db: sqlite3.Connection, doc: int, state: bytes) -> Document | None:

@@ -8,7 +8,8 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
 from ledger.search.open_work import OpenRecord, Shortlist
-from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
+from ledger.search.sqlite.news_tables import IS_SUPERSEDED
+from ledger.search.sqlite.signal_tables import SignalTables
 from ledger.search.sqlite.work_rows import GIVE, NOTABLE, OFFICER, QUIET, RETRACTED, SETTLED, STAND_IN, WAITING
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
@@ -44,7 +45,7 @@ _URGENT_FIRST: Final = "w.stage, w.due_ms, w.doc DESC"
 _NEWEST_FIRST: Final = "w.doc DESC"
 
 
-class BoardTables(NewsTables):
+class BoardTables(SignalTables):
     """The queries of the boards. `OpenWorkIndex` specifies them."""
 
     def count_listed(self, type_name: str) -> int:

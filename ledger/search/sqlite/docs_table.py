@@ -72,9 +72,9 @@ def state_of(db: sqlite3.Connection, name: str) -> int:
 
 
 def workflow_steps_of(db: sqlite3.Connection, record: bytes) -> list[EntryId]:
-    """Return the ids of the steps on a record, except the remarks, tags, links and files that no other step names."""
+    """Return the ids of the steps on a record, except remarks, sightings, tags, links and files that no step names."""
     sql = (
-        "SELECT id FROM steps s WHERE record = ? AND (type NOT IN ('comment', 'tag', 'link', 'attach')"
+        "SELECT id FROM steps s WHERE record = ? AND (type NOT IN ('comment', 'sighting', 'tag', 'link', 'attach')"
         " OR EXISTS (SELECT 1 FROM named n WHERE n.id = s.id)) ORDER BY arrival"
     )
     return [EntryId(step) for (step,) in db.execute(sql, (record,))]

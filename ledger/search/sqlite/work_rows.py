@@ -76,6 +76,7 @@ CREATE TABLE arrival_counts (
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX docs_retracted ON docs (arrival) WHERE retracted;
 CREATE INDEX steps_news ON steps (arrival) WHERE type NOT IN ('receipt', 'read');
+CREATE INDEX steps_sightings ON steps (arrival) WHERE type = 'sighting';
 CREATE TRIGGER count_retraction AFTER UPDATE OF retracted ON docs WHEN old.counts AND new.retracted != old.retracted
 BEGIN
   UPDATE type_counts SET retracted = retracted + new.retracted - old.retracted WHERE type = old.type;

@@ -35,6 +35,7 @@ class NewsRow(SummaryRow):
     vehicles: NotRequired[FieldValue]  # of an intelligence report
     alert_kind: NotRequired[FieldValue]
     alert_status: NotRequired[FieldValue]
+    precedence: NotRequired[FieldValue]
     rfi_kind: NotRequired[str]  # of a request: these two are "kind" and "officer" in `RfiRow`
     officer: NotRequired[str]
     owed: NotRequired[bool]  # in a brief answer: the caller's unit must acknowledge or answer this new record

@@ -11,7 +11,7 @@ Fields = dict[str, FieldValue]
 SentenceParts = str | list[Any]  # a sentence that can still be translated: see `keys.translatable.deserialize_message`
 SignedRow = list[bytes | None]  # an entry as it was signed: header, signature, and body (None if it is not here)
 
-REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack"})  # that a match lists as "remarks"
+REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack", "sighting"})  # a match's "remarks"
 
 
 class Author(TypedDict):

@@ -114,6 +114,7 @@ class AlertRow(BoardRow):
     headline: FieldValue
     instruction: FieldValue
     valid_until: FieldValue
+    precedence: NotRequired[FieldValue]
 
 
 class AlertsAnswer(BoardAnswer):

@@ -17,7 +17,7 @@ from node.app.reading.all_matches import AllMatches, require_all
 from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
-from node.app.subjects.events import RecordEvent, describe_event, event_time_ms
+from node.app.subjects.events import RecordEvent, describe_event, event_time_ms, is_sighting
 from node.app.subjects.identity import (
     Likeness,
     Mention,
@@ -31,6 +31,7 @@ from node.app.subjects.identity import (
 )
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.other_names import FollowedNames
+from node.app.subjects.sightings import judge_sightings, load_sightings
 from node.client import Node
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
@@ -80,7 +81,7 @@ class Dossier:
     search: SearchResult  # says what could not be searched
     description: str  # such as "white Chevrolet Cobalt"
     alerts: Sequence[SubjectEvent]  # those in force; if nothing else is on record, also those that differ in one word
-    events: Sequence[SubjectEvent]  # the latest first
+    events: Sequence[SubjectEvent]  # of records and sightings, the latest first
     named_in: Sequence[SearchMatch]  # the standing records that have the subject in a field
     own_records: Sequence[SearchMatch]  # those of them that describe it, the latest first
     facts: Mapping[str, Sequence[StatedValue]]  # by field; the latest value first
@@ -97,8 +98,8 @@ class Dossier:
 
     @property
     def sure_events(self) -> list[SubjectEvent]:
-        """The events that have more than a similar name or number."""
-        return [event for event in self.events if event.likeness > Likeness.SIMILAR]
+        """The events of records that have more than a similar name or number."""
+        return [event for event in self.events if event.likeness > Likeness.SIMILAR and not is_sighting(event.row)]
 
     @property
     def similar_events(self) -> list[SubjectEvent]:
@@ -135,14 +136,25 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
     lookup = look_up(session, node, words, partial(_list_matches, subject))
     search_result = lookup.listing
     dossier = _build_dossier(words, subject, search_result, lookup.connections or Connections(FollowedNames(), ()))
-    if dossier is None or dossier.subject.kind != "Person":
-        return dossier
-    if dossier.sure_events:
+    if dossier is None:
+        return None
+    dossier = _add_sightings(session, node, dossier)
+    if dossier.subject.kind != "Person" or dossier.sure_events:
         return dossier
     # The screen will say that the person is not on record, although a namesake is.
     near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
     alerts = {row["id"]: SubjectEvent(row, Likeness.SIMILAR) for row in near if is_alert_in_force(row)}
     return replace(dossier, alerts=[*alerts.values()])
+
+
+def _add_sightings(session: Session, node: Node, dossier: Dossier) -> Dossier:
+    """Return the dossier with an event for each sighting of its subject, and none for an alert's other targets."""
+    names = [dossier.subject, *(name.subject for name in dossier.followed.group.undisputed_names)]
+    events = [*dossier.events]
+    for step, likeness in judge_sightings(names, load_sightings(session, node, (event.row for event in events))):
+        events.append(SubjectEvent({**step, "summary": "", "arrival": 0, "matched": []}, likeness))
+    events.sort(key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
+    return replace(dossier, events=events)
 
 
 def _list_matches(subject: Subject, session: Session, node: Node, _words: str) -> MatchList[SearchResult]:

@@ -7,7 +7,7 @@ from typing import Final
 from keys.errors import UsageError
 from protocol.zone import local
 
-_FIRST_YEARS: Final = {"date_of_birth": 1900, "issued": 1900, "seized_at": 1970}  # by field
+_FIRST_YEARS: Final = {"date_of_birth": 1900, "issued": 1900, "seized_at": 1970, "seen_at": 1970}  # by field
 _SLACK_MS: Final = 24 * 3_600_000  # for a clock that is behind, or a time zone that is ahead
 _YEAR: Final = re.compile(r"\d{4}(?:-|$)", re.ASCII)
 

@@ -87,6 +87,10 @@ def _is_ours_to_finish(situation: RecordSituation) -> bool:
     return situation.is_ours and not list_transfers(situation.record, "waiting")
 
 
+def _is_from_other_unit(situation: RecordSituation) -> bool:
+    return sender_name(situation.record) != situation.unit
+
+
 def _is_in_no_case(situation: RecordSituation) -> bool:
     return not is_in_a_case(situation.record)
 
@@ -95,7 +99,7 @@ _Rows: TypeAlias = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
 # The main action is the first that is offered and whose condition holds. What is wrong with a record comes first.
 _REPAIRS: Final[_Rows] = (("restore", _always), ("decide", _always))
 _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
-    "alert": (("ack", _has_not_ended), ("cancel", _always)),
+    "alert": (("ack", _has_not_ended), ("sighting", _is_from_other_unit), ("cancel", _always)),
     "rfi": (("reply", _is_answer_owed), ("done", _is_answer_owed)),
     "sop": (("ack", _is_unread_procedure),),
     "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),

@@ -7,7 +7,7 @@ from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.rows import EntryView, Fields
 from node.text.entities import entities_in
 from node.text.i18n import _
-from node.text.labels import code_label, describe_item, label, time_text, value_text
+from node.text.labels import code_label, describe_item, label, sighting_text, sighting_title, time_text, value_text
 from node.text.record_state import is_alert_in_force, sender_name
 from node.text.summaries import people_text, row_text
 from node.text.tasks import kind_label
@@ -40,6 +40,8 @@ class RecordEvent:
 
 def describe_event(record: EntryView) -> RecordEvent:
     """Return the event of a record. A masked one has only its type, author and time of writing."""
+    if is_sighting(record):
+        return _describe_sighting(record)
     fields = record["fields"]
     text = _describe_content(record["type"], fields) or row_text(record)
     text = _add_place(text, fields)
@@ -56,8 +58,25 @@ def describe_event(record: EntryView) -> RecordEvent:
 
 def event_time_ms(record: EntryView) -> int:
     """Return when a record's event happened, or else when it was written."""
-    at_ms = time_ms(happened(record["fields"]))
+    at_ms = time_ms(record["fields"].get("seen_at") if is_sighting(record) else happened(record["fields"]))
     return record["time_ms"] if at_ms is None else at_ms
+
+
+def is_sighting(row: EntryView) -> bool:
+    return (row["kind"], row["type"]) == ("step", "sighting")
+
+
+def _describe_sighting(step: EntryView) -> RecordEvent:
+    fields = step["fields"]
+    return RecordEvent(
+        step,
+        event_time_ms(step),
+        sighting_title(fields),
+        sighting_text({name: value for name, value in fields.items() if name != "seen_at"}),
+        f"{sender_name(step)} · {step['author']['name']}",
+        is_step=True,
+        is_alarm=fields.get("outcome") == "stopped",
+    )
 
 
 def _add_place(text: str, fields: Fields) -> str:

@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED
+from ledger.records.field_values import names
 from ledger.records.state import RecordState
 from ledger.search.index import Index
 from node.requests.views.alert_chain import validity_of
@@ -49,6 +50,8 @@ def state_row(ledger: Ledger, index: Index, state: RecordState, entry: Entry | N
         row["until_ms"] = state.until_ms
     if state.counted_as is not None:
         row["counted_as"] = state.counted_as.hex()
+    if state.mark and state.type in ("alert", "rfi"):
+        row["to"], row["urgency"] = names(state.fields.get("to")), row["fields"].get("urgency")
     if state.mark and state.type == "alert" and (retractions := state.document.live([RETRACTED])):
         row["retractions"] = [step.hex() for step in retractions]
     return row

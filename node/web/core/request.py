@@ -11,7 +11,7 @@ from starlette.datastructures import FormData
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, JSONResponse, PlainTextResponse, RedirectResponse, Response
 
-from keys.errors import HamkorError, UsageError, is_kept
+from keys.errors import BusyError, HamkorError, UsageError, is_kept
 from keys.locked_memory import seconds_since_boot
 from ledger.records.handling import strictest
 from node.api.calls.rows import EntryView
@@ -72,7 +72,9 @@ class PageCall:
         self._answers: list[tuple[str, Value]] = []  # the node's, each with its request's name
 
     def begin(self) -> bool:
-        """Create the officer's session for this request. Return False if the page is locked."""
+        """Create the officer's session for this request. Return False if the page is locked. Raises BusyError."""
+        if self.workplace.pulse.hangs:  # or the request would wait for minutes, and keep others waiting
+            raise BusyError("The node does not answer, so no alert can reach you.")
         key, shift = self.workplace.key(), self.workplace.shift
         if key is None or shift is None:
             return False

@@ -1,4 +1,4 @@
-"""The frame of every screen: the officer's alert cards, and the count of what waits for the unit."""
+"""The frame of every screen: the officer's cards, and the count of what waits for the unit."""
 
 from typing import Final
 
@@ -9,8 +9,7 @@ from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.reading.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
-from node.app.teamwork.alert_cards import AlertCards, load_alert_cards
-from node.app.teamwork.alert_memory import dismiss_cards
+from node.app.teamwork import cards
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.waiting import count_unlisted_duties, is_duty, own_unit, unlisted_work
 from node.client import Node
@@ -23,29 +22,30 @@ def frame(call: PageCall) -> Response:
     call.session.memory.alerts_first = True
     shift, unit = call.shift, own_unit(call.session, call.status)
     with call.reading() as node:
-        alerts = load_cards(call, node)
+        officer_cards = load_cards(call, node)
         overlaps = load_overlaps(node, unit, shift.owner.public)
         decisions = load_decisions(node, shift.owner)
+    alerts = officer_cards.alerts
     duties = [row for row in alerts.waiting["rows"] if is_duty(row, alerts.request)]
     shift.waiting_unlisted = count_unlisted_duties(unlisted_work(alerts.waiting))
     shift.waiting = [*(row["short"] for row in (*duties, *overlaps)), *decisions.short_ids()]
-    return call.screen("base", alert_cards=alerts)
+    return call.screen("base", alert_cards=officer_cards)
 
 
-def load_cards(call: PageCall, node: Node) -> AlertCards:
+def load_cards(call: PageCall, node: Node) -> cards.OfficerCards:
     """Load the officer's cards, and note them for the next screens. Read `call.status` before opening `node`."""
     shift, unit = call.shift, own_unit(call.session, call.status)
     unrecorded = ReadingNode(call.session, node)  # the screen must not count marked alerts that were dismissed
-    alerts = load_alert_cards(call.session, unrecorded, unit, is_shown=not call.part("hidden"))
+    officer_cards = cards.load_officer_cards(call.session, unrecorded, unit, is_shown=not call.part("hidden"))
     if shift.cards_arrived != call.status["arrived"]:
         forget_erased_forms(node, shift.typed)
-    shift.cards, shift.cards_arrived = [card.version for card in alerts.cards], call.status["arrived"]
-    return alerts
+    shift.cards, shift.cards_arrived = officer_cards.rings, call.status["arrived"]
+    return officer_cards
 
 
 def dismiss(call: PageCall) -> Response:
     """Take cards off all of this officer's screens. Nothing is signed."""
-    dismiss_cards(call.session, call.fields("card"))
+    cards.dismiss(call.session, call.fields("card"))
     return call.go(call.back())
 
 

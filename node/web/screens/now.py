@@ -17,7 +17,8 @@ from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
-from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties
+from node.app.teamwork.signal_cards import reveal_marked
+from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties, own_unit
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
@@ -56,6 +57,7 @@ def now(call: PageCall) -> Response:
         request = StatsRequest(words="since:24h", by="substance")  # it would wait for the whole index
         seized = [] if node.coverage.is_lagging else figures(send(node, request), "substance")
         cards = load_cards(call, node)
+        marked_matches = reveal_marked(session, node, own_unit(session, status), [])
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = [*call.shift.lapse_notices, *reader_list_notices(session, node, status, inbox)]
         decisions = load_decisions(node, call.shift.owner)
@@ -76,6 +78,7 @@ def now(call: PageCall) -> Response:
         alert_cards=cards,
         inbox=inbox,
         alerts=alerts,
+        marked_matches=marked_matches,
         decisions=decisions,
         unsettled=cut_list(decisions.unsettled, shown_max),
         procedures=cut_list(decisions.procedures, shown_max),

@@ -44,6 +44,7 @@ from node.web.core.request import PageCall, Responder
 from node.web.screens.case import take_over
 from node.web.screens.files import attach_uploads
 from node.web.screens.same_person import answer_same
+from node.web.screens.sighting import sign_sighting
 from node.web.screens.tasks import correct_seized_drug, give_tasks, list_units_for_task
 from protocol.codec import Value
 from protocol.field_meanings import kind_of
@@ -67,6 +68,7 @@ _TITLES: Final = {
     "move": noted("Hand over"),
     "service": noted("Report its condition"),
     "grade": noted("Grade it again"),
+    "sighting": noted("Report a stop"),
     "update": noted("Replace the alert"),
     "cancel": noted("Cancel the alert"),
     "reinstate": noted("Put it back in force"),
@@ -77,6 +79,7 @@ _TITLES: Final = {
 _CASE_TITLES: Final = {**_TITLES, "reject": noted("Decline the case")}
 _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "reply-sealed": ("answer",),
+    "sighting": (),  # it has a screen of its own
     "update": ("instruction",),
     "cancel": ("reason",),
     "tell": ("recipients",),
@@ -241,11 +244,14 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "attach": attach_uploads,
     "settle": _settle,
     "review": _review,
-    "comment": lambda call, id_: comment(call.session, id_=id_, text=[call.required("text")]),
+    "comment": lambda call, id_: comment(
+        call.session, id_=id_, text=[call.required("text")], is_urgent=call.field("urgent") == "1"
+    ),
     "retract": lambda call, id_: retract(call.session, id_=id_, reason=[call.required("reason")], undo=False),
     "restore": lambda call, id_: retract(call.session, id_=id_, reason=[], undo=True),
     "accept": lambda call, id_: accept(call.session, id_=id_, decline="" if call.is_chosen("no") else None),
     "same": answer_same,
+    "sighting": sign_sighting,
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[call.required("recipients")]),
     "ack": lambda call, id_: acknowledge(
         call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call)

@@ -1,4 +1,4 @@
-// The alert cards at the top of every screen. One is open, and each of the others takes a single line.
+// The cards at the top of every screen. One is open, and each of the others takes a single line.
 const READ_AFTER_MS = 1000; // in view, before the sender is told "read"
 const STEADY_MS = 600; // for which a card that has just opened by itself ignores a finger that was aimed at another
 const CUT_PX_MIN = 4; // letters may reach beyond their line by less
@@ -39,10 +39,12 @@ function open(id) {
   offerUnfolding();
 }
 
-// Call this after the cards have changed. The newest of those that have come is opened.
+// Call this after the cards have changed. The first of those that have come is opened, unless one outranks it.
 export function showCards() {
-  const ids = [...stack.querySelectorAll(".alarm")].map(card => card.id);
-  const newId = ids.find(id => !knownIds.includes(id));
+  const cards = [...stack.querySelectorAll(".alarm")];
+  const ids = cards.map(card => card.id);
+  const foremost = cards.filter(card => card.dataset.precedence === cards[0].dataset.precedence);
+  const newId = foremost.find(card => !knownIds.includes(card.id))?.id;
   if (newId && knownIds.includes(openId) && ids.includes(openId)) openedMs = performance.now();
   knownIds = ids;
   open(newId ?? (ids.includes(openId) ? openId : ids[0]));

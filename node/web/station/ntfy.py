@@ -31,6 +31,7 @@ from node.web.station.ringer import Ringer
 LANDING_PATH: Final = "/from-app"  # that a tap on a message opens
 KEEPALIVE_S: Final = 30.0
 _PAUSE_S: Final = 0.5  # between two looks, however much arrives
+_FIRST_LOOK_S: Final = 10.0  # for which a request waits for the node; the app gives a poll 15 s
 _PATH: Final = re.compile(r"/([-\w]{1,64}(?:,[-\w]{1,64}){0,15})/(json|auth)", re.ASCII)
 _MEDIA: Final = "application/x-ndjson; charset=utf-8"
 _URGENT: Final = 5  # the highest priority, for which the app can go on ringing
@@ -60,7 +61,7 @@ class Subscription:
         self._has_begun = False  # `since` concerns only the messages that were there before
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        await self._look()
+        await self._wait_for_first_look()
         if not self._ringers:
             response = refuse()
         elif scope["path"].endswith("/auth"):
@@ -86,25 +87,36 @@ class Subscription:
                 ringer.feed.announce()
 
     async def _yield_lines(self) -> AsyncIterator[str]:
+        """Yield the events. Nothing here waits for the node."""
         yield self._format_signal("open")
-        signalled_s, counts = seconds_since_boot(), list[int]()
+        signalled_s = seconds_since_boot()
+        looked_counts: dict[Ringer, int] = {}  # of each feed, when the last look began
         while self._ringers:
             for ringer, kind, line in self._list_unwritten():
                 yield line
-                await asyncio.to_thread(ringer.note_sent, [kind])
-            is_due = seconds_since_boot() - signalled_s >= KEEPALIVE_S
-            if is_due:
+                await ringer.note_sent([kind])
+            if seconds_since_boot() - signalled_s >= KEEPALIVE_S:
                 yield self._format_signal("keepalive")
                 signalled_s = seconds_since_boot()
+                looked_counts.clear()  # alerts expire, and held rings come due, without any arrival
+            for ringer in (ringer for ringer in self._ringers if not ringer.is_looking):
+                if looked_counts.get(ringer) != ringer.feed.count or ringer.is_in_doubt:
+                    looked_counts[ringer] = ringer.feed.count
+                    ringer.begin_look()
             await asyncio.sleep(_PAUSE_S)
-            counts, earlier_counts = [ringer.feed.count for ringer in self._ringers], counts
-            if is_due or counts != earlier_counts or any(ringer.is_in_doubt for ringer in self._ringers):
-                await self._look()
+            await self._check_ringers()
 
-    async def _look(self) -> None:
-        """Bring the ringers up to date, and drop those that are closed."""
+    async def _wait_for_first_look(self) -> None:
+        """Give the node a moment, so that a phone which returns is not told what is no longer true."""
+        looks = [asyncio.wrap_future(ringer.begin_look()) for ringer in self._ringers if not ringer.feed.pulse.hangs]
+        if looks:
+            await asyncio.wait(looks, timeout=_FIRST_LOOK_S)
+        await self._check_ringers()
+
+    async def _check_ringers(self) -> None:
+        """Tell the ringers of a node that hangs, and drop those that are closed."""
         for ringer in self._ringers:
-            await asyncio.to_thread(ringer.look)
+            await ringer.note_hang()
         self._ringers = [ringer for ringer in self._ringers if ringer.is_open and not ringer.feed.is_closed]
 
     def _list_unwritten(self) -> list[tuple[Ringer, RingKind, str]]:
@@ -157,6 +169,8 @@ def _format_message(ringer: Ringer, state: RingState, kind: RingKind, message_id
             "stopped": _("The node is stopped, so no alert can reach you."),
             "test": _("This is a test. The phone rings like this for an alert."),
         }
+        if ringer.feed.pulse.hangs:
+            texts["stopped"] = _("The node does not answer, so no alert can reach you.")
     return _format_line({
         "id": message_id,
         "time": state.messages[kind].number,

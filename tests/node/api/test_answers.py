@@ -32,6 +32,7 @@ from node.api.calls import (
     search,
     seizures,
     selection,
+    signals,
     states,
     status,
     teamwork,
@@ -124,6 +125,7 @@ class BusyLedger:
     def _write_teamwork(self) -> None:
         alert = self.run("Karimov", "alert send --to=mia-hq --yes Stop the lorry")
         self.run("Umarov", f"alert ack {alert}")
+        self.run("Umarov", f"alert sighting {alert} stopped --target 01A777BC --place Boysun")
         self.run("Karimov", f"alert send --update {alert} --to=mia-hq --yes Stop the blue lorry")
         question = self.run("Karimov", "rfi new --to=mia-hq,imt-4 --yes Whose lorry is it")
         self.run("Tosheva", f"rfi reply {question} Unknown")
@@ -228,6 +230,9 @@ class BusyLedger:
             teamwork.WaitingRequest(unit="imt-4", exhibits=True),
             teamwork.ProgressRequest(records=ids),
             cases.TransfersRequest(agency="mia"),
+            signals.SignalsRequest(unit="imt-4", by=officer),
+            signals.SightingsRequest(),
+            signals.NewSeizuresRequest(),
             readings.ConsultationsRequest(),
             logs.LogRequest(limit=1000),
             logs.LogRequest(key="Umarov", since="2000"),

@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import signal
 import subprocess
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -13,6 +14,7 @@ import pytest
 
 from node.app.station.folder import station_folder
 from node.app.station.rings import RingState, WaitingWork
+from node.web.core import pulse
 from node.web.station import ntfy, ringer
 from node.web.station.server import StationServer
 from tests.support.cluster import HANGS_S, until
@@ -23,13 +25,13 @@ live = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 
 
 def test_alert_that_was_only_counted_does_not_ring_when_it_gets_a_card() -> None:
-    state = RingState("topic", -1).with_work(WaitingWork(["a", "b"], 2, -1, has_new_sealed=False), 100)
+    state = RingState("topic", -1).with_work(WaitingWork(["a", "b"], 2, -1), 100)
     assert (state.alert_count, state.messages["alerts"].number) == (4, 100)
-    state = state.with_work(WaitingWork(["b", "c"], 1, -1, has_new_sealed=False), 200)
+    state = state.with_work(WaitingWork(["b", "c"], 1, -1), 200)
     assert state.messages["alerts"].number == 100
-    state = state.with_work(WaitingWork(["b", "c"], 2, -1, has_new_sealed=False), 50)  # the clock was set back
+    state = state.with_work(WaitingWork(["b", "c"], 2, -1), 50)  # the clock was set back
     assert state.messages["alerts"].number == 101
-    assert state.with_work(WaitingWork([], 0, -1, has_new_sealed=False), 300).messages == {}
+    assert state.with_work(WaitingWork([], 0, -1), 300).messages == {}
 
 
 class App:
@@ -169,6 +171,42 @@ class TestStation:
                 units.cluster.start()
             send(units)
             assert app.hear() == "Alerts that wait for you: 1."
+
+    def test_node_that_hangs_rings_and_holds_no_keepalive_up(
+        self, units: Units, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        monkeypatch.setattr(pulse, "PAUSE_S", 0.2)
+        monkeypatch.setattr(pulse, "ANSWER_S", 3.0)
+        with serving_station(units.nodes["tosheva"].home):
+            app = set_up(units, "hanging")
+            with app.listening():
+                units.nodes["tosheva"].process.send_signal(signal.SIGSTOP)
+                try:
+                    assert app.hear() == "The node does not answer, so no alert can reach you."
+                    assert [app.read_event()["event"] for _ in range(3)] == ["keepalive"] * 3
+                    assert app.phone.request("GET", "/").status == 503
+                finally:
+                    units.nodes["tosheva"].process.send_signal(signal.SIGCONT)
+                send(units)
+                assert app.hear() == "Alerts that wait for you: 1."
+
+    def test_stop_rings_once_even_if_the_station_restarts(self, units: Units) -> None:
+        alert = units.write("tosheva", "alert", "send", "--to=imt-4", "--target=75K917MA", "Stop the lorry")
+        units.write("tosheva", "alert", "ack", alert)
+        stop = ("alert", "sighting", alert, "stopped")
+        with serving_station(units.nodes["tosheva"].home):
+            app = set_up(units, "stop")
+            with app.listening():
+                units.write("karimov", *stop, "--place=Boysun")
+                app.hear()
+        units.write("karimov", *stop, "--place=Denov")
+        with serving_station(units.nodes["tosheva"].home, app.host):
+            app.phone.enter()
+            with app.listening():
+                app.assert_quiet()
+            assert re.search("(?s)TARGET STOPPED.*Denov.*Boysun.*Cancel the alert", app.phone.get("/frame"))
+            app.phone.send("/dismiss", {"card": re.findall('name="card" value="([^"]*)', app.phone.get("/frame"))})
+            assert "TARGET STOPPED" not in app.phone.get("/frame")
 
     @pytest.mark.usefixtures("station")
     def test_address_opens_only_its_stream_until_the_device_is_unpaired(self, units: Units) -> None:

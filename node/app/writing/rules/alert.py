@@ -25,12 +25,23 @@ _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but
 
 
 class AlertRules(AddressedRules):
+    announced_steps: Sequence[str] = ("sighting",)
+
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
+        if change.target is not None and (change.step == "sighting" or change.fields.get("urgent")):
+            yield from self._check_signal(change, change.target)
         if change.target is not None and change.assigned and not change.target.is_masked:
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)
+
+    def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
+        from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
+
+        if step.step == "sighting":
+            return sighting.check_sighting(step, alert, self.now_ms)
+        return sighting.check_urgent_comment(alert, self.agency)
 
     def _check_sequel(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Check that a new alert can end the earlier ones that it updates or cancels."""
@@ -48,8 +59,15 @@ class AlertRules(AddressedRules):
                 yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
-        """Offer the other names of the people whom a new alert wants."""
-        return [self._with_other_names(change) for change in super().complete(changes)]
+        """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
+        return [self._with_other_names(self._fill_in(change)) for change in super().complete(changes)]
+
+    def _fill_in(self, change: RecordChange) -> RecordChange:
+        if change.target is None or change.step != "sighting":
+            return change
+        from node.app.writing.rules.sighting import complete_sighting  # imported late: see `_check_signal`
+
+        return complete_sighting(self.session, change, change.target, self.now_ms)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)

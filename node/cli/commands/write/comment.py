@@ -15,19 +15,26 @@ def declare(parser: Parser) -> None:
     add_id(parser)
     list_of(parser, "text", str, "WORD", nargs="*")
     parser.add_argument("--edit", action="store_true", help=_("write the text in $EDITOR"))
+    parser.add_argument("--urgent", action="store_true", help=_("on your agency's alert: ring its addressees"))
     add_readers(parser)
     parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
     add_key(parser)
 
 
 def comment(
-    session: TerminalSession, *, id_: str, text: list[str], edit: bool, readers: list[str] | None = None
+    session: TerminalSession,
+    *,
+    id_: str,
+    text: list[str],
+    edit: bool,
+    readers: list[str] | None = None,
+    urgent: bool = False,
 ) -> WriteResult:
     """Add a comment from the command line, a prompt or an editor."""
     if not edit:
-        return steps.comment(session, id_=id_, text=text, readers=readers)
-    target = steps.comment_target(session, id_, readers)
+        return steps.comment(session, id_=id_, text=text, readers=readers, is_urgent=urgent)
+    target = steps.comment_target(session, id_, readers, is_urgent=urgent)
     refuse_editor(sealed=target.mine is not None or bool(readers))
     with typed(session, "comment", target) as editor_text:
         fields = edited_fields({"text": " ".join(text)}, [], editor_text)
-        return steps.write_comment(session, target, fields.get("text"))
+        return steps.write_comment(session, target, fields.get("text"), is_urgent=urgent)

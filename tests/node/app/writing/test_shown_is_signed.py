@@ -165,6 +165,7 @@ CASES = {
             "alert", "alert ack {id}", lambda record: any(step["type"] == "ack" for step in record["steps"]), "Tosheva"
         )
     ],
+    "alert sighting": [Case("alert", "alert sighting {id} stopped --place Boysun", by="Tosheva")],
     "sop ack": [Case("sop", "sop ack {id}", lambda record: bool(record["steps"]), "Tosheva")],
     "rfi ack": [Case("rfi", "rfi ack {id}", lambda record: bool(record["steps"]), "Tosheva")],
     "reply": [Case("rfi", "reply {id} Nobody", by="Tosheva")],

@@ -1,0 +1,109 @@
+"""Selects the sightings, urgent comments, urgent requests and new seizures from which an officer's cards are made.
+
+A camera may write thousands of steps on one alert, so none of them is read here. The few that report a stop or are
+urgent have `PRESSING_WORD` among their words.
+"""
+
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from ledger.search.open_work import CardReader
+from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
+from ledger.search.sqlite.work_rows import NOTABLE, RETRACTED
+from protocol.entry import EntryId
+
+PRESSING_WORD: Final = "zqpressing"
+_PRESSING: Final = f"(SELECT rowid FROM words WHERE words MATCH 'text : {PRESSING_WORD}')"  # noqa: S608
+_IS_SENT: Final = "w.author IN (SELECT number FROM authors WHERE unit = :unit OR key = :key)"
+_IS_RECEIVED: Final = "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.type = w.type AND u.unit = :unit)"
+_ANSWERS: Final = "('reply', 'refuse', 'delay')"
+# The alerts that may be in force and meet a condition, and those that they have replaced.
+_LIVE_ALERTS: Final = f"""
+WITH RECURSIVE live (doc, record, is_marked) AS (
+  SELECT w.doc, w.record, w.is_marked FROM work w INDEXED BY work_end
+  WHERE w.type = 'alert' AND w.end_ms > :now AND w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED} AND ({{}})
+  UNION SELECT w.doc, w.record, w.is_marked FROM live CROSS JOIN successors s ON s.doc = live.doc
+  CROSS JOIN work w INDEXED BY work_alerts ON w.type = 'alert' AND w.record = s.earlier
+)
+"""  # noqa: S608
+_SENT_ALERTS_SQL: Final = f"{_LIVE_ALERTS.format(_IS_SENT)} SELECT record FROM live ORDER BY doc"  # noqa: S608
+_ALERT_STEPS_SQL: Final = f"""{_LIVE_ALERTS.format(f"{_IS_SENT} OR {_IS_RECEIVED}")},
+signals AS (
+  SELECT s.id, s.record, s.type, s.author, s.seq, live.is_marked AND NOT :purpose AS is_masked,
+    (:purpose OR NOT live.is_marked) AND s.arrival IN {_PRESSING} AS is_pressing
+  FROM live CROSS JOIN steps s INDEXED BY steps_record ON s.record = live.record
+  WHERE s.type IN ('sighting', 'comment')
+)
+SELECT id FROM (
+  SELECT id, row_number() OVER (PARTITION BY record, type, author, is_pressing ORDER BY seq DESC) AS place
+  FROM signals WHERE type = 'sighting' OR is_pressing OR is_masked
+) WHERE place <= :most
+"""  # noqa: S608
+_URGENT_REQUESTS: Final = (  # a step may have made a request urgent
+    f"w.doc IN (SELECT rowid FROM {_PRESSING} UNION SELECT doc FROM steps WHERE arrival IN {_PRESSING})"  # noqa: S608
+    f" AND w.type = 'rfi' AND w.stage < {RETRACTED}"
+)
+_OWED_REQUESTS_SQL: Final = (
+    f"SELECT w.record FROM work w WHERE {_URGENT_REQUESTS} AND EXISTS"  # noqa: S608
+    " (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.type = 'rfi' AND u.unit = :unit AND u.waits)"
+    " ORDER BY w.doc DESC LIMIT :most"
+)
+_ANSWERS_SQL: Final = (
+    "SELECT s.id FROM work w CROSS JOIN steps s INDEXED BY steps_record ON s.record = w.record"  # noqa: S608
+    f" WHERE {_URGENT_REQUESTS} AND {_IS_SENT} AND s.type IN {_ANSWERS} ORDER BY s.arrival DESC LIMIT :most"
+)
+_LONE_STEPS_SQL: Final = (
+    f"SELECT id FROM steps WHERE doc IS NULL AND (type IN ('sighting', 'comment') OR type IN {_ANSWERS})"  # noqa: S608
+    " ORDER BY arrival DESC LIMIT :most"
+)
+_IS_NEW_SEIZURE: Final = (
+    "d.counts AND d.type = 'seizure' AND (d.marked_ms OR NOT d.retracted"
+    " AND (d.at_ms >= :since OR NOT EXISTS (SELECT 1 FROM import_files WHERE doc = d.arrival)))"
+)
+_NEW_SEIZURES_SQL: Final = (
+    "SELECT d.arrival, d.record FROM docs d INDEXED BY docs_type"  # noqa: S608
+    f" WHERE {_IS_NEW_SEIZURE} AND d.arrival > :after"
+    " UNION SELECT d.arrival, d.record FROM steps s CROSS JOIN docs d ON d.arrival = s.doc"
+    f" WHERE :after >= 0 AND s.arrival > :after AND {_IS_NEW_SEIZURE}"
+    " ORDER BY 1 DESC LIMIT :most"
+)
+
+
+class SignalTables(NewsTables):
+    """The queries for cards. `OpenWorkIndex` specifies them."""
+
+    def sent_alerts(self, reader: CardReader) -> list[EntryId]:
+        return self._select_ids(_SENT_ALERTS_SQL, _bind(reader))
+
+    def alert_signals(self, reader: CardReader, most: int) -> list[EntryId]:
+        return self._select_ids(_ALERT_STEPS_SQL, {**_bind(reader), "most": most})
+
+    def urgent_requests(self, reader: CardReader, most: int) -> list[EntryId]:
+        return self._select_ids(_OWED_REQUESTS_SQL, {**_bind(reader), "most": most})
+
+    def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
+        return self._select_ids(_ANSWERS_SQL, {**_bind(reader), "most": most})
+
+    def lone_signals(self, most: int) -> list[EntryId]:
+        return self._select_ids(_LONE_STEPS_SQL, {"most": most})
+
+    def new_seizures(self, after: int, since_ms: int, most: int) -> list[EntryId]:
+        return self._select_ids(_NEW_SEIZURES_SQL, {"after": after, "since": since_ms, "most": most})
+
+    def sightings_on(self, records: Collection[bytes]) -> list[EntryId]:
+        sql = "SELECT id FROM steps WHERE record = :record AND type = 'sighting'"
+        return [step for record in records for step in self._select_ids(sql, {"record": record})]
+
+    def latest_sightings(self, most: int) -> list[EntryId]:
+        sql = "SELECT id FROM steps WHERE type = 'sighting' ORDER BY arrival DESC LIMIT :most"
+        return self._select_ids(sql, {"most": most})
+
+    def _select_ids(self, sql: str, values: Mapping[str, object]) -> list[EntryId]:
+        """Return the last column of a query."""
+        with self.connection() as db:
+            return [EntryId(row[-1]) for row in db.execute(sql, values)]
+
+
+def _bind(reader: CardReader) -> dict[str, object]:
+    # A unit without a name concerns nobody, and NULL is equal to nothing.
+    return {"unit": reader.unit or None, "key": reader.key, "now": reader.now_ms, "purpose": reader.has_purpose}

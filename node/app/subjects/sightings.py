@@ -1,0 +1,47 @@
+"""Loads the sightings of alerts' targets, for a story or a map."""
+
+from collections.abc import Iterable, Sequence
+
+from node.api.calls.rows import EntryView
+from node.api.calls.signals import SightingsRequest
+from node.api.errors import UnknownRequestError
+from node.api.request import send
+from node.app.core.session import Session
+from node.app.reading.linked import load_linked
+from node.app.subjects.alert_targets import find_target_of
+from node.app.subjects.events import event_time_ms
+from node.app.subjects.identity import Likeness, Subject
+from node.client import Node
+
+
+def load_sightings(session: Session, node: Node, records: Iterable[EntryView]) -> list[EntryView]:
+    """Return the readable sightings on the alerts among these records, unless an alert is retracted or void."""
+    alerts = [row for row in records if row["type"] == "alert" and _is_standing(row)]
+    return _ask(session, node, [bytes.fromhex(alert["id"]) for alert in alerts]) if alerts else []
+
+
+def load_sightings_since(session: Session, node: Node, since_ms: int) -> list[EntryView]:
+    """Return what `load_sightings` does for all alerts, but only the latest sightings from a time on."""
+    sightings = [row for row in _ask(session, node, []) if event_time_ms(row) >= since_ms]
+    alerts = load_linked(session, node, (row["record"] for row in sightings))
+    standing_ids = {alert["id"] for alert in alerts if alert["type"] == "alert" and _is_standing(alert)}
+    return [row for row in sightings if row["record"] in standing_ids]
+
+
+def judge_sightings(names: Sequence[Subject], sightings: Iterable[EntryView]) -> list[tuple[EntryView, Likeness]]:
+    """Return those sightings whose target has one of a subject's names, each with how surely it is the subject."""
+    targets = [(row, str(row["fields"].get("target", ""))) for row in sightings]
+    matches = {target: find_target_of(names, [target]) for target in {target for _row, target in targets} if target}
+    return [(row, match.likeness) for row, target in targets if (match := matches.get(target))]
+
+
+def _is_standing(alert: EntryView) -> bool:
+    return alert["status"] == "ok" and not alert.get("retracted") and not alert.get("masked")
+
+
+def _ask(session: Session, node: Node, records: Sequence[bytes]) -> list[EntryView]:
+    try:
+        rows = send(node, SightingsRequest(records=records, **session.purpose()))["rows"]
+    except UnknownRequestError:  # the node has not been restarted since the upgrade
+        return []
+    return [row for row in rows if not row.get("masked")]

@@ -1,0 +1,68 @@
+"""All of an officer's cards, in the order of precedence. Every screen, ring and program takes them from here."""
+
+from collections.abc import Iterable, Sequence
+from typing import NamedTuple, TypeAlias, TypeVar
+
+from ledger.records.signals import rank_precedence
+from node.app.core.session import Session
+from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards
+from node.app.teamwork.alert_memory import dismiss_cards
+from node.app.teamwork.signal_cards import CardEntry, CardView, SignalCard, load_signal_cards, reveal_marked
+from node.app.teamwork.signal_memory import dismiss_signals
+from node.client import Node
+from node.text.field_lines import fields_of
+from node.text.summaries import row_text
+
+OfficerCard: TypeAlias = AlertCard | SignalCard
+_Card = TypeVar("_Card", bound=OfficerCard)
+
+
+class OfficerCards(NamedTuple):
+    cards: list[OfficerCard]
+    alerts: AlertCards  # those of them that are of alerts, with all else that waits for the unit
+
+    @property
+    def rings(self) -> list[str]:
+        """For each card, the version for which a device rings once, or "" if it must not ring."""
+        return [card.ring for card in self.cards]
+
+    @property
+    def unlisted(self) -> int:
+        return self.alerts.unlisted
+
+
+def load_officer_cards(
+    session: Session, node: Node, unit: str, *, is_shown: bool = True, has_key: bool = True
+) -> OfficerCards:
+    """Return the cards of the session's officer. The arguments are those of `load_alert_cards`."""
+    alerts = load_alert_cards(session, node, unit, is_shown=is_shown, has_key=has_key)
+    cards: list[OfficerCard] = [*alerts.cards, *load_signal_cards(session, node, unit, is_shown=is_shown)]
+    return OfficerCards(in_order_of_precedence(cards), alerts)
+
+
+def load_revealed_cards(session: Session, node: Node, unit: str) -> list[OfficerCard]:
+    """Return the cards for a reader who may have a purpose, and whom nothing rings."""
+    signal_cards = reveal_marked(session, node, unit, load_signal_cards(session, node, unit))
+    cards: list[OfficerCard] = [*load_alert_cards(session, node, unit).cards, *signal_cards]
+    return in_order_of_precedence(cards)
+
+
+def in_order_of_precedence(cards: Iterable[_Card]) -> list[_Card]:
+    """Return the cards with the highest precedence first, and among equals the newest."""
+    return sorted(cards, key=lambda card: (-rank_precedence(card.precedence), -card.time_ms))
+
+
+def dismiss(session: Session, names: Sequence[str]) -> None:
+    """Take cards off all of the officer's screens, by their `names`."""
+    dismiss_cards(session, names)
+    dismiss_signals(session, names)
+
+
+def view_card(card: OfficerCard) -> CardView:
+    if isinstance(card, SignalCard):
+        return card.as_view()
+    row = card.row
+    fields = {**fields_of(card.state)}
+    entry = CardEntry(id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row))
+    is_masked = bool(row.get("masked"))
+    return CardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])

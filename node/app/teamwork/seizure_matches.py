@@ -1,0 +1,208 @@
+"""Finds the new seizures that name a target of one of a unit's own alerts.
+
+A seizure and an alert may be in different indexes, so they are compared here. The officer's file "matches" has the ids
+of the pairs that were found, and how far the seizures were compared, so that each is read only once.
+"""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from hashlib import sha256
+from typing import Final, TypeAlias
+
+from ledger.records.field_values import time_ms
+from ledger.records.imported import IMPORT_FIELDS
+from ledger.search.language.selectors import plates
+from ledger.search.language.targets import read_alert_target
+from node.api.calls.search import FindRequest
+from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
+from node.api.calls.states import StateRow
+from node.api.request import send
+from node.app.core.officer_files import own_file, read_own, write_own
+from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
+from node.app.subjects.alert_targets import find_target_of, list_alert_targets
+from node.app.subjects.identity import Subject, describe_likeness, mentions_in, read_subject
+from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener
+from protocol import list_limits
+from protocol.codec import Value
+from protocol.field_meanings import texts_holding
+from protocol.schema import happened
+
+_IMPORT_LAG_MS: Final = 2 * 86_400_000  # a register that feeds the ledger at night reports yesterday's seizures
+_PAIR: Final = re.compile("[0-9a-f]{64} [0-9a-f]{64}")
+_Pair: TypeAlias = tuple[str, str]  # the ids of a seizure and of an alert
+
+
+def hear_seizures(session: Session, listener: Listener, signals: SignalsAnswer, *, has_key: bool) -> list[HeardSignal]:
+    """Return a signal for each match in which neither record is marked.
+
+    `has_key` says whether the answers include what only the officer's key decrypts.
+    """
+    if not signals["sent"]:
+        return []
+    path = own_file(session, "matches")
+    stored, look_name = read_own(path), f"{signals['node']} {has_key}"
+    seizure_ids, look = _list_uncompared(listener, signals["sent"], stored.get(look_name))
+    seizures = listener.load_states(seizure_ids, is_shown=False)
+    pairs = [*_read_pairs(stored.get("pairs")), *_find_pairs(session, listener, seizures.values(), signals["sent"])]
+    pairs = [*dict.fromkeys(pairs)][-list_limits.CARD_REQUESTS :]
+    heard, kept_pairs = _hear_pairs(session, listener, pairs)
+    changed: dict[str, Value] = {**stored, look_name: look, "pairs": [" ".join(pair) for pair in kept_pairs]}
+    if changed != stored:
+        write_own(path, changed)
+    return heard
+
+
+def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequence[str]) -> list[HeardSignal]:
+    """Return a signal for each match in which a record is marked. That needs a purpose, and nothing is remembered."""
+    unlogged = replace(listener, purpose={})
+    recent = _ask_for_seizures(unlogged, -1)["rows"] if sent_ids else []
+    if not recent:
+        return []
+    alerts = listener.load_states(sent_ids, is_shown=False)
+    seizure_ids = set[str]()
+    if any(alert["marked"] for alert in alerts.values()):
+        seizure_ids.update(row["id"] for row in recent if not row["marked"])
+    if marked_ids := {row["id"] for row in recent if row["marked"]}:  # a search logs only those that it finds
+        subjects = {subject for alert in alerts.values() for subject in _list_wanted_subjects(alert)}
+        seizure_ids |= marked_ids & _search(listener, "seizure", subjects)
+    pairs = _match_all(session, listener.load_states(seizure_ids, is_shown=False).values(), [*alerts.values()])
+    heard = _hear_pairs(session, listener, [*pairs])[0]
+    return [signal for signal in heard if signal.entry["marked"] or signal.record["marked"]]
+
+
+def _ask_for_seizures(listener: Listener, after: int) -> NewSeizuresAnswer:
+    return send(listener.node, NewSeizuresRequest(since_ms=listener.now_ms - NEWS_MS, after=after))
+
+
+def _list_uncompared(listener: Listener, sent_ids: Sequence[str], last_look: Value) -> tuple[list[str], Value]:
+    """Return the ids of the seizures to compare now, and what to remember as the last look.
+
+    An alert or a sealed seizure may become readable long after it was written. Then all are compared again.
+    """
+    match last_look:
+        case [str() as last_digest, int() as cursor]:
+            pass
+        case _:
+            last_digest, cursor = "", -1
+    answer = _ask_for_seizures(listener, cursor)
+    sealed = [f"{row['id']} {row['seq']}" for row in answer["rows"] if row.get("sealed")]
+    digest = sha256(" ".join(sorted([*sent_ids, *sealed])).encode()).hexdigest()[:16]
+    if digest == last_digest:
+        rows = [row for row in answer["rows"] if not row.get("sealed")]
+    else:
+        answer = _ask_for_seizures(listener, -1) if cursor >= 0 else answer
+        rows = answer["rows"]
+    if digest != last_digest or rows:  # otherwise the file would be written for each entry that arrives
+        cursor = answer["cursor"]
+    return [row["id"] for row in rows if not row["marked"]], [digest, cursor]
+
+
+def _read_pairs(stored: Value) -> list[_Pair]:
+    texts = [text for text in stored if isinstance(text, str)] if isinstance(stored, list) else []
+    return [(text[:64], text[65:]) for text in texts if _PAIR.fullmatch(text)]
+
+
+def _find_pairs(
+    session: Session, listener: Listener, seizures: Iterable[StateRow], sent_ids: Sequence[str]
+) -> Iterator[_Pair]:
+    """Yield the matches. A unit may have imported thousands of alerts, and then a search selects among them."""
+    seizures = [seizure for seizure in seizures if _is_new(seizure) and not listener.has_written(seizure)]
+    subjects = {subject for seizure in seizures for subject in _list_subjects(seizure)}
+    if not subjects:
+        return iter(())
+    alert_ids = {*sent_ids}
+    if len(alert_ids) > len(subjects):
+        alert_ids &= _search(listener, "alert", subjects)
+    return _match_all(session, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
+
+
+def _search(listener: Listener, type_name: str, subjects: Iterable[Subject]) -> set[str]:
+    """Return the ids of the records of a type that may name one of the subjects."""
+    ids = set[str]()
+    for subject in (subject for subject in subjects if subject.safe_query.strip()):
+        words = f"type:{type_name} {subject.safe_query}"
+        request = FindRequest(words=words, brief_fields=["title"], **listener.purpose)
+        ids.update(match["id"] for match in find_all(listener.node, request)["hits"])
+    return ids
+
+
+def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[StateRow]) -> Iterator[_Pair]:
+    for seizure in filter(_is_new, seizures):
+        earlier_alerts = [alert for alert in alerts if _wants_before(session, alert, seizure)]
+        subjects = _list_subjects(seizure) if earlier_alerts else []
+        for alert in earlier_alerts:
+            if find_target_of(subjects, list_alert_targets(alert)):
+                yield seizure["id"], alert["id"]
+
+
+def _hear_pairs(session: Session, listener: Listener, pairs: Sequence[_Pair]) -> tuple[list[HeardSignal], list[_Pair]]:
+    """Return the signals of the pairs that still match, and those pairs with the ones that cannot be read just now."""
+    states = listener.load_states(id_ for pair in pairs for id_ in pair)
+    in_force = listener.load_alerts_in_force(state for state in states.values() if state["type"] == "alert")
+    signals, kept_pairs = dict[_Pair, HeardSignal](), list[_Pair]()
+    for seizure_id, alert_id in pairs:
+        if seizure_id not in states or alert_id not in states:
+            kept_pairs.append((seizure_id, alert_id))
+        elif alert_id in in_force and (
+            signal := _hear_pair(session, listener, states, (seizure_id, alert_id), in_force)
+        ):
+            kept_pairs.append((seizure_id, alert_id))
+            signals[seizure_id, signal.record["id"]] = signal
+    return [*signals.values()], kept_pairs
+
+
+def _hear_pair(
+    session: Session, listener: Listener, states: Mapping[str, StateRow], pair: _Pair, in_force: Mapping[str, StateRow]
+) -> HeardSignal | None:
+    seizure, alert, latest = states[pair[0]], states[pair[1]], in_force[pair[1]]
+    if not _is_new(seizure) or listener.has_written(seizure) or not _wants_before(session, alert, seizure):
+        return None
+    match = find_target_of(_list_subjects(seizure), list_alert_targets(latest))
+    if match is None:
+        return None
+    first_id, doubt = _find_first_id(listener, alert), describe_likeness(match.likeness)
+    places = {seizure["id"][:16]: 0}
+    return HeardSignal("seizure", latest, first_id, seizure, places, target=match.target, doubt=doubt)
+
+
+def _find_first_id(listener: Listener, alert: StateRow) -> str:
+    """Return the id of the alert with which a chain began."""
+    seen_ids = {alert["id"]}
+    while earlier_ids := sorted({earlier["id"] for earlier in alert.get("follows", ())} - seen_ids):
+        seen_ids.add(earlier_ids[0])
+        earlier = listener.load_states(earlier_ids[:1], is_shown=False).get(earlier_ids[0])
+        if earlier is None:
+            return earlier_ids[0]
+        alert = earlier
+    return alert["id"]
+
+
+def _is_new(seizure: StateRow) -> bool:
+    """Return whether a seizure stands, and is not an old one that an import has brought in."""
+    if seizure["state"] != "stands" or IMPORT_FIELDS.isdisjoint(seizure["fields"]):
+        return seizure["state"] == "stands"
+    return seizure["time_ms"] - (time_ms(happened(seizure["fields"])) or 0) < _IMPORT_LAG_MS
+
+
+def _wants_before(session: Session, alert: StateRow, seizure: StateRow) -> bool:
+    """Return whether an alert was sent in earnest before a seizure was written. Many are sent because of one."""
+    drills = ("test",) if session.home.exercise else ("test", "exercise")
+    is_made_from_it = any(link["to"] == seizure["id"] for link in alert["links"])
+    is_earlier = alert["time_ms"] < seizure["time_ms"] and not is_made_from_it
+    return is_earlier and alert["fields"].get("status") not in drills
+
+
+def _list_subjects(seizure: StateRow) -> list[Subject]:
+    """Return the plates, phones and persons in a seizure's fields, and the plates in its text."""
+    in_text = [plate for _field, text in texts_holding(seizure["fields"], "prose") for plate in plates(text)]
+    subjects = [mention.subject for mention in mentions_in(seizure["fields"])]
+    return [*subjects, *(Subject("Vehicle", plate, name=plate) for plate in in_text)]
+
+
+def _list_wanted_subjects(alert: StateRow) -> Iterator[Subject]:
+    for target in list_alert_targets(alert):
+        for kind, value in read_alert_target(target):
+            if subject := read_subject(value if kind in ("name", "phone") else f"plate:{value}"):
+                yield subject

@@ -1,0 +1,181 @@
+"""Decides which signals concern an officer. A signal is an entry, other than an alert, that must not wait to be seen.
+
+| kind       | the entry                                    | it concerns                          |
+|------------|----------------------------------------------|--------------------------------------|
+| `stopped`  | a sighting with that outcome                 | the alert's sender and addressees    |
+| `seen`     | any other sighting                           | the sender                           |
+| `comment`  | an urgent comment by the sending agency      | the addressees                       |
+| `seizure`  | a new seizure that names a target            | the sender; see `seizure_matches.py` |
+| `request`  | an urgent request that is not answered       | its addressees                       |
+| `answer`   | a reply, refusal or delay to such a request  | its sender                           |
+| `sighting` | a sighting on a masked alert                 | the sender and the addressees        |
+
+What the steps on a masked alert say is not known. So each sighting may be a stop, and each comment by the sending
+agency may be urgent. Nobody is told of their own entries.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final, Literal, TypeAlias
+
+from ledger.records.field_values import names
+from node.api.arguments import LIMIT_MAX
+from node.api.calls.news import ANSWER_STEPS
+from node.api.calls.rows import EntryView, RecordRow
+from node.api.calls.signals import SignalRow, SignalsAnswer, SignalsRequest
+from node.api.calls.states import StateRow, StatesRequest
+from node.api.calls.teamwork import RfiRow, RfisRequest
+from node.api.errors import UnknownRequestError
+from node.api.request import Purpose, send
+from node.api.row_state import binding_successor, is_in_force
+from node.client import Node
+from node.text.changes import describe_step
+from node.text.formatting import masked_text
+from node.text.labels import sighting_text
+from node.text.summaries import row_text
+
+SignalKind: TypeAlias = Literal["stopped", "seen", "comment", "seizure", "request", "answer", "sighting"]
+NEWS_MS: Final = 7 * 86_400_000  # for which an answer or a seizure is new enough for a card
+_UNANSWERED_STATES: Final = ("undelivered", "open", "acknowledged")
+
+
+@dataclass(frozen=True, slots=True)
+class Listener:
+    """An officer, and the node as they read it."""
+
+    node: Node
+    unit: str
+    key: bytes | None
+    now_ms: int
+    purpose: Purpose
+    is_shown: bool = True  # otherwise an exercise does not count the records as read
+
+    def has_written(self, row: RecordRow) -> bool:
+        return self.key is not None and row["author"]["key"] == self.key.hex()
+
+    def has_sent(self, row: RecordRow) -> bool:
+        """Return whether a record is the officer's or their unit's."""
+        return self.has_written(row) or (bool(self.unit) and row["author"]["unit"] == self.unit)
+
+    def load_states(self, ids: Iterable[str], *, is_shown: bool = True) -> dict[str, StateRow]:
+        """Return the states of records by id. One that cannot be read here has none."""
+        records, is_unshown = [*map(bytes.fromhex, sorted({*ids}))], not (is_shown and self.is_shown)
+        states: dict[str, StateRow] = {}
+        for start in range(0, len(records), LIMIT_MAX):
+            request = StatesRequest(records=records[start : start + LIMIT_MAX], is_unshown=is_unshown, **self.purpose)
+            states |= {row["id"]: row for row in send(self.node, request)["rows"]}
+        return states
+
+    def load_alerts_in_force(self, alerts: Iterable[StateRow]) -> dict[str, StateRow]:
+        """Return, by the id of each alert, itself or the update that has replaced it. Ended chains are left out."""
+        latest_ids, states = dict[str, str](), dict[str, StateRow]()
+        for alert in alerts:
+            update = binding_successor(alert) if alert["cause"] == "replaced" else None
+            latest_ids[alert["id"]], states[alert["id"]] = (update or alert)["id"], alert
+        states |= self.load_states({*latest_ids.values()} - states.keys())
+        latest = {id_: states[latest_id] for id_, latest_id in latest_ids.items() if latest_id in states}
+        return {id_: alert for id_, alert in latest.items() if is_in_force(alert)}
+
+
+@dataclass(frozen=True, slots=True)
+class HeardSignal:
+    """A signal that concerns an officer."""
+
+    kind: SignalKind
+    record: StateRow | RfiRow  # the alert in force, or the request
+    first_id: str  # of the chain of alerts, or else of the request
+    entry: EntryView | RfiRow
+    # What tells it from earlier signals without any clock: its place in its author's log, or else ids with a 0.
+    places: Mapping[str, int]
+    may_ring: bool = True
+    target: str = ""  # of the alert, that a seizure names
+    doubt: str = ""  # why that may be another person
+
+    @property
+    def text(self) -> str:
+        """What its entry says."""
+        entry = self.entry
+        if entry.get("masked"):
+            return masked_text(entry)
+        if "question" in entry or self.kind == "seizure":
+            return row_text(entry) + (f" ({self.target}: {self.doubt})" if self.doubt else "")
+        if self.kind == "comment":
+            return str(entry["fields"].get("text", ""))
+        return describe_step(entry, self.record) if self.kind == "answer" else sighting_text(entry["fields"])
+
+
+def ask_for_signals(listener: Listener) -> SignalsAnswer:
+    request = SignalsRequest(unit=listener.unit, by=listener.key, is_unshown=not listener.is_shown, **listener.purpose)
+    try:
+        return send(listener.node, request)
+    except UnknownRequestError:  # the node has not been restarted since the upgrade
+        return {"rows": [], "requests": [], "sent": [], "node": ""}
+
+
+def hear_signals(listener: Listener, answer: SignalsAnswer) -> list[HeardSignal]:
+    """Return the steps and the requests of an answer that concern the officer."""
+    steps = _drop_earlier_masked([step for step in answer["rows"] if not listener.has_written(step)])
+    records = listener.load_states(step["record"] for step in steps)
+    in_force = listener.load_alerts_in_force(record for record in records.values() if record["type"] == "alert")
+    signals = [*_hear_requests(listener, answer["requests"])]
+    for step in steps:
+        record, alert = records.get(step["record"]), in_force.get(step["record"])
+        if record is None:
+            continue
+        kind = _judge_answer(listener, step, record) if alert is None else _judge_step(listener, step, record, alert)
+        if kind is not None:
+            # A sighting on a replaced alert is still worth a card, but an ended alert rings nobody.
+            may_ring = step["type"] != "sighting" or not record["cause"]
+            places = {step["author"]["key"][:16]: step["seq"]}
+            signals.append(HeardSignal(kind, alert or record, step["first_alert"], step, places, may_ring))
+    return signals
+
+
+def _drop_earlier_masked(steps: Sequence[SignalRow]) -> list[SignalRow]:
+    """Keep of each author's masked steps of one type only the last: which others were selected may tell content."""
+    masked = sorted((step for step in steps if step.get("masked")), key=lambda step: step["seq"])
+    latest = {(step["record"], step["type"], step["author"]["key"]): step for step in masked}
+    return [*(step for step in steps if not step.get("masked")), *latest.values()]
+
+
+def _list_addressees(record: StateRow) -> list[str]:
+    return record.get("to") or names(record["fields"].get("to"))
+
+
+def _judge_step(listener: Listener, step: SignalRow, record: StateRow, in_force: StateRow) -> SignalKind | None:
+    """Return the kind of a step on the alert `record`, or None if it is no signal for the officer."""
+    is_sender = listener.has_sent(record) or listener.has_sent(in_force)
+    is_addressee = listener.unit in _list_addressees(in_force)
+    if step["type"] == "comment":
+        may_be_urgent = step.get("masked") or step["fields"].get("urgent") is True
+        is_entitled = step["author"]["agency"] == record["author"]["agency"]
+        return "comment" if is_addressee and is_entitled and may_be_urgent else None
+    if step["type"] != "sighting" or not (is_sender or is_addressee):
+        return None
+    if step.get("masked"):
+        return "sighting"
+    if step["fields"].get("outcome") == "stopped":
+        return "stopped"
+    return "seen" if is_sender else None
+
+
+def _judge_answer(listener: Listener, step: SignalRow, record: StateRow) -> SignalKind | None:
+    if record["type"] != "rfi" or record["cause"] or step["type"] not in ANSWER_STEPS:
+        return None
+    if (record.get("urgency") or record["fields"].get("urgency")) != "urgent" or not listener.has_sent(record):
+        return None
+    unit = step["author"]["unit"]  # an officer without one may speak for their agency's addressee
+    is_from_addressee = not unit or unit in _list_addressees(record)
+    is_new = listener.now_ms - step["time_ms"] < NEWS_MS
+    return "answer" if is_from_addressee and is_new else None
+
+
+def _hear_requests(listener: Listener, ids: Sequence[str]) -> Iterator[HeardSignal]:
+    if not ids:
+        return
+    request = RfisRequest(only=[*map(bytes.fromhex, ids)], **listener.purpose)
+    for row in send(listener.node, request)["rows"]:
+        waits = any(state["unit"] == listener.unit and state["state"] in _UNANSWERED_STATES for state in row["units"])
+        if waits and row["urgency"] == "urgent" and not listener.has_written(row):
+            places = {id_[:16]: 0 for id_ in (row["id"], *row["amendments"])}  # a changed text is new again
+            yield HeardSignal("request", row, row["id"], row, places)

@@ -1,0 +1,93 @@
+"""The rules for what is written on an alert from the road: a sighting, and an urgent comment."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.field_values import names, time_ms
+from node.app.core.interaction import Unranked, can_ask, choose, notify
+from node.app.core.session import Session
+from node.app.subjects.alert_targets import list_meant_targets
+from node.app.subjects.identity import read_subject
+from node.app.writing.change import RecordChange
+from node.app.writing.read import read_step
+from node.app.writing.rules.common import RuleFinding
+from node.app.writing.target import Target, target_of
+from node.text.i18n import _
+from node.text.labels import label, value_text
+from node.text.notices import Notice
+from protocol.zone import local
+
+_CLOCK_SLACK_MS: Final = 10 * 60_000  # by which a camera's clock may be ahead of the node's
+
+
+def check_sighting(step: RecordChange, alert: Target, now_ms: int) -> Iterator[RuleFinding]:
+    yield from _warn_if_ended(alert)
+    seen_ms = time_ms(step.fields.get("seen_at"))
+    if seen_ms is not None and seen_ms > now_ms + _CLOCK_SLACK_MS:
+        time = value_text(step.fields["seen_at"])
+        yield RuleFinding.fault(UsageError("{field}: {time} is in the future", field=label("seen_at"), time=time))
+    # Whether a marked alert wants a plate is part of its content.
+    typed, targets = step.fields.get("target"), [] if alert.marked else _list_targets(alert)
+    if typed and targets and not list_meant_targets(str(typed), targets):
+        text = _("{target} is not among the targets of alert {id}").format(target=typed, id=alert.short)
+        yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
+
+
+def check_urgent_comment(alert: Target, agency: str) -> Iterator[RuleFinding]:
+    if agency == alert.agency:
+        yield from _warn_if_ended(alert)
+        return
+    error = UsageError("only {agency}, which sent the alert, can flag a comment as urgent", agency=alert.agency)
+    yield RuleFinding.miss(error)
+
+
+def complete_sighting(session: Session, step: RecordChange, alert: Target, now_ms: int) -> RecordChange:
+    """Return a sighting with its time and its target. Raises UsageError if nobody can say which target is meant."""
+    fields = {"seen_at": local(now_ms).isoformat(timespec="seconds"), **step.fields}
+    if "target" in fields:
+        fields["target"] = _spell_target(str(fields["target"]))
+    elif target := _choose_target(session, alert):
+        fields["target"] = target
+    completed = read_step(session, alert, step.step, fields)
+    return replace(step, fields=completed.fields, draft=completed.draft)
+
+
+def _spell_target(typed: str) -> str:
+    """Return a bare plate or phone in the form in which records have it, and anything else as it was typed."""
+    subject = read_subject(typed)
+    return typed if subject is None or subject.person is not None else subject.text
+
+
+def _choose_target(session: Session, alert: Target) -> str:
+    """Return an alert's only target, or the one that the person chooses; "" if it has none."""
+    is_shown = not alert.marked or bool(session.purpose())
+    if alert.marked:
+        alert = target_of(session, alert.record.hex(), content=True)  # which logs the reading
+    targets = _list_targets(alert)
+    if len(targets) <= 1:
+        if targets and is_shown and can_ask():
+            notify(Notice(f"{label('target')}: {targets[0]}"))
+        return "".join(targets)
+    if is_shown and can_ask():
+        return targets[choose(_("Which target?"), Unranked(targets))]
+    raise UsageError(
+        "alert {id} has several targets; say which one was seen",
+        id=alert.short,
+        hint=translatable("to list them: {command}", command=f"hamkor show {alert.short}"),
+    )
+
+
+def _list_targets(alert: Target) -> list[str]:
+    """Return an alert's targets, those of all sides if officers disagree."""
+    lists = [alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))]
+    return [*dict.fromkeys(target for targets in lists for target in names(targets))]
+
+
+def _warn_if_ended(alert: Target) -> Iterator[RuleFinding]:
+    """Warn, and do not refuse: what an officer saw is worth recording even when nobody looks for it any more."""
+    if alert.cause or alert.values.get("kind") == "cancel":
+        text = _("alert {id} is not in force, so this may reach nobody at once").format(id=alert.short)
+        yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"))

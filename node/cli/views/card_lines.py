@@ -1,0 +1,40 @@
+"""Lay out the cards of signals for a terminal."""
+
+from collections.abc import Iterable
+
+from node.app.teamwork.inbox import InboxRow, OfficerInbox
+from node.app.teamwork.signal_cards import SignalCard
+from node.cli.terminal.output import bold, hanging_lines, red
+from node.text.i18n import _
+from node.text.labels import code_label
+from node.text.record_state import clock_time, sender_name
+from node.text.summaries import row_text
+
+
+def card_lines(card: SignalCard, now_ms: int) -> list[str]:
+    """Lay out a card: its alert, its latest signals, and the command that cancels the alert if that may be due."""
+    precedence = f"[{code_label('precedence', card.precedence).upper()}] " if card.precedence else ""
+    lines = hanging_lines(f"  {bold(card.row['short'])}  ", precedence + card.title, 6, red)
+    for signal in card.latest:
+        start = bold(f"{clock_time(signal.entry['time_ms'], now_ms)} {sender_name(signal.entry)}")
+        seizure_id = f"{signal.entry['short']} " if card.kind == "seizure" else ""
+        lines += hanging_lines(f"      {start} ", seizure_id + signal.text, 8)
+    if not card.is_masked:
+        lines += hanging_lines(" " * 6, row_text(card.row), 8)
+    if card.may_cancel:
+        lines.append(" " * 6 + _("to cancel it: {command}").format(command=f"hamkor alert cancel {card.row['short']}"))
+    return lines
+
+
+def leave_out_shown_steps(inbox: OfficerInbox, cards: Iterable[SignalCard]) -> None:
+    """Take the steps that these cards show out of the other news, and with them each row that says nothing else."""
+    shown_ids = {signal.entry["id"] for card in cards for signal in card.latest}
+
+    def says_more(row: InboxRow) -> bool:
+        if not row.get("steps"):
+            return True
+        row["steps"] = [step for step in row["steps"] if step["id"] not in shown_ids]
+        return bool(row["steps"] or row.get("new") or row.get("waits"))
+
+    for rows in (inbox.alerts, inbox.mine, inbox.others):
+        rows[:] = filter(says_more, rows)

@@ -1,0 +1,116 @@
+"""The form with which an officer on the road reports that a wanted target was stopped, or only seen."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from starlette.responses import Response
+
+from ledger.records.field_values import names
+from node.app.analysis.dossier import load_dossier
+from node.app.core.input_errors import parse_id_prefix
+from node.app.core.interaction import agreed
+from node.app.core.results import WriteResult
+from node.app.forms.points import parse_point
+from node.app.forms.questions import step_questions
+from node.app.records.show import load_entry
+from node.app.subjects.alert_targets import find_target_of
+from node.app.subjects.identity import Subject, read_subject
+from node.app.teamwork.alerts import send_alert
+from node.app.teamwork.sending import Audience, declined, stated_fields
+from node.app.writing.path import write_step
+from node.app.writing.target import target_of
+from node.text.i18n import _
+from node.web.core.lines import typed_time_ms
+from node.web.core.request import PageCall, Responder
+from protocol.codec import Value
+
+
+def sighting_form(call: PageCall) -> Response:
+    """Show the form. If a look-up has led to it, the target is the one that was looked up."""
+    token, record_address = call.part("token"), f"/r/{parse_id_prefix(call.part('id'))}"
+    with call.reading() as node:
+        alert = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
+    if alert is None or alert["type"] != "alert" or "summary" not in alert:
+        return call.go(record_address)
+    targets = names(alert["fields"].get("targets"))
+    words = call.shift.searches.get(token) or ""
+    return call.screen(
+        "sighting",
+        renews=False,
+        view=alert,
+        targets=targets,
+        chosen=_find_looked_up(call, words, targets),
+        back=f"/found/{token}" if words else record_address,
+    )
+
+
+def sign_sighting(call: PageCall, id_: str) -> WriteResult:
+    """Write the sighting of a form. The pressed button gives its outcome."""
+    fields = stated_fields(
+        outcome=call.required("outcome"),
+        target=call.field("target"),
+        seen_at=_read_time(call),
+        place=call.field("place"),
+        position=_read_position(call),
+        text=call.field("text"),
+    )
+    return write_step(call.session, target_of(call.session, id_, "alert"), "sighting", fields)
+
+
+def cancel_found(call: PageCall) -> Response:
+    """Cancel an alert from the card of a stop or a seizure, once the sender has seen all the targets that it has."""
+    id_ = parse_id_prefix(call.part("id"))
+
+    def cancel() -> WriteResult:
+        targets = ", ".join(names(target_of(call.session, id_, "alert").values.get("targets")))
+        question = _("Cancel the alert? Nobody will look for these any more: {targets}").format(targets=targets)
+        if not agreed(question if targets else _("Cancel the alert?"), default=False):
+            return declined()
+        # The reason names no seizure and no place, since the alert may have more readers than those.
+        reason = _("The target has been found.")
+        return send_alert(call.session, reason, audience=Audience.EVERY_AGENCY, cancels=id_, confirms=False)
+
+    return call.run(cancel, call.back)
+
+
+def _find_looked_up(call: PageCall, words: str, targets: Sequence[str]) -> str:
+    """Return the only target, or the one that a search was for; "" if the officer must choose."""
+    if len(targets) == 1:
+        return targets[0]
+    if (subject := read_subject(words)) is None:
+        return ""
+    match = find_target_of([subject], targets) or find_target_of(_list_other_names(call, subject, words), targets)
+    return match.target if match else ""
+
+
+def _list_other_names(call: PageCall, subject: Subject, words: str) -> list[Subject]:
+    if subject.person is None:
+        return []
+    with call.reading() as node:
+        dossier = load_dossier(call.session, node, words)
+    return [name.subject for name in dossier.followed.group.undisputed_names] if dossier else []
+
+
+def _read_time(call: PageCall) -> str:
+    """Return the time as of when it was typed, or when the button was first pressed: the phone may be out of range."""
+    text, typed_ms = call.field("seen_at"), typed_time_ms(call.field(":seen_at"))
+    question = next(question for question in step_questions("alert", "sighting") if question.name == "seen_at")
+    if typed_ms is None or question.as_of is None:
+        return text
+    return str(question.as_of(typed_ms).read(text or _("now")))
+
+
+def _read_position(call: PageCall) -> Value:
+    if not call.field("position"):
+        return None
+    point = parse_point(call.session, call.field("position"))
+    if isinstance(point, dict) and call.field("position.accuracy_m"):
+        return point | {"accuracy_m": call.field("position.accuracy_m")}
+    return point
+
+
+ADDRESSES: Final[dict[str, Responder]] = {
+    "POST /r/{id}/found": cancel_found,
+    "GET /r/{id}/sighting": sighting_form,
+    "GET /found/{token}/sighting/{id}": sighting_form,  # a purpose that was given for the look-up holds here too
+}

@@ -1,0 +1,82 @@
+"""A sighting names its target and time without a guess, and appears in that target's story."""
+
+import pytest
+
+from keys.errors import UsageError
+from node.app.analysis.dossier import load_dossier
+from node.app.reading.reader import open_reading
+from node.app.subjects.sightings import load_sightings_since
+from node.app.teamwork.sightings import report_sighting
+from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, TOSHEVA, listening, town
+
+__all__ = ["town"]
+
+pytestmark = pytest.mark.usefixtures("town")
+
+
+def send(*targets, readers=None, **fields):
+    return TOSHEVA.add(
+        "alert", readers, kind="alert", status="actual", to=["mia-hq"], instruction="Stop", targets=[*targets], **fields
+    )
+
+
+def report(words, *, answer=None, **fields):
+    with listening(answer=answer):
+        return [id_.hex() for id_ in report_sighting(KARIMOV.start_session(), words, {"outcome": "seen", **fields}).ids]
+
+
+def list_story(words, officer=KARIMOV):
+    session = officer.start_session()
+    with open_reading(session) as node:
+        return [event.event for event in load_dossier(session, node, words).events if event.event.is_step]
+
+
+def test_only_target_and_the_time_are_filled_in_and_one_of_several_is_never_guessed():
+    report(send("01B111BC"))
+    [event] = list_story("01B111BC")
+    assert event.row["fields"].keys() == {"outcome", "seen_at", "target"}
+    several = send("01B222BC", "01B333BC")
+    with pytest.raises(UsageError, match="several targets"):
+        report(several)
+    report(several, answer=False)  # which chooses the second
+    assert [len(list_story(plate)) for plate in ("01B222BC", "01B333BC")] == [0, 1]
+
+
+def test_plate_is_reported_on_each_alert_that_wants_it_even_if_it_looks_like_an_id():
+    send("01A444BC"), send("white Nexia 01 A 444 BC", "01B555BC")
+    assert len(report("01a444bc", place="Boysun", seen_at="2026-03-14 22:40")) == 2
+    assert [(event.day, event.text) for event in list_story("01A444BC")] == [("2026-03-14", "01A444BC, Boysun")] * 2
+    with pytest.raises(UsageError, match="no alert in force"):
+        report("01K999MA")
+
+
+def test_doubtful_sightings_and_urgent_comments_are_questioned():
+    alert = send("01B666BC")
+    assert KARIMOV.check_step(alert, "sighting", outcome="seen", target="01 b 666 bc") == []
+    [doubt] = KARIMOV.check_step(alert, "sighting", outcome="seen", target="01B667BC")
+    assert doubt.startswith("doubt: 01B667BC is not among the targets")
+    [refusal] = KARIMOV.check_step(alert, "comment", text="Armed", urgent=True)
+    assert refusal.startswith("refusal: only scc")
+    with pytest.raises(UsageError, match="future"):
+        report(alert, seen_at=FUTURE)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    ("name", "readers", "fields"), [("Olimov Bek", ["Karimov"], {}), ("Sobirov Ali", None, {"handling": MARKED})]
+)
+def test_sighting_is_as_protected_as_its_alert_and_goes_with_it(town, name, readers, fields):
+    alert, reader = send(name, readers=readers, **fields), KARIMOV.with_options(why="case 7")
+    [step] = report(alert, place="Zurmala")
+    assert [event.text for event in list_story(name, reader)] == [f"{name}, Zurmala"]
+    assert "Zurmala" not in "".join(town.run(f"find {name}", "Umarov")[1:]) + town.run("news", "Umarov")[1]
+
+    def list_latest():
+        session = reader.start_session()
+        with open_reading(session) as node:
+            return [row["id"] for row in load_sightings_since(session, node, 0)]
+
+    assert step in list_latest()
+    TOSHEVA.step(alert, "retract", reason="wrong")
+    assert step not in list_latest()
