@@ -1,4 +1,8 @@
-"""Puts a switch on what a programmer can leave out: a member, an earlier value, or one side of `and` or `or`."""
+"""Puts a switch on what a programmer can leave out.
+
+That is a member, an earlier value, one side of `and` or `or`, or the
+`is not None` that tells an empty value from a missing one.
+"""
 
 import ast
 from copy import deepcopy
@@ -106,6 +110,12 @@ class Omitter(ast.NodeTransformer):
         return node
 
     def visit_Compare(self, node):
+        match node:
+            case ast.Compare(ops=[ast.Is() | ast.IsNot() as operator], comparators=[ast.Constant(value=None)]):
+                if self._is_original(node):
+                    number = self._add(node, f"tests only the truth in {self._quote(node)}")
+                    test = call_switch("is_present", number, self.visit(node.left))
+                    return test if isinstance(operator, ast.IsNot) else ast.UnaryOp(ast.Not(), test)
         if not self._function_depth or len(node.ops) > 1 or not isinstance(node.ops[0], ast.In | ast.NotIn):
             return self.generic_visit(node)
         (collection,) = node.comparators

@@ -49,6 +49,12 @@ class Switches:
             return value
         return self.swap(number, value, neutral)
 
+    def is_present(self, number, value):
+        """Return whether a value is not None, or whether it is true. They differ for 0, b"" and the like."""
+        if value is None:
+            return False
+        return True if value else self.swap(number, right=True, wrong=False)
+
     def first_only(self, number, items):
         for index, item in enumerate(items):
             if index and self.swap(number, 0, 1):

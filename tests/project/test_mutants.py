@@ -51,3 +51,17 @@ def test_omission_changes_only_its_own_value(name, index, wrong):
     (switches.active,) = (number for number, mutant in enumerate(switches.mutants) if mutant.name.startswith(name))
     assert switches.active in switches.tripped
     assert module["summarise"](WORDS) == (*RIGHT[:index], wrong, *RIGHT[index + 1 :])
+
+
+@pytest.mark.parametrize(("test", "right"), [("is not None", [False, True, True]), ("is None", [True, False, False])])
+def test_comparison_with_none_becomes_a_test_of_truth(test, right):
+    source, switches = f"def judge(space):\n    return space {test}", Switches()
+    tree = Omitter("sample.py", source, switches, set(), has_mutants=True).visit(ast.parse(source))
+    module = {"_switches": switches}
+    exec(compile(ast.fix_missing_locations(tree), "sample.py", "exec"), module)
+    assert [mutant.name for mutant in switches.mutants] == [f"judge tests only the truth in space {test}"]
+    assert [module["judge"](space) for space in (None, b"id")] == right[:2]
+    assert not switches.tripped  # only an empty value can show the difference
+    assert module["judge"](b"") == right[2]
+    switches.active = 0
+    assert [module["judge"](space) for space in (None, b"id", b"")] == [*right[:2], not right[2]]

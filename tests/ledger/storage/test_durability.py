@@ -4,10 +4,13 @@ import re
 import shutil
 import subprocess
 from contextlib import closing
+from types import SimpleNamespace
 
 import lmdb
 import pytest
 
+from ledger.storage import fresh_copy
+from ledger.storage.fresh_copy import FreshCopy
 from ledger.storage.lmdb_store import open_lmdb
 from node.system.subprocesses import python
 from tests.support.sealed_town import town
@@ -43,3 +46,30 @@ def test_mark_and_then_the_store_are_synced_before_the_id_is_printed(town, tmp_p
     synced = re.findall(r"sync\(\d+<[^>]*(Karimov\.key\.mark|data\.mdb)", before_answer)
     assert answer
     assert "data.mdb" in synced[synced.index("Karimov.key.mark") :]
+
+
+def test_entry_that_was_acknowledged_during_a_wipe_is_synced_before_the_new_file_counts(tmp_path, monkeypatch):
+    """Otherwise a power cut just after the wipe loses an entry that peers have, and the node looks like a forger."""
+    events, real_open, take = [], lmdb.open, FreshCopy.take
+
+    class WatchedEnvironment:
+        def __init__(self, *arguments, **options):
+            self._environment = real_open(*arguments, **options)
+
+        def __getattr__(self, name):
+            events.append(name)
+            return getattr(self._environment, name)
+
+    def take_and_write(copy, changed):
+        take(copy, changed)
+        if changed.whole_tables:
+            with storage.write() as txn:
+                txn.put("meta", b"entry", b"acknowledged")
+
+    with closing(open_lmdb(tmp_path / "store")) as storage:
+        monkeypatch.setattr(fresh_copy, "lmdb", SimpleNamespace(open=WatchedEnvironment, Error=lmdb.Error))
+        monkeypatch.setattr(FreshCopy, "take", take_and_write)
+        assert storage.scrub()
+        with storage.read() as view:
+            assert view.get("meta", b"entry") == b"acknowledged"
+    assert [name for name in events if name in ("begin", "sync")][-1] == "sync"

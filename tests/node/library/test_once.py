@@ -71,6 +71,15 @@ def test_killing_the_node_at_any_stage_neither_loses_nor_doubles_a_write(net, ki
         assert stage[1:] == ("_submit_run", "after") or error.id == written.id
 
 
+def test_name_that_was_used_on_one_record_does_not_swallow_the_same_step_on_another(net):
+    """The program would be told that its comment is written, and the second record would never get it."""
+    client = net.client("scc")
+    first, second = (client.add("case", {"title": title}).id for title in ("Burgut", "Lochin"))
+    written = client.step(first, "comment", {"text": "Seen"}, once="1")
+    with pytest.raises(hamkor.RefusedError, match=written.id):
+        client.step(second, "comment", {"text": "Seen"}, once="1")
+
+
 def test_a_name_stands_for_one_content_of_one_key_at_every_node(net):
     client = net.client("scc")
     fields = {"title": "Burgut", "narrative": "Lochin"}

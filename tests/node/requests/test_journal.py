@@ -414,6 +414,16 @@ def test_what_waits_of_a_sealed_record_tells_nothing_without_the_key(tmp_path: P
     assert ReadingJournal(path, ledger, NEXT.public, unseal=NEXT.unseal).pending() == reads
 
 
+def test_purpose_of_a_search_among_sealed_records_is_not_on_the_disk_in_clear(tmp_path: Path) -> None:
+    """It names no record, but its purpose may name the suspect, and the journal goes into every backup."""
+    ledger, path = a_ledger(), tmp_path / "journal"
+    search = JournalLine(1, Consultation((), "find", None, "malika", "Zarafshon ishi"), own=True)
+    journal = ReadingJournal(path, ledger, NODE.public, unseal=NODE.unseal)
+    journal.add([search])
+    assert b"Zarafshon" not in path.read_bytes() + b"".join(copied(ledger.storage))
+    assert journal.pending() == [search]
+
+
 def test_readings_sealed_to_a_lost_key_do_not_stop_those_after_them(tmp_path: Path) -> None:
     ledger, path = a_ledger(), tmp_path / "journal"
     lost = ReadingJournal(path, ledger, NODE.public)
