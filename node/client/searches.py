@@ -3,7 +3,8 @@
 import re
 from typing import Final
 
-from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from ledger.search.match_order import rank_match
+from node.api.calls.search import FindAnswer, FindRequest
 from node.api.request import Purpose, RequestTarget, send
 
 _MAY_BE_PHRASE: Final = re.compile(  # a word, a year, a date, or a part of a year; most plates and phones have none
@@ -32,7 +33,7 @@ def find_either(node: RequestTarget, request: FindRequest, phrase_query: str) ->
     answer["cursor"] = min(as_text["cursor"], as_phrase["cursor"])
     answer["marked_left_out"] = max(as_text["marked_left_out"], as_phrase["marked_left_out"])
     if len(matches) > len(text_matches):  # partial matches would now only be the same words at other times
-        answer["hits"] = sorted(matches.values(), key=_rank)[: request.limit]
+        answer["hits"] = sorted(matches.values(), key=rank_match)[: request.limit]
         answer.pop("more_partial", None)
     if request.total:
         totals = as_text.get("total", 0), as_phrase.get("total", 0)
@@ -53,8 +54,3 @@ def _count_shared(node: RequestTarget, request: FindRequest, phrase_query: str) 
 
 def _with_fields(request: FindRequest, **fields: str | int) -> FindRequest:
     return FindRequest.parse({**request.fields(), **fields})
-
-
-def _rank(match: SearchMatch) -> tuple[bool, bool, int]:
-    """Return the order of a node's own list: present values first, then the right spelling, then the newest."""
-    return bool(match.get("only_in")), bool(match.get("alike")), -max(match["arrival"], match.get("step_arrival", 0))
