@@ -11,9 +11,13 @@ from pathlib import Path
 import pytest
 
 import hamkor
+from keys.errors import NewOptionError
 from ledger.search.sqlite.projection import SCHEMA_VERSION
+from node.api.calls.inquiries import KnowledgeRequest
+from node.api.request import send
 from node.cli.parsing.reading_commands import READING
-from node.home import Home
+from node.client import open_node
+from node.home import Home, open_home
 from node.home.layout import is_alive
 from tests.support.cluster import until
 from tests.support.paths import ROOT
@@ -83,6 +87,9 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
         assert Path("proof").exists()
         assert "a bundle; marked records in it: 1" in town.ok(f"consultations {case} {WHY}")
 
+        with open_node(open_home(Path("mia-hq"))) as node, pytest.raises(NewOptionError, match="restart the node"):
+            send(node, KnowledgeRequest(words="Karimov", is_name=True, person="Karimov 1979"))
+
         client = hamkor.Client("mia-hq", why="case 7")
         assert client.find("01A777BC")
         assert client.get(case)
@@ -99,5 +106,7 @@ def test_node_rebuilds_the_index_that_a_released_command_has_replaced(town, prev
         command = [sys.executable, *shlex.split("-m node.cli --home mia-hq backup copies")]
         subprocess.run(command, env=os.environ | {"PYTHONPATH": str(previous)}, check=True, capture_output=True)
         check_new_alert_is_listed(town)
+        with open_node(open_home(Path("mia-hq"))) as node:  # a request with a new argument comes wrapped
+            assert send(node, KnowledgeRequest(words="Karimov", is_name=True, person="Karimov 1979")) is not None
         assert identify_index()[0] == (SCHEMA_VERSION,)
         assert len(town.json("find 01A777BC")["hits"]) == 1

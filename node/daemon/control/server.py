@@ -3,7 +3,7 @@
 Messages are framed by `node/api/framing.py`. A request is {"op": name, ...}. The replies are {"item": value} any number
 of times, and then {"ok": value} or {"error": {"kind", "message"}}. An error has a "reason" if an entry was not
 admitted. "ok" comes with "behind" or "coming" if not everything was searched (`node/api/incomplete.py`). `access.py`
-decides who is served.
+decides who is served. A request with new arguments comes wrapped (`node/api/known_arguments.py`).
 """
 
 import os
@@ -20,6 +20,7 @@ from node.api.arguments import Request
 from node.api.errors import error_value
 from node.api.framing import REQUEST_BYTES_MAX, MessageReader, framed
 from node.api.incomplete import Partial
+from node.api.known_arguments import unwrap_request
 from node.api.table import spec_of
 from node.daemon.control.access import Caller, caller, give_to_group
 from node.daemon.support.supervisor import report_failure
@@ -99,8 +100,9 @@ async def _serve_client(stream: trio.SocketStream, answer: Answer, account: Call
         async def send_items(items: Sequence[Value]) -> None:
             await _send(stream, *({"item": streamed} for streamed in items))
 
-        row = spec_of(request["op"])
         try:
+            request = unwrap_request(request)
+            row = spec_of(request["op"])
             if row.operating:
                 _require_own_account(account)
             answering = answer({**request, "user": account.name}, send_items)
