@@ -8,6 +8,7 @@ from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document,
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.writing.step_effects import check_has_effect
 from node.app.writing.target import Target
 from protocol.body import CORRECTING_STEPS, parse_step
 from protocol.codec import Value
@@ -71,6 +72,7 @@ def apply_step(target: Target, draft: Draft, agency: str, position: str = "") ->
     """Return what a step by an officer of `agency` does to a record, as the ledger's own merging code computes it."""
     _kind, body, refs = draft
     step = parse_step(body)
+    check_has_effect(target.type, step.step)
     writer = target.agency if step.step == "amend" else agency  # a proposal is judged by what it asks for
     slots = [slot for slot, _value in changes(Operation(_UNSIGNED_ID, b"", writer, 0, step.step, step.fields))]
     if not slots and step.step not in REPORTING_STEPS:
