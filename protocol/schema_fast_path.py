@@ -30,6 +30,7 @@ _ANNOTATIONS: Final = frozenset(
         "holds",
         "tie",
         "matched",
+        "known_by",
         "never_matched",
         "looked_up",
     }

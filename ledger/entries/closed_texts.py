@@ -8,7 +8,7 @@ from ledger.entries.eraser import CLOSED, GONE, NAMED, Eraser
 from ledger.entries.ledger import Ledger
 from ledger.storage import Reader, Writer
 from ledger.storage.damage import Undamaged
-from ledger.storage.layout import LogState
+from ledger.storage.layout import LogState, is_stored_kind
 from protocol.codec import unpack_row
 from protocol.entry import EntryId
 
@@ -26,7 +26,7 @@ def find_wrongly_closed(ledger: Ledger) -> list[EntryId]:
         scratch = _WithoutErasureStates(view)
         eraser = Eraser(cast("Writer", scratch), lambda key: cast("LogState", ledger.log(PublicKey(key))))
         for place, id_and_row in scratch.scan("rows"):
-            if id_and_row[33:41] == b"\xa7erasure" and isinstance(body := unpack_row(id_and_row[32:])[4], bytes):
+            if is_stored_kind(id_and_row, "erasure") and isinstance(body := unpack_row(id_and_row[32:])[4], bytes):
                 eraser.heard(place, body)
         eraser.due(ledger.authority, ledger.all_acts)
         stored = dict(list_named_texts(view))

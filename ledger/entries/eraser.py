@@ -18,15 +18,16 @@ from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
 from ledger.authority.erasure_orders import KEYS_MIN, ErasureOrder, agencies_of, agreed
 from ledger.authority.evaluate import Authority
-from ledger.entries.missing_bodies import is_bare, log_numbered
+from ledger.entries.missing_bodies import log_numbered
 from ledger.entries.rows import StoredEntry, held_id, read_row_content
 from ledger.storage import Reader, Writer
 from ledger.storage.damage import Undamaged
-from ledger.storage.layout import EMPTIED, PLACE, U32, U64, LogState
+from ledger.storage.layout import EMPTIED, PLACE, U32, U64, LogState, is_stored_kind
 from protocol.body import parse_step
 from protocol.codec import pack, unpack_row
 from protocol.entry import EntryId
 from protocol.erasure import ERASABLE, TEXTS, Erasure, parse_erasure
+from protocol.peeking import has_kind, is_bare, may_have_word
 
 GONE: Final = b"gone\x00"
 _GONE_END: Final = b"gone\x01"
@@ -57,7 +58,7 @@ def without_body(row: bytes) -> bytes:
 
 def may_erase_texts(rows: Iterable[bytes]) -> bool:
     """Return True if any of these unchecked rows is an erasure, or an act, which can make erasures count."""
-    return any(row.startswith((b"\xa7erasure", b"\xa3act"), 1) for row in rows)
+    return any(has_kind(row, "erasure") or has_kind(row, "act") for row in rows)
 
 
 def hide_closed_texts(reader: Reader, rows: Iterable[StoredEntry]) -> Iterator[StoredEntry]:
@@ -145,7 +146,7 @@ class Closed:
 
         A closed step does not hide the steps that refer to it, because they may belong to another agency.
         """
-        return self._is_closed(entry_id) and (_read_row(self._reader, entry_id) or b"")[1:8] == b"\xa6record"
+        return self._is_closed(entry_id) and has_kind(_read_row(self._reader, entry_id) or b"", "record")
 
     def _is_closed(self, entry_id: bytes) -> bool:
         return (self._reader.get("meta", GONE + entry_id) or NAMED)[:1] == CLOSED
@@ -187,7 +188,7 @@ class Eraser:
 
     def _is_step_on_erased_record(self, row: bytes, authority: Authority, key: PublicKey) -> bool:
         """Return True if the row is a step on an erased record. Steps that nodes wrote are exempt."""
-        if row[1:6] != b"\xa4step" or _is_node(authority, key):
+        if not has_kind(row, "step") or _is_node(authority, key):
             return False
         refs = unpack_row(row)[2]
         statuses = self._txn.get_many("meta", [GONE + ref for ref in cast("list[bytes]", refs)])
@@ -291,7 +292,7 @@ class Eraser:
         for number in numbers:
             start, end = (PLACE.pack(U32.unpack(number)[0] + step, 0) for step in (0, 1))
             rows = Undamaged(self._txn).scan("rows", start, end)
-            steps = (row for _place, row in rows if row.startswith(b"\xa4step", 33))
+            steps = (row for _place, row in rows if is_stored_kind(row, "step"))
             yield from (EntryId(row[:32]) for row in steps if _is_step_on(record_ids, row[32:]))
         for entry_id, branch_entry in self._txn.scan("branches"):
             place, _, row = cast("list[bytes]", unpack_row(branch_entry))
@@ -333,7 +334,7 @@ def _read_row(reader: Reader, entry_id: bytes) -> bytes | None:
 
 def _is_step_on(record_ids: set[bytes], row: bytes) -> bool:
     """Return True if the row is a plain step whose `refs` name one of these records."""
-    return row[1:6] == b"\xa4step" and not record_ids.isdisjoint(cast("list[bytes]", unpack_row(row)[2]))
+    return has_kind(row, "step") and not record_ids.isdisjoint(cast("list[bytes]", unpack_row(row)[2]))
 
 
 def void_texts(reader: Reader, log: LogState) -> Iterator[tuple[EntryId, str, bool]]:
@@ -355,7 +356,7 @@ def void_texts(reader: Reader, log: LogState) -> Iterator[tuple[EntryId, str, bo
 
 def file_of(body: bytes) -> bytes | None:
     """Return the hash of the chunk list of the file that a step's body attaches, or None if it attaches none."""
-    if b"\xa6chunks" not in body:
+    if not may_have_word(body, "chunks"):
         return None
     try:
         step = parse_step(body)
@@ -383,7 +384,7 @@ def attached(reader: Reader) -> set[bytes]:
 def scan_attachments(reader: Reader) -> Iterator[tuple[bytes, bytes]]:
     """Yield (chunk list hash, place of the step) for each unencrypted attachment. Cost: 1 us an entry."""
     for place, id_and_row in Undamaged(reader).scan("rows"):
-        if id_and_row[33:38] == b"\xa4step" and b"\xa6chunks" in id_and_row:
+        if is_stored_kind(id_and_row, "step") and may_have_word(id_and_row, "chunks"):
             body = unpack_row(id_and_row[32:])[4]
             list_hash = file_of(body) if isinstance(body, bytes) else None
             if list_hash is not None:

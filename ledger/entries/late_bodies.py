@@ -8,11 +8,12 @@ from typing import Final, cast
 from keys.errors import FormatError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.entries.missing_bodies import SEEN, WANTED, ends, is_bare, log_numbered
+from ledger.entries.missing_bodies import SEEN, WANTED, ends, log_numbered
 from ledger.entries.what_counts import Measure
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import PLACE, U64, LogState
 from protocol.codec import unpack_row
+from protocol.peeking import is_bare
 
 LOGS_MAX: Final = 64  # logs in one request
 _BYTES_MAX: Final = 256 * 1024  # of bodies, not counting the last, so that the answer usually fits in one frame

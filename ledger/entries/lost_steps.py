@@ -7,7 +7,7 @@ from keys.signing import PublicKey
 from ledger.entries.eraser import find_recently_erased_records
 from ledger.entries.ledger import Ledger
 from ledger.storage.damage import Undamaged
-from ledger.storage.layout import PLACE
+from ledger.storage.layout import PLACE, is_stored_kind
 from protocol.codec import unpack_row
 from protocol.entry import Entry, EntryId
 
@@ -39,7 +39,7 @@ def find_lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[Lost
             else ()
         )
         for _, id_and_row in rows:
-            if id_and_row[33:38] == b"\xa4step":
+            if is_stored_kind(id_and_row, "step"):
                 counts.update(record_states.keys() & cast("list[EntryId]", unpack_row(id_and_row[32:])[2]))
     first_root = ledger.authority.first_root
     return [

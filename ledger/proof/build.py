@@ -27,7 +27,7 @@ from ledger.proof.acts import ProofActs
 from ledger.proof.erased_texts import what_remains
 from ledger.proof.sealed_entries import decrypt_entry
 from ledger.storage import Reader
-from ledger.storage.layout import PLACE, LogState, decode_log
+from ledger.storage.layout import PLACE, LogState, decode_log, stored_id
 from protocol.acts import Act, Approve, Propose
 from protocol.body import parse_record, parse_step
 from protocol.entry import Entry, EntryId, signed_bytes
@@ -321,7 +321,7 @@ class _CheckpointSearch:
         """Return an iterator over the ids of the first `size` entries of a log."""
         number = self._logs[key].number
         rows = self._reader.scan("rows", PLACE.pack(number, 0), PLACE.pack(number, size))
-        return (raw[:32] for _, raw in rows)
+        return (stored_id(id_and_row) for _, id_and_row in rows)
 
 
 # -- acts -----------------------------------------------------------------------------------------

@@ -13,7 +13,6 @@ A record is indexed out of turn only together with all its waiting steps, so a r
 """
 
 import json
-import re
 import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -24,6 +23,7 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.search.sqlite.index_rows import list_sealing_arrivals
 from protocol.body import parse_step
+from protocol.peeking import encoded_words, list_possible_records
 
 SCHEMA: Final = """
 CREATE TABLE waiting_steps (
@@ -32,9 +32,7 @@ CREATE TABLE waiting_steps (
 CREATE INDEX waiting_steps_record ON waiting_steps (record, may_mark);
 CREATE TABLE stale_docs (doc INTEGER PRIMARY KEY) STRICT;
 """
-# Bodies are encoded canonically, so these bytes are in every alert, and before the id of every step's record.
-ALERT_BYTES: Final = b"\xa4type\xa5alert"
-_STEP_RECORD: Final = re.compile(rb"\xa6record\xc4\x20(?=(.{32}))", re.DOTALL)
+ALERT_BYTES: Final = encoded_words("type", "alert")  # they are in the body of every alert
 _INDEXED: Final = (
     "SELECT arrival FROM docs WHERE arrival BETWEEN ?1 AND ?2"
     " UNION ALL SELECT arrival FROM steps WHERE arrival BETWEEN ?1 AND ?2"
@@ -52,7 +50,7 @@ def skim(db: sqlite3.Connection, ledger: Ledger, rows: Sequence[StoredEntry]) ->
 def _list_steps(rows: Iterable[StoredEntry]) -> Iterator[tuple[int, bytes, bool]]:
     """Yield the rows of `waiting_steps`. A step without its text may be on any record that it names."""
     for row in (row for row in rows if row.kind == "step"):
-        records = row.refs if row.body is None else _STEP_RECORD.findall(row.body)
+        records = row.refs if row.body is None else list_possible_records(row.body)
         if row.body is not None and len(records) > 1:  # a field looks the same, so the body must be decoded
             records = []
             with suppress(FormatError):  # it is counted as malformed in its turn

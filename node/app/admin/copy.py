@@ -4,15 +4,17 @@ import re
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, cast
+from typing import Final
 
 from keys.errors import LocalError
 from keys.files import discard_durably, list_abandoned_temporaries, replace_file, sync_disk
 from ledger.entries.eraser import attached, files_to_go, scan_attachments
 from ledger.entries.ledger import Ledger
+from ledger.entries.rows import find_entries_with_word, stored_body
 from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
 from ledger.storage.damage import Undamaged
+from ledger.storage.layout import stored_id
 from node.app.core.session import Session
 from node.app.reading.bundles import log_marked_export
 from node.app.reading.settled_store import settled_view
@@ -23,10 +25,7 @@ from node.home.copies import damaged_chunks, origin_of, read_origin, save_files,
 from node.home.layout import UNFINISHED
 from node.home.unfinished import filling, remove_partial_copy
 from protocol.body import parse_step
-from protocol.codec import unpack_row
-from protocol.entry import EntryId
 
-_ID_BYTES: Final = 32
 _BACKUP_NAME: Final = re.compile(r"hamkor-\d{4}-\d\d-\d\d-\d{6}(-\d+)?")
 
 
@@ -115,9 +114,9 @@ def inspect_home(home: Home, ledger: Ledger) -> tuple[CopyDamage, UnfetchedFiles
         lost = {chunk.hex() for chunk in chunks if chunk.hex() in damaged or not store.has(chunk)}
         pieces |= lost
         if lost and id_and_row is not None:
-            records.add(parse_step(cast("bytes", unpack_row(id_and_row[_ID_BYTES:])[4])).record.hex())
+            records.add(parse_step(stored_body(id_and_row) or b"").record.hex())
         elif not chunks and id_and_row is not None:
-            unfetched_steps[id_and_row[:_ID_BYTES]] = list_hash
+            unfetched_steps[stored_id(id_and_row)] = list_hash
     steps = [step for step in ledger.entries_of(unfetched_steps) if step.body and ledger.status(step) == "ok"]
     unfetched.update(unfetched_steps[step.id] for step in steps)
     withdrawn = _find_withdrawn_files(ledger) if steps else set()
@@ -133,7 +132,7 @@ def inspect_home(home: Home, ledger: Ledger) -> tuple[CopyDamage, UnfetchedFiles
 def _find_withdrawn_files(ledger: Ledger) -> set[str]:
     """Return the hexadecimal hashes of the files that a step withdraws. `fetch` does not ask for those."""
     with ledger.storage.read() as txn:
-        ids = [EntryId(row[:_ID_BYTES]) for _place, row in Undamaged(txn).scan("rows") if b"\xa6detach" in row]
+        ids = find_entries_with_word(Undamaged(txn), "detach")
     return {str(step.fields.get("chunks")) for step in step_operations(ledger, ids) if step.fields.get("detach")}
 
 

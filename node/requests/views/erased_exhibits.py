@@ -16,6 +16,7 @@ from ledger.search.remains import find_stored
 from node.requests.views.erasures import gone_view, read_erasure
 from node.requests.views.rows import writer_row
 from protocol.entry import Entry, EntryId
+from protocol.peeking import may_have_word
 
 if TYPE_CHECKING:
     from ledger.search.index import Index
@@ -59,7 +60,7 @@ def _read_remaining_steps(
     Other agencies' sealed steps outlast an order. They serve if it has no tags, or if this reader lacks its secret.
     """
     entries = (arrived.entry for arrived in ledger.found())
-    takes = [entry for entry in entries if entry.kind == "step" and b"\xa4take" in (entry.body or b"")]
+    takes = [entry for entry in entries if entry.kind == "step" and may_have_word(entry.body or b"", "take")]
     for record in dict.fromkeys(ref for take in takes for ref in take.refs):
         if ledger.opened(record) is None:
             steps = sorted(step_operations(ledger, index.steps_of(record)), key=lambda step: (step.time_ms, step.seq))
