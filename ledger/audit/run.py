@@ -61,7 +61,7 @@ the checkpoints, the absent bodies, the orders to erase, and each row without it
 depend on authority go through those rows, at 7 us per entry. Only `--since` reads the source more often: it must find
 its checkpoint to know which signatures to skip, and if the older entries have changed it has skipped too many.
 
-Memory: about 2 KB per log, 1 KB per act and per such step of a coordinator, the stretches in progress, the inventory of
+Memory: about 3 KB per log, 1 KB per act and per such step of a coordinator, the stretches in progress, the inventory of
 compartments, and 500 bytes per entry on another branch (at most 100,000 of them for a bundle). A journal adds 100 bytes
 per stretch. Nothing else grows with the entries. Cost: one signature check per entry (56 us) and about 7 us of other
 work, spread over all cores.

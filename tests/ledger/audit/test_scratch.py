@@ -20,6 +20,7 @@ from protocol.body import encode_step
 from protocol.checkpoint import Attested, draft
 from protocol.entry import EntryId, Place
 from protocol.erasure import Erasure, encode_erasure
+from protocol.merkle import log_leaf
 from protocol.frame import Run, sign_run
 from protocol.merkle import append, log_leaf, root, tree_root
 from tests.support.audit_world import (
@@ -72,6 +73,9 @@ def test_history_has_the_root_at_every_size_however_the_log_arrived(memory_bytes
         assert peaks == mountain(ids)
     for size in 2 * list(range(1, len(ids) + 1)):
         assert history.head_at(size) == (ids[size - 1], rfc_root(ids[:size]))
+        leaf = log_leaf(bytes(32), size, rfc_root(ids[:size]))
+        assert history.leaf_at(bytes(32), size, ids[size - 1]) == leaf
+        assert history.leaf_at(bytes(32), size, bytes(32)) is None
     assert history.head_at(0) is history.head_at(len(ids) + 1) is None
 
 
