@@ -22,7 +22,7 @@ from tests.bench.files import files
 from tests.bench.growth import growth
 from tests.bench.hits import hits
 from tests.bench.library import library
-from tests.bench.lived import lived
+from tests.bench.lived import lived, slow_link
 from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
@@ -39,7 +39,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
-    "daily": daily, "lived": lived, "library": library,
+    "daily": daily, "lived": lived, "slow-link": slow_link, "library": library,
 }  # fmt: skip
 
 

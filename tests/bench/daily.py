@@ -89,11 +89,11 @@ def write_history(node: Node, count: int) -> DailyHistory:
 def _measure_first_sync(pair: Pair) -> list[Figure]:
     sync = measure_first_sync(pair)
     return [
-        Figure("first sync", sync.stored_s, "s"),
-        Figure("  processor time of both nodes, without indexing", sync.processor_s, "s"),
-        Figure("  until searchable", sync.searchable_s, "s"),
-        Figure("  until all checkpoints are compared", sync.compared_s, "s"),
-        Figure("  on the wire", sync.wire_bytes / 1e6, "MB"),
+        Figure("first sync", sync.stored.clock_s, "s"),
+        Figure("  processor time of both nodes, without indexing", sync.stored.nodes_s, "s"),
+        Figure("  until searchable", sync.searchable.clock_s, "s"),
+        Figure("  until all checkpoints are compared", sync.compared.clock_s, "s"),
+        Figure("  on the wire", sync.stored.wire_bytes / 1e6, "MB"),
         Figure("the store", sync.store_bytes / 1e6, "MB"),
         Figure("the index", sync.index_bytes / 1e6, "MB"),
         Figure("memory of a node that reads the sealed records", sum(own_memory(pid_of(pair.first))) / 1e6, "MB", 1),

@@ -39,7 +39,6 @@ class FleetHistory:
     def __init__(self, ledger: Ledger, node_count: int, record_count: int, until_s: int) -> None:
         self.nodes = [seeded("fleet node", number) for number in range(node_count)]
         self.officers = [seeded("fleet officer", number) for number in range(OFFICERS_PER_NODE * node_count)]
-        self.bodies: list[bytes] = []  # of the records and steps that officers have written
         self._certify(ledger)
         self._logs = SignedLogs(ledger)
         self._rng, self._source = Random(node_count), RecordSource(node_count)
@@ -100,8 +99,6 @@ class FleetHistory:
             wait_s = checkpoint_wait_s(CHECKPOINT_S, census, self.nodes[number].public, round(last_s * 1000))
             self._plan(max(self._now_s + _BURST_S, last_s + wait_s), partial(self._attest, number))
             self._due.add(number)
-        if author not in self.nodes:
-            self.bodies.append(draft[1])
         return self._logs.sign(author, [draft], self._now_s)
 
     def _attest(self, number: int) -> Run:

@@ -10,6 +10,7 @@ from pathlib import Path
 from keys.signing import PublicKey, SigningKey
 from ledger.entries.ledger import load
 from ledger.entries.rows import log_of
+from ledger.storage import Storage
 from ledger.storage.lmdb_store import open_lmdb
 from protocol.codec import Value
 from protocol.entry import EntryId, Place, make_header
@@ -101,12 +102,13 @@ def entry_bytes(body: bytes) -> int:
 def holding(node: Node, entries: int) -> Iterator[Callable[[], bool]]:
     """Tells whether that many entries are durable at a node, from its store: that costs the node nothing."""
     with closing(open_lmdb(node.home.store_path, readonly=True)) as storage:
+        yield lambda: count_arrived(storage) >= entries
 
-        def holds() -> bool:
-            with storage.read() as txn:
-                return int.from_bytes(txn.get("meta", b"arrival") or b"", "big") >= entries
 
-        yield holds
+def count_arrived(storage: Storage) -> int:
+    """How many entries are durable in a store."""
+    with storage.read() as txn:
+        return int.from_bytes(txn.get("meta", b"arrival") or b"", "big")
 
 
 @contextmanager
