@@ -20,7 +20,6 @@ from protocol.body import encode_step
 from protocol.checkpoint import Attested, draft
 from protocol.entry import EntryId, Place
 from protocol.erasure import Erasure, encode_erasure
-from protocol.merkle import log_leaf
 from protocol.frame import Run, sign_run
 from protocol.merkle import append, log_leaf, root, tree_root
 from tests.support.audit_world import (
