@@ -7,12 +7,11 @@ import pytest
 
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger
-from node.engine.engine import Engine
 from node.engine.events import Output, Received, Send, Submitted
 from node.engine.peer import Peer
 from node.engine.sync import Sync
 from protocol.entry import Place
-from protocol.frame import Run
+from protocol.frame import Run, encode_frame
 from protocol.message import Ack, Frame, Have, Want, decode_message, encode_message
 from sim.machines.founding import sign_run
 from tests.support.wired_engines import NODES, OFFICERS, Wire, records
@@ -77,7 +76,7 @@ def test_records_come_first_if_either_end_knows_the_rule(released: str, monkeypa
     if released == "sender":
         monkeypatch.setattr(Peer, "owes_last", lambda *_: False)
     if released == "receiver":
-        monkeypatch.setattr(Sync, "postpone", lambda _self, _peer, asks, _mono_ns: asks)
+        monkeypatch.setattr(Sync, "postpone", lambda _self, _peer, asks, _deadline_ns: asks)
     wire = lived_wire()
     wire.feed(
         SENDER, Submitted(1, (checkpoints(wire.ledgers[SENDER], NODES[SENDER], 1),))
@@ -124,14 +123,26 @@ def test_a_second_sender_is_asked_for_checkpoints_only_when_the_first_has_sent_t
     )
 
 
-def test_checkpoints_stay_missing_while_they_wait_and_do_not_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Engine, "_expire_wants", lambda *_: None)  # as if the first sender kept announcing more
+def test_checkpoints_do_not_wait_for_records_that_do_not_come(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Sync, "overdue", lambda *_: False)  # as if the first sender kept sending other things
     wire = two_senders()
-    wire.wait(200_000)
-    assert wire.engines[NEWCOMER].backlog.rest(wire.now.mono_ns).entries == CHECKPOINT_COUNT
-    assert not kinds_by_arrival(wire.ledgers[NEWCOMER])
-    wire.wait(110_000)
+    wire.wait(25_000)
     assert kinds_by_arrival(wire.ledgers[NEWCOMER]) == ["checkpoint"] * CHECKPOINT_COUNT
+
+
+def test_checkpoints_stay_missing_while_records_trickle_in_and_do_not_wait_for_ever() -> None:
+    wire = two_senders()
+    source, ledger, _other = wire.ledgers
+    for seq in range(42):
+        run = source.run(OFFICERS[seq % 3].public, seq // 3, seq // 3 + 1)
+        wire.feed(NEWCOMER, Received(NODES[SENDER].public, encode_message(Frame(seq, encode_frame([run])))))
+        wire.pump()
+        wire.wait(8_000)
+        if seq == 25:  # a peer that had been asked so long ago would no longer be believed
+            missing_count = 3 * RECORD_COUNT - len(kinds_by_arrival(ledger)) + CHECKPOINT_COUNT
+            assert wire.engines[NEWCOMER].backlog.rest(wire.now.mono_ns).entries == missing_count
+            assert "checkpoint" not in kinds_by_arrival(ledger)
+    assert kinds_by_arrival(ledger).count("checkpoint") == CHECKPOINT_COUNT
 
 
 def test_a_few_entries_of_a_node_and_the_newcomers_own_log_do_not_wait() -> None:
