@@ -70,11 +70,10 @@ def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
         + describe_uncertain_condition(step.get("maybe_recorded"), step["fields"])
         for step in steps
     }
-    return changes | {
-        step["id"]: describe_handover_differences(give_fields, step["fields"])
-        for step in steps
-        if step["type"] == "take" and (give_fields := gives.get(str(step["fields"].get("give"))))
-    }
+    for take in (step for step in steps if step["type"] == "take"):
+        if give_fields := gives.get(str(take["fields"].get("give"))):
+            changes[take["id"]] = describe_handover_differences(give_fields, take["fields"])
+    return changes
 
 
 def _describe_creation(row: HistoryRow) -> str:

@@ -128,11 +128,7 @@ def read_line(call: PageCall) -> Response:
     questions = {question.name: question for question in _list_questions(call, type_name)}
     if (question := questions.get(call.field("name"))) is None:
         return call.not_found()
-    before = Answers(type_name)
-    if (question.name == "place" or question.correct) and (
-        original := call.shift.typed.corrections.get(call.field(":seen"))
-    ):
-        before = current_answers(original.type, original.values, [question])  # it supplies the region or the day
+    before = _answers_before(call, question)
     now_ms, chosen = wall_ms(), call.field("chosen")
     if call.field("is_fresh"):  # this clock is better than the browser's estimate of it
         chosen += f" @{now_ms}"
@@ -151,6 +147,14 @@ def read_line(call: PageCall) -> Response:
     html = render("reading", line=line, meaning="; ".join(meanings), known=lookups, drugs=drugs)
     spelt_out = line.parts[0][0] if question.as_of and line.parts else ""
     return JSONResponse({"html": html, "remarks": remarks, "now_ms": now_ms, "spelt_out": spelt_out})
+
+
+def _answers_before(call: PageCall, question: Question) -> Answers:
+    """Return the answer that a line corrects, if its region or its day is needed to read the line."""
+    original = call.shift.typed.corrections.get(call.field(":seen"))
+    if original and (question.name == "place" or question.correct):
+        return current_answers(original.type, original.values, [question])
+    return Answers(call.part("type"))
 
 
 def keep_draft(call: PageCall) -> Response:

@@ -1,5 +1,6 @@
 """The screen of one record: its current state, its history, and the steps that the officer can take."""
 
+from collections.abc import Sequence
 from itertools import groupby
 from operator import attrgetter
 from typing import Final
@@ -10,7 +11,7 @@ from ledger.records.field_values import names
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ProgressRequest
+from node.api.calls.teamwork import ProgressRequest, ProgressRow
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
@@ -27,6 +28,7 @@ from node.app.subjects.identity import mentions_in
 from node.app.submission.link_lines import USUAL_RELATIONS
 from node.app.teamwork.waiting import own_unit
 from node.app.writing.duplicates import TwinCheck
+from node.text.notices import Notice
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import case_values
 from node.web.screens.files import listed_files
@@ -50,19 +52,25 @@ def record(call: PageCall) -> Response:
         return call.screen("entry", view=view, asks_purpose=True, renews=False)
     if "history" not in view:  # it is erased, sealed for other people, or not a record
         return call.screen("entry", view=view, warnings=outcome.notices)
-    progress = ProgressRequest(records=[bytes.fromhex(view["id"])])
+    return _show_readable(call, view, outcome.notices)
+
+
+def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice]) -> Response:
     situation = _load_situation(call, view)
     actions = offer_actions(call.session, situation)
     is_case, is_ours = view["type"] == "case", situation.is_ours
+    conflicts = {field: list(group) for field, group in groupby(worded_conflicts(view), attrgetter("field"))}
+    history = [row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS]
+    subjects = {mention.text: mention.subject for mention in mentions_in(view["fields"])}
     return call.screen(
         "case" if is_case else "record",
         renews=True,
         view=view,
-        warnings=outcome.notices,
+        warnings=warnings,
         fields=_order_fields(view),
-        conflicts={field: list(group) for field, group in groupby(worded_conflicts(view), attrgetter("field"))},
+        conflicts=conflicts,
         is_ours=is_ours,
-        history=[row for row in view["history"] if row["step"] not in AUTOMATIC_STEPS],
+        history=history,
         handover_warnings=handover_warnings(view["steps"]),
         files=listed_files(call, view),
         actions=actions,
@@ -71,7 +79,7 @@ def record(call: PageCall) -> Response:
         drug_differences=compare_with_seizures(call, situation.exhibits),
         requests=situation.requests,
         linked=_load_linked(call, view),
-        subjects={mention.text: mention.subject for mention in mentions_in(view["fields"])},
+        subjects=subjects,
         relation_to_case=relation_to_case,
         usual_relations=USUAL_RELATIONS,
         removable_links=removable_links(view, call.shift.owner.agency),
@@ -80,7 +88,7 @@ def record(call: PageCall) -> Response:
         describe_vicinity=describe_vicinity,
         twin=_find_twin(call, view) if is_ours else None,
         same=load_same_person(call, view),
-        progress=send(call, progress)["rows"] if view["type"] == "alert" else [],
+        progress=_load_progress(call, view),
         **(case_values(call, view) if is_case else {}),
     )
 
@@ -103,6 +111,13 @@ def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
         requests = load_request_rows(call.session, node, view)
         is_team = view["type"] == "case" and is_joint_team(node, unit)
     return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team)
+
+
+def _load_progress(call: PageCall, view: ShowAnswer) -> list[ProgressRow]:
+    """Return how far an alert has come with each unit; nothing for another record."""
+    if view["type"] != "alert":
+        return []
+    return send(call, ProgressRequest(records=[bytes.fromhex(view["id"])]))["rows"]
 
 
 def _load_linked(call: PageCall, view: ShowAnswer) -> dict[str, StateRow]:

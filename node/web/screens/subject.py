@@ -1,6 +1,7 @@
 """The screen of one plate, phone or person. A search for exactly one of them leads here."""
 
-from typing import Final
+from collections.abc import Sequence
+from typing import Final, TypeVar
 
 from starlette.responses import Response
 
@@ -13,7 +14,7 @@ from node.app.reading.case_links import load_cases_of
 from node.app.reading.freshness import check_freshness
 from node.app.subjects.identity import read_subject
 from node.app.submission.next_steps import start_from_dossier
-from node.text.cut_list import cut_list
+from node.text.cut_list import CutList, cut_list
 from node.web.core.request import PageCall, Responder
 from node.web.screens.asking import hit_line
 from node.web.screens.case import add_records_to_case
@@ -21,6 +22,7 @@ from node.web.screens.files import listed_files
 from node.web.screens.form import open_form
 from protocol import list_limits
 
+_Row = TypeVar("_Row")
 _GROUPS: Final = ("seizure", "intel")  # the types by which the events can be filtered; the rest are "other"
 
 
@@ -38,7 +40,13 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     groups = {name: [one for one in counted if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else counted
+    group_sizes = {name or "other": len(rows) for name, rows in groups.items() if rows}
+    is_wanted_otherwise = any(alert.is_certain and not alert.is_disputed for alert in dossier.followed.alerts)
     call.session.coverage.claims(Claim.ALL)  # the screen counts all records of the subject
+
+    def cut(rows: Sequence[_Row], rows_max: int) -> CutList[_Row]:
+        return cut_list(rows, None if shows_all else rows_max)
+
     return call.screen(
         "subject",
         words=words,
@@ -46,15 +54,15 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         dossier=dossier,
         cases=cases,
         followed_cases=dossier.followed.without({case["id"] for case in cases}).cases,
-        events=cut_list(events, None if shows_all else list_limits.PAGE_EVENTS),
-        similar_events=cut_list(dossier.similar_events, None if shows_all else list_limits.PAGE_EVENTS),
+        events=cut(events, list_limits.PAGE_EVENTS),
+        similar_events=cut(dossier.similar_events, list_limits.PAGE_EVENTS),
         group=group,
         shows_all=shows_all,
-        group_sizes={name or "other": len(rows) for name, rows in groups.items() if rows},
-        associates=cut_list(dossier.associates, None if shows_all else list_limits.PAGE_ASSOCIATES),
+        group_sizes=group_sizes,
+        associates=cut(dossier.associates, list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
-        is_wanted_otherwise=any(alert.is_certain and not alert.is_disputed for alert in dossier.followed.alerts),
-        linked_alerts=cut_list(dossier.further_alerts, None if shows_all else list_limits.PAGE_OWED),
+        is_wanted_otherwise=is_wanted_otherwise,
+        linked_alerts=cut(dossier.further_alerts, list_limits.PAGE_OWED),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in search_result.alert_notices],
         line=hit_line(call, words.partition(":")[2] or words),
