@@ -107,11 +107,11 @@ _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
         ("takeover", _always),
         ("transfer", _is_for_an_investigator),
         ("conclude", _is_ours_to_finish),
-        ("paper", _always),
     ),
     "seizure": (("new-evidence", _lacks_own_exhibit), ("to-case", _is_in_no_case)),
     "asset": (("move", _always),),
 }
+_LAST_RESORTS: Final[_Rows] = (("comment", _always), ("paper", _always))
 _OF_OTHER_TYPES: Final[_Rows] = (("to-case", _is_in_no_case),)
 
 
@@ -129,16 +129,16 @@ def is_joint_team(node: Node, unit: str) -> bool:
 
 
 def offer_actions(session: Session, situation: RecordSituation) -> OfferedActions:
-    """Return the actions that make sense in a situation. If none of them is due, the main one is a comment."""
+    """Return the actions that make sense in a situation. One of the `_LAST_RESORTS` always does."""
     record = situation.record
     steps = available_steps(record, unit=situation.unit, agency=situation.officer.agency)
     if record["type"] == "evidence" and situation.exhibits:
         possible = _judge_custody_steps(session, situation.exhibits[0])
         steps = [step for step in steps if possible.get(step, True)]
     others = [*_list_own_actions(situation), *_list_following_records(record), *_list_common_actions(record)]
-    rows = _REPAIRS if record["retracted"] else (*_REPAIRS, *_MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES))
-    due = (name for name, is_due in rows if name in (*steps, *others) and is_due(situation))
-    return OfferedActions(next(due, "comment"), steps, others)
+    own_rows = () if record["retracted"] else _MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES)
+    rows = [row for row in (*_REPAIRS, *own_rows, *_LAST_RESORTS) if row[0] in (*steps, *others)]
+    return OfferedActions(next(name for name, is_due in rows if is_due(situation)), steps, others)
 
 
 def _judge_custody_steps(session: Session, exhibit: ExhibitRow) -> dict[str, bool]:
@@ -172,5 +172,6 @@ def _list_following_records(record: ShowAnswer) -> list[str]:
 
 
 def _list_common_actions(record: ShowAnswer) -> list[str]:
-    actions = ["paper" if record["type"] == "case" else "to-case", "comment"]
+    """A case takes its comments in its story."""
+    actions = ["paper"] if record["type"] == "case" else ["to-case", "comment"]
     return [*actions, "correct"] if record["type"] in type_names() else actions

@@ -1,17 +1,19 @@
 """All of an officer's cards, in the order of precedence. Every screen, ring and program takes them from here."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias, TypeVar
 
 from ledger.records.signals import rank_precedence
 from node.app.core.session import Session
 from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_cards
+from node.app.teamwork.card_changes import CardChange, load_card_change
 from node.app.teamwork.signal_cards import CardEntry, CardView, SignalCard, load_signal_cards, reveal_marked
 from node.app.teamwork.signal_memory import dismiss_signals
 from node.client import Node
 from node.text.field_lines import fields_of
 from node.text.summaries import row_text
+from protocol import list_limits
 
 OfficerCard: TypeAlias = AlertCard | SignalCard
 _Card = TypeVar("_Card", bound=OfficerCard)
@@ -20,6 +22,7 @@ _Card = TypeVar("_Card", bound=OfficerCard)
 class OfficerCards(NamedTuple):
     cards: list[OfficerCard]
     alerts: AlertCards  # those of them that are of alerts, with all else that waits for the unit
+    changes: Mapping[str, CardChange] = {}  # by the id of an alert; see `with_changes`
 
     @property
     def rings(self) -> list[str]:
@@ -38,6 +41,13 @@ def load_officer_cards(
     alerts = load_alert_cards(session, node, unit, is_shown=is_shown, has_key=has_key)
     cards: list[OfficerCard] = [*alerts.cards, *load_signal_cards(session, node, unit, is_shown=is_shown)]
     return OfficerCards(in_order_of_precedence(cards), alerts)
+
+
+def with_changes(node: Node, officer_cards: OfficerCards) -> OfficerCards:
+    """Add what has happened to each alert whose card a screen has room for. A ring needs none of it."""
+    shown = officer_cards.cards[: list_limits.PAGE_ALARMS]
+    changes = {card.row["id"]: load_card_change(node, card) for card in shown if isinstance(card, AlertCard)}
+    return officer_cards._replace(changes=changes)
 
 
 def load_revealed_cards(session: Session, node: Node, unit: str) -> list[OfficerCard]:

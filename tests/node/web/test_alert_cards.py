@@ -70,7 +70,7 @@ def test_card_stays_until_this_officer_dismisses_it(units: Units, phone: Device,
     units.write("aliyev", "alert", "ack", alert)
     assert "Stop the Nexia" in cards(phone)
     units.write("aliyev", "alert", "ack", units.write("karimov", "alert", "cancel", alert, "Driver detained"))
-    assert re.findall("CANCELLATION|detained|Nexia", cards(phone)) == ["CANCELLATION", "detained", "Nexia"]
+    assert re.findall("CANCELL[A-Z]+|detained|Nexia", cards(phone)) == ["CANCELLED", "detained", "Nexia"]
     dismiss_all(phone)
 
 
@@ -95,6 +95,7 @@ def test_card_follows_every_change_of_state(units: Units, phone: Device, options
     ):
         units.run("karimov", *words)
         assert headlines(phone) == [f"01A777BC {headline}"]
+        assert cards(phone).count(headline[:7]) == 1
         versions += re.findall('id="alarm-(.*?)"', cards(phone))
         dismiss_all(phone)
         assert headlines(phone) == []
@@ -103,6 +104,28 @@ def test_card_follows_every_change_of_state(units: Units, phone: Device, options
     assert headlines(phone) == ["NO LONGER IN FORCE"]
     assert "01A777BC" not in cards(phone) + Path(f"{units.key('tosheva')}.dismissed").read_text()
     dismiss_all(phone)
+
+
+@pytest.mark.parametrize("words", [("retract", "A wrong plate"), ("amend", "instruction=Stop it at once")])
+def test_card_of_a_change_has_the_time_of_that_change(
+    units: Units, phone: Device, words: tuple[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("node.text.record_state.written", lambda at_ms: f"at {at_ms} ms")  # minutes are too coarse
+    alert = send(units, "Stop it")
+    dismiss_all(phone)
+    step = units.write("karimov", words[0], alert, words[1])
+    (time_ms,) = (one["time_ms"] for one in units.run("karimov", "show", alert)["steps"] if one["id"] == step)
+    assert f"{time_ms % 100_000:05} ms</small>" in cards(phone)
+    units.run("tosheva", "alert", "ack", alert)
+    dismiss_all(phone)
+
+
+def test_exercise_alert_has_a_colour_of_its_own(units: Units, phone: Device) -> None:
+    for status in ("actual", "exercise"):
+        fields = "kind=alert", f"status={status}", "to[]=imt-4", "instruction=Stop"
+        alert = units.write("karimov", "add", "alert", *fields)
+        assert (" drill" in cards(phone)) == (status == "exercise")
+        units.write("tosheva", "alert", "ack", alert)
 
 
 def test_marked_alert_leads_to_a_purpose_and_returns_when_it_is_retracted(units: Units, phone: Device) -> None:
