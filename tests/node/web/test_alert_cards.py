@@ -95,7 +95,7 @@ def test_card_follows_every_change_of_state(units: Units, phone: Device, options
     ):
         units.run("karimov", *words)
         assert headlines(phone) == [f"01A777BC {headline}"]
-        assert cards(phone).count(headline[:7]) == 1
+        assert cards(phone).upper().count(headline[:7]) == 1
         versions += re.findall('id="alarm-(.*?)"', cards(phone))
         dismiss_all(phone)
         assert headlines(phone) == []
