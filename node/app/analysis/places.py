@@ -17,7 +17,7 @@ from node.app.core.session import Session
 from node.app.forms.place_names import NameKey, key_of_name, list_name_keys, read_place_names
 from node.app.forms.points import TownCentre, describe_vicinity, list_towns
 from node.app.forms.regions import find_regions
-from node.app.subjects.events import event_time_ms
+from node.app.subjects.events import event_time_ms, is_sighting
 from node.client import Node
 from node.reports.atlas import is_on_map, region_centre
 from node.text.i18n import language
@@ -26,6 +26,7 @@ from protocol.codec import Value
 from protocol.schema import event_time_fields
 
 LAST_DAY_WORDS: Final = "since:24h"
+DAY_MS: Final = 24 * 3_600_000
 _PLACE_FIELDS: Final = ("position", "area", "place", "address", "region")
 _ROUGH_FROM_M: Final = 1000  # a device that is less sure than this has not seen the satellites
 
@@ -45,7 +46,7 @@ class MapPlace(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class MapLine:
-    """One record, or all records of one import."""
+    """One record or sighting, or all records of one import."""
 
     rows: Sequence[EntryView]  # the oldest first
     places: Sequence[Sequence[MapPlace]]  # for each row: none, one, or several if locations on record disagree
@@ -57,7 +58,9 @@ class MapLine:
 
 
 def happening_of(row: EntryView) -> MapHappening:
-    """Return what a record says has happened at its place."""
+    """Return what a record or a sighting says has happened at its place."""
+    if is_sighting(row):
+        return "stopped" if row["fields"].get("outcome") == "stopped" else "seen"
     return _HAPPENINGS.get(row["type"], "other")
 
 
@@ -119,6 +122,16 @@ def trace_route(lines: Iterable[MapLine], doubtful_ids: Container[str]) -> list[
         if was_there and len(places) == 1:
             route.append(places[0])
     return route
+
+
+def trace_targets(lines: Iterable[MapLine]) -> list[list[MapPlace]]:
+    """Return a route through the sightings of each target, for a map that is about more than one."""
+    lines_by_target: dict[str, list[MapLine]] = {}
+    for line in lines:
+        target = line.rows[0]["fields"].get("target")
+        if is_sighting(line.rows[0]) and isinstance(target, str):
+            lines_by_target.setdefault(fold(target), []).append(line)
+    return [trace_route(own_lines, ()) for own_lines in lines_by_target.values()]
 
 
 def find_last_day(session: Session, node: Node) -> tuple[list[EntryView], int]:

@@ -9,15 +9,27 @@ from starlette.responses import Response
 from node.api.calls.rows import EntryView
 from node.api.incomplete import Claim
 from node.app.analysis.dossier import load_dossier
-from node.app.analysis.places import LAST_DAY_WORDS, MapLine, find_last_day, happening_of, list_map_lines, trace_route
+from node.app.analysis.places import (
+    DAY_MS,
+    LAST_DAY_WORDS,
+    MapLine,
+    MapPlace,
+    find_last_day,
+    happening_of,
+    list_map_lines,
+    trace_route,
+    trace_targets,
+)
 from node.app.analysis.taught_places import TaughtPlaces, load_taught_places
 from node.app.cases.case_file import load_case_file
 from node.app.cases.listing import case_title
 from node.app.reading.freshness import check_freshness
 from node.app.reading.linked import load_linked
 from node.app.records.show import load_entry
-from node.app.subjects.events import RecordEvent, describe_event
+from node.app.subjects.events import RecordEvent, describe_event, is_sighting
 from node.app.subjects.identity import Likeness
+from node.app.subjects.sightings import load_sightings, load_sightings_since
+from node.system.clock import wall_ms
 from node.text.cut_list import CutList
 from node.text.i18n import _
 from node.web.core.record_map import choose_names, gather_spots
@@ -44,8 +56,8 @@ def subject_map(call: PageCall) -> Response:
     caveats = {event.row["id"]: event.caveat for event in dossier.events}
     lines = list_map_lines((event.row for event in dossier.events), taught)
     doubtful_ids = {event.row["id"] for event in dossier.events if event.likeness < Likeness.NAME_ONLY}
-    route = trace_route(lines, doubtful_ids) if dossier.subject.kind == "Vehicle" else []
-    return _show_map(call, lines, taught, caveats, route=route, heading=dossier.subject.text, back=back, words=words)
+    routes = [trace_route(lines, doubtful_ids)] if dossier.subject.kind == "Vehicle" else trace_targets(lines)
+    return _show_map(call, lines, taught, routes, caveats, heading=dossier.subject.text, back=back, words=words)
 
 
 def case_map(call: PageCall) -> Response:
@@ -56,27 +68,40 @@ def case_map(call: PageCall) -> Response:
         if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
             return call.go(back)
         case_file = load_case_file(call.session, node, case)
+        sightings = load_sightings(call.session, node, case_file.records)
         taught = load_taught_places(call.session, node)
     caveats = dict.fromkeys(case_file.by_name_ids, _("name only"))
-    lines = list_map_lines(case_file.records, taught)
+    lines = list_map_lines([*case_file.records, *sightings], taught)
     values = {"heading": case_title(case), "back": back, "remarks": case_file.gaps, "tab": "/cases"}
-    return _show_map(call, lines, taught, caveats, **values)
+    return _show_map(call, lines, taught, trace_targets(lines), caveats, **values)
 
 
 def last_day_map(call: PageCall) -> Response:
     """Show what has happened in the last 24 hours."""
     with call.reading() as node:
         rows, unlisted_count = find_last_day(call.session, node)
+        sightings = load_sightings_since(call.session, node, wall_ms() - DAY_MS)
         taught = load_taught_places(call.session, node)
         check_freshness(call.session, node)
-    lines = list_map_lines(rows, taught, joins_imports=True)
+    lines = list_map_lines([*rows, *sightings], taught, joins_imports=True)
     remarks = [CutList(rows, len(rows) + unlisted_count).sentence] if unlisted_count else []
+    if len(sightings) >= list_limits.LATEST_SIGHTINGS:
+        remarks.append(_("Only the latest sightings are shown."))
     values = {"heading": _("The last 24 hours"), "back": "/", "remarks": remarks, "tab": "/"}
-    return _show_map(call, lines, taught, {}, is_brief=True, last_day_words=LAST_DAY_WORDS, **values)
+    return _show_map(
+        call, lines, taught, trace_targets(lines), {}, is_brief=True, last_day_words=LAST_DAY_WORDS, **values
+    )
 
 
 def _show_map(
-    call: PageCall, lines: Sequence[MapLine], taught: TaughtPlaces, caveats: Mapping[str, str], **values: object
+    call: PageCall,
+    lines: Sequence[MapLine],
+    taught: TaughtPlaces,
+    routes: Sequence[Sequence[MapPlace]],
+    caveats: Mapping[str, str],
+    *,
+    is_brief: bool = False,
+    **values: object,
 ) -> Response:
     """Draw all lines, and list one page of them, by default the latest. With `is_brief`, their rows lack the texts."""
     single_ids = [line.rows[0]["id"] for line in lines if not line.import_file and line.places[0]]
@@ -86,7 +111,7 @@ def _show_map(
     end = len(lines) - page * list_limits.PAGE_MAP_LINES
     start = max(0, end - list_limits.PAGE_MAP_LINES)
     rows = {line.rows[0]["id"]: line.rows[0] for line in lines[start:end] if not line.import_file}
-    if values.pop("is_brief", False):
+    if is_brief:
         rows = _load_whole_rows(call, rows)
     shown = []
     for line in lines[start:end]:
@@ -100,6 +125,7 @@ def _show_map(
         "record_map",
         renews=sum(len(line.rows) for line in lines) <= list_limits.PAGE_MAP_RENEWED,
         spots=gather_spots(lines, numbers),
+        routes=[route for route in routes if len(route) > 1],
         names=choose_names(taught, lines),
         happening_of=happening_of,
         lines=CutList(shown, len(shown) + len(lines) - (end - start)),
@@ -111,8 +137,10 @@ def _show_map(
 
 
 def _load_whole_rows(call: PageCall, brief_rows: Mapping[str, EntryView]) -> dict[str, EntryView]:
+    sightings = {id_: row for id_, row in brief_rows.items() if is_sighting(row)}  # which are whole already
     with call.reading() as node:
-        return {row["id"]: row for row in load_linked(call.session, node, brief_rows)}
+        records = load_linked(call.session, node, (id_ for id_ in brief_rows if id_ not in sightings))
+    return sightings | {row["id"]: row for row in records}
 
 
 ADDRESSES: Final[dict[str, Responder]] = {

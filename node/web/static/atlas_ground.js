@@ -103,13 +103,13 @@ class Labels {
     this.taken.push(box);
   }
 
-  // Writes a name beside its dot, or beside the record that stands on it if `gap` is 0.
-  writeBeside(point, text, { font, colour, gap }) {
+  // Writes a name beside its dot, or if `gap` is 0, within `reach` of the record that stands on it.
+  writeBeside(point, text, { font, colour, gap, reach = [16] }) {
     const [x, y] = this.atlas.toPixel(point);
     const dot = widen([x, y, x, y], 2);
     if (!this.isFree(dot, gap || -Infinity)) return;
     const width = this.widthOf(text, font);
-    const corners = (gap ? [5] : [16, 28]).flatMap(away => [
+    const corners = (gap ? [5] : reach).flatMap(away => [
       [x + away, y - LINE_PX / 2],
       [x - away - width, y - LINE_PX / 2],
       [x - width / 2, y - away - LINE_PX],
@@ -130,7 +130,7 @@ class Labels {
   }
 
   writeTaught({ point, name }, gap) {
-    this.writeBeside(point, name, { font: "italic 500 12px", colour: "accent", gap });
+    this.writeBeside(point, name, { font: "italic 500 12px", colour: "accent", gap, reach: [16, 28] });
   }
 
   writeCountry({ name, points }) {

@@ -77,15 +77,19 @@ function layOut() {
     const near = [-1, 0, 1].flatMap(right => [-1, 0, 1].map(down => taken.get(`${column + right},${row + down}`)));
     return near.every(other => !other || Math.max(Math.abs(other[0] - x), Math.abs(other[1] - y)) >= PITCH_PX - 1);
   };
-  for (const pin of pins) {
+  const settle = (pin, tries) => {
     const [x, y] = fixedPixel(pin.point);
     const moved = index => [x + OFFSETS[index][0], y + OFFSETS[index][1]];
     let index = tried.get(pin.point) ?? 0;
-    while (index < OFFSETS.length - 1 && !isFree(moved(index))) index++;
+    while (index < tries && !isFree(moved(index))) index++;
     tried.set(pin.point, index);
+    if (index >= tries) return;
     taken.set(String(cellOf(moved(index), PITCH_PX - 1)), moved(index));
     pin.offset = OFFSETS[index];
-  }
+  };
+  for (const pin of pins) settle(pin, 1); // first those that can stand on their own place, so that no other takes it
+  for (const pin of pins) if (!pin.offset) settle(pin, OFFSETS.length);
+  for (const pin of pins) pin.offset ??= OFFSETS[0]; // there is no room at all
   return pins;
 }
 
@@ -115,8 +119,7 @@ function dress({ link, count, piled }) {
 
 // Joins a vehicle's places, with an arrow on each leg. A leg is dashed if only the region of one end is known.
 // Returns small boxes along the legs in sight.
-function drawRoute() {
-  const route = frame.querySelector("#route");
+function drawRoute(route) {
   const stops = JSON.parse(route.dataset.stops).map(([point, source]) => ({ pixel: atlas.toPixel(point), source }));
   const commands = { sure: "", unsure: "", arrows: "" };
   const crossed = new Map();
@@ -159,7 +162,8 @@ function decorate() {
     taken.push([x - 13, y - 13, x + 13, y + 13]);
   }
   frame.querySelector(".leaders").setAttribute("d", leaders);
-  return { taken, crossed: drawRoute(), names, marked: new Set(spots.map(spot => String(spot.point))) };
+  const crossed = [...frame.querySelectorAll(".route")].flatMap(drawRoute);
+  return { taken, crossed, names, marked: new Set(spots.map(spot => String(spot.point))) };
 }
 
 // Zooms in on a pile. If no zoom would part its records, they are spread around their place.

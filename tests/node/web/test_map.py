@@ -176,3 +176,34 @@ def test_location_teaches_only_its_readers_and_only_while_it_stands(night: tuple
     units.run("karimov", "erase", plain, "--reason=A mistake", "--yes")
     screen = window.get(address)
     assert (taught(screen), pins(screen)) == ([], [("region", "1", seizure[:20])])
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_sightings_are_joined_in_order_of_time_on_every_map(night: tuple[Units, Window]) -> None:
+    units, window = night
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=75K917MA", "--target=01A777BC", "Stop them")
+    for hours, target, outcome, place in (
+        (1, "75K917MA", "stopped", "Qarshi"),
+        (5, "75K917MA", "seen", "Termiz"),
+        (2, "01A777BC", "seen", "Nukus"),
+        (3, "75K917MA", "seen", "Boysun"),
+    ):
+        at = written(wall_ms() - hours * 3_600_000)
+        units.write(
+            "tosheva", "alert", "sighting", alert, outcome, f"--target={target}", f"--place={place}", f"--at={at}"
+        )
+    case = units.write("tosheva", "add", "case", "title=Onions", "status=open")
+    units.write("tosheva", "link", alert, case, "--relation=part_of")
+    addresses = {window.send("/find", {"words": "75K917MA"}) + "/map": 3, f"/r/{case}/map": 4, "/map": 4}
+
+    for address, count in addresses.items():
+        screen = window.get(address)
+        routes = [re.findall(r"\[([\d.]+),", stops) for stops in re.findall('data-stops="(.*?)"', screen)]
+        assert routes == [["37.22", "38.21", "38.86"]], address
+        assert [id_ for *_rest, id_ in pins(screen)] == [alert[:20]] * count
+        assert screen.count('<g class="pin town stopped"') == 1
+        assert "by the town: Qarshi" in screen
+    units.write("karimov", "retract", alert, "A mistake")
+    assert [pins(window.get(address)) for address in addresses] == [[], [], []]
