@@ -72,8 +72,10 @@ def case_map(call: PageCall) -> Response:
         taught = load_taught_places(call.session, node)
     caveats = dict.fromkeys(case_file.by_name_ids, _("name only"))
     lines = list_map_lines([*case_file.records, *sightings], taught)
-    values = {"heading": case_title(case), "back": back, "remarks": case_file.gaps, "tab": "/cases"}
-    return _show_map(call, lines, taught, trace_targets(lines), caveats, **values)
+    routes, heading = trace_targets(lines), case_title(case)
+    return _show_map(
+        call, lines, taught, routes, caveats, heading=heading, back=back, remarks=case_file.gaps, tab="/cases"
+    )
 
 
 def last_day_map(call: PageCall) -> Response:
@@ -120,16 +122,18 @@ def _show_map(
             shown.append(ShownLine(line, 0, None, ""))
         elif id_ in rows:  # or it was erased just now
             shown.append(ShownLine(line, numbers.get(id_, 0), describe_event(rows[id_]), caveats.get(id_, "")))
+    record_count = sum(len(line.rows) for line in lines)
+    unplaced_count = sum(not places for line in lines for places in line.places)
     call.session.coverage.claims(Claim.ALL)  # the screen counts the records that it cannot place
     return call.screen(
         "record_map",
-        renews=sum(len(line.rows) for line in lines) <= list_limits.PAGE_MAP_RENEWED,
+        renews=record_count <= list_limits.PAGE_MAP_RENEWED,
         spots=gather_spots(lines, numbers),
         routes=[route for route in routes if len(route) > 1],
         names=choose_names(taught, lines),
         happening_of=happening_of,
         lines=CutList(shown, len(shown) + len(lines) - (end - start)),
-        unplaced_count=sum(not places for line in lines for places in line.places),
+        unplaced_count=unplaced_count,
         page=page,
         has_earlier=start > 0,
         **values,
