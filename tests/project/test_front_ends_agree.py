@@ -179,6 +179,21 @@ TASKS = {
         {"reason": "Wrong unit"},
         [OWN_EXHIBIT, ("tosheva", "evidence", "give", "{0}", "--to=oct", "--seal=A1", "--mass=5")],
     ),
+    "give a task to an officer who is not there": Task(
+        ("rfi", "task", "--case={0}", "--to=oct", "--officer=Nobody", "Search the yard"),
+        "/r/{0}/step/task",
+        {"to": "oct", "officers": "Nobody", "question": "Search the yard"},
+        [CASE],
+        answers=["No"],
+        warns="No officer of oct",
+        signs=False,
+    ),
+    "do a task": Task(
+        ("rfi", "done", "{0}", "Two cars"),
+        "/r/{0}/step/done",
+        {"remark": "Two cars"},
+        [("karimov", "rfi", "task", "--to=imt-4", "Set up a post")],
+    ),
     "decline an exhibit": Task(
         ("evidence", "decline", "{0}", "--reason=Torn"),
         "/r/{0}/step/reject",
