@@ -20,15 +20,20 @@ def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
         return []
     if "end" in row and not any(later["binding"] for later in row.get("followed_by") or ()):
         return []  # the reason is sealed or gone
-    relieved = {
-        unit
-        for later in row.get("followed_by") or ()
-        if later["binding"] and (marked_too or not later["marked"])
-        if not later.get("masked")  # a masked alert does not say which one it ends, so that one stays in view
-        for unit in later["to"]
-    }
+    relieved = _list_relieved_units(row, marked_too=marked_too)
     units = cast("AlertRow", row)["units"]
     return [unit["unit"] for unit in units if unit["acknowledged_ms"] is None and unit["unit"] not in relieved]
+
+
+def _list_relieved_units(alert: RecordRow, *, marked_too: bool) -> set[str]:
+    """Return the units to which an alert's cancellation or update was sent."""
+    relieved = set[str]()
+    for later in alert.get("followed_by") or ():
+        # A masked alert does not say which one it ends, so that one stays in view.
+        is_hidden = later.get("masked") or (later["marked"] and not marked_too)
+        if later["binding"] and not is_hidden:
+            relieved.update(later["to"])
+    return relieved
 
 
 def is_meant_for(row: RecordRow, key: bytes | None) -> bool:
@@ -52,7 +57,8 @@ def pending_gives(row: ExhibitRow) -> list[CustodyStep]:
 
 def pending_gives_to(row: ExhibitRow, takers: Collection[str]) -> list[CustodyStep]:
     """Return the pending steps that call one of these names, except those that the caller cannot take."""
-    moves = (move for move in row.get("moves") or () if is_pending(move) and move.get("may_take", True))
+    pending = filter(is_pending, row.get("moves") or ())
+    moves = (move for move in pending if move.get("may_take", True))
     return [
         move["give"] for move in moves if have_name_in_common(move.get("calls", [str(move["give"].get("to"))]), takers)
     ]

@@ -233,10 +233,11 @@ def label(field: str) -> str:
         return field
     in_period = {"from": _("start"), "to": _("end")} if parts[0][0] in ("window", "period") else {}
     inner = {"unit": _("unit of measure"), **in_period}
-    return ", ".join(
-        (inner.get(name) or _(LABELS.get(name, name))) + (f" {int(index) + 1}" if int(index or 0) else "")
-        for name, index in parts
-    )
+    labels = []
+    for name, index in parts:
+        part_label, number = inner.get(name) or _(LABELS.get(name, name)), int(index or 0) + 1
+        labels.append(f"{part_label} {number}" if number > 1 else part_label)
+    return ", ".join(labels)
 
 
 def type_label(name: str) -> str:
@@ -340,14 +341,18 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         return describe_tag_or_link("tag", value_text(fields["remove"]), gone=True)
     if step == "retract" and fields.get("undo"):
         return _("no longer retracted")
+    return _list_step_fields(step, fields)
+
+
+def _list_step_fields(step: str, fields: Mapping[str, Value]) -> str:
+    """Return `step_sentence` for a step that has no wording of its own."""
     if step == "retract":
         fields = {name: value for name, value in fields.items() if name != "hide"}
-    texts = [
-        code_label(name, value) if len(fields) == 1 else _labelled_value(name, value)
-        for name, value in fields.items()
-        if (name != "give" or step not in ("take", "reclaim", "recall", "reject"))
-        and (name not in ("after", "transfer") or shows_codes())  # the ids of earlier steps
-    ]
+    id_fields = [] if shows_codes() else ["after", "transfer"]  # the ids of earlier steps tell a person nothing
+    if step in ("take", "reclaim", "recall", "reject"):
+        id_fields.append("give")
+    describe = code_label if len(fields) == 1 else _labelled_value
+    texts = [describe(name, value) for name, value in fields.items() if name not in id_fields]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
 
 
@@ -563,15 +568,17 @@ def in_words(summary: str) -> str:
     """
     if shows_codes():
         return summary
-    return _AMOUNT.sub(
-        lambda match: (
-            f"{code_text('substance', match[1])} {amount_text(match[2], match[3])}"
-            + qualifiers_text(match[4].split(", ") if match[4] else ())
-            if match[1] in substance_codes() or ("_" in match[1] and unit_of(match[3]))
-            else match[0]
-        ),
-        summary,
-    )
+    return _AMOUNT.sub(_translate_amount, summary)
+
+
+def _translate_amount(match: re.Match[str]) -> str:
+    """Translate a match of `_AMOUNT`, unless it only looks like a drug, as "post 12 km" does."""
+    code, amount, unit, qualifiers = match.groups()
+    is_unlisted_drug = "_" in code and unit_of(unit)
+    if code not in substance_codes() and not is_unlisted_drug:
+        return match[0]
+    text = f"{code_text('substance', code)} {amount_text(amount, unit)}"
+    return text + qualifiers_text(qualifiers.split(", ") if qualifiers else ())
 
 
 def summary_text(hit: "AnyRecordRow") -> str:

@@ -119,7 +119,8 @@ class BoardTables(SignalTables):
     ) -> Shortlist:
         with self.connection() as db:
             keys, rows = {*authors}, db.execute("SELECT number, key, unit FROM authors")
-            numbers = [number for number, key, own_unit in rows if key in keys or (unit and own_unit == unit)]
+            units = {unit} - {""}  # authors without a unit are no colleagues
+            numbers = [number for number, key, own_unit in rows if key in keys or own_unit in units]
             if not numbers:
                 return Shortlist([])
             selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})

@@ -23,12 +23,12 @@ from typing import Final, NamedTuple
 
 from ledger.records.causes import alert_is_in_force
 from ledger.records.document import ENDED, Document, Operation
-from ledger.records.exhibits import Receivers, is_listed
+from ledger.records.exhibits import Handover, Receivers, is_listed
 from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_chain import earlier_alerts
-from ledger.search.exhibit_state import compute_exhibit_state
+from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.sqlite.additions import chain_prefix, with_additions
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -255,25 +255,35 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
     handovers, possession = state.handovers, state.possession
     pending = [handover.give for handover in handovers if handover.is_pending]
     takers = [_Concern(GIVE, receivers.fold(str(give.fields.get("to"))), waits=True) for give in pending]
-    losers = {str(move.give.fields["for_unit"]) for move in handovers if "for_unit" in move.give.fields}
-    if any(move.reclaims for move in handovers):
-        losers.update(receivers.workplace(receivers.signer(move.take)) for move in handovers if move.take)
-    losers.update(place for move in handovers if move.called_off for place in receivers.list_parties(move))
-    takers += [_Concern(STAND_IN, unit, waits=False) for unit in sorted(losers)]
+    takers += [_Concern(STAND_IN, unit, waits=False) for unit in sorted(_list_units_to_tell(handovers, receivers))]
     if exhibit.is_marked:
         return _Outline(QUIET, [_Concern("evidence", registrar, waits=False), *takers])
     pending = [give for give in pending if give.id not in possession.reclaimed]
     holders = [_Concern("evidence", unit, waits=bool(pending)) for unit in sorted(possession.holders) or [registrar]]
-    went_wrong = (
-        possession.doubts
-        or any(move.difference_g or move.seal_differs or move.other_takes for move in handovers)
-        or any(move.take and move.called_off for move in handovers)
-        or state.comparisons
-        or state.open_ids
-        or state.corrections
-    )
-    has_outside_result = not all(result.has_held for result in state.results)
-    return _Outline(WAITING if pending else NOTABLE if went_wrong or has_outside_result else QUIET, [*holders, *takers])
+    if pending:
+        return _Outline(WAITING, [*holders, *takers])
+    return _Outline(NOTABLE if _has_gone_wrong(state) else QUIET, [*holders, *takers])
+
+
+def _list_units_to_tell(handovers: Sequence[Handover], receivers: Receivers) -> set[str]:
+    """Return the units for which somebody else has handed an exhibit on, or whose handover was undone or called off."""
+    units = {str(move.give.fields["for_unit"]) for move in handovers if "for_unit" in move.give.fields}
+    if any(move.reclaims for move in handovers):
+        units.update(receivers.workplace(receivers.signer(move.take)) for move in handovers if move.take)
+    units.update(place for move in handovers if move.called_off for place in receivers.list_parties(move))
+    return units
+
+
+def _has_gone_wrong(state: ExhibitState) -> bool:
+    """Return whether the list of exhibits has a warning about this one."""
+    for move in state.handovers:
+        sides_differ = move.difference_g or move.seal_differs
+        is_taken_anyway = move.take and move.called_off
+        if sides_differ or is_taken_anyway or move.other_takes:
+            return True
+    if not all(result.has_held for result in state.results):
+        return True
+    return any((state.possession.doubts, state.comparisons, state.open_ids, state.corrections))
 
 
 def _outline_operation(operation: WorkRecord, _receivers: Receivers) -> _Outline:

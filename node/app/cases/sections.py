@@ -36,10 +36,11 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
     alerts = [CaseLine("", row_text(row), sender_name(row), row["short"]) for row in case_file.alerts]
+    history = [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]
     lists = [
         (_("Handover of a case"), [CaseLine("", fact.text) for fact in case_file.handover]),
         (_("Exhibits that have not been handed over"), staying),
-        (_("Case history"), [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]),
+        (_("Case history"), history),
         (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),
         (_("Exhibits"), exhibits),
         (_("Open tasks"), open_tasks),

@@ -78,7 +78,8 @@ def check_holder(session: Session, target: Target) -> tuple[list[MoveRow], dict[
             ),
         )
     _check_may_hand_on(session, unit, agencies)
-    takes = [take["id"] for move in moves if (take := move["take"]) and take["author"] == current_holders[-1]]
+    all_takes = filter(None, (move["take"] for move in moves))
+    takes = [take["id"] for take in all_takes if take["author"] == current_holders[-1]]
     return moves, {"for_unit": unit, **({"after": takes[-1]} if takes else {})}
 
 

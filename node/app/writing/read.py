@@ -191,16 +191,22 @@ def _check_field_names(target: Target, changed: Mapping[str, Value]) -> None:
             raise UsageError("tags and links are added and removed one by one; nothing was written", hint=hint)
         if name in properties or value is None:
             continue
-        paths = [
-            f"{parent}[0].{name}" if "items" in schema else f"{parent}.{name}"
-            for parent, schema in ((parent, resolve(properties[parent])) for parent in properties)
-            if parent in target.values and name in resolve(schema.get("items", schema)).get("properties", {})
-        ]
-        if paths:
+        if paths := _list_paths_to_part(target, name):
             hint = translatable("did you mean {names}?", names=", ".join(paths))
             raise UsageError("nothing was written: there is no field {name}", hint=hint, name=name)
     for name in changed.keys() - properties.keys() - target.values.keys() - target.conflicting.keys():
         check_named_fields(target.type, {name: ""}, [name])  # also if it is to be removed: its name is mistyped
+
+
+def _list_paths_to_part(target: Target, name: str) -> list[str]:
+    """Return where a record's fields have a part of this name, such as "items[0].amount" for "amount"."""
+    paths = []
+    for parent, parent_schema in type_schema(target.type)["properties"].items():
+        schema = resolve(parent_schema)
+        parts = resolve(schema.get("items", schema)).get("properties", {})
+        if parent in target.values and name in parts:
+            paths.append(f"{parent}[0].{name}" if "items" in schema else f"{parent}.{name}")
+    return paths
 
 
 def check(problems: Sequence[Problem], what: str, position: str = "") -> None:

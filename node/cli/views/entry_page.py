@@ -87,15 +87,8 @@ def entry_head(entry: EntryView, indent: str = "") -> None:
     for sentence in state_sentences(entry, wall_ms()):
         say_lines(hanging_lines(indent, sentence, len(indent) + 4, red))
     author = entry.get("author")
-    status = str(entry.get("status"))
     is_brief = sys.stdout.isatty() and entry.get("kind") in ("record", "step")  # officers need no log position
-    kind = _("task") if is_brief and is_task(entry) else format_type(entry)
-    title = f"{kind} {entry.get('short' if is_brief else 'id')}"
-    state = "" if status == "ok" else _(status).upper()
-    fits_beside_title = len(indent) + len(title) + len(state) + 2 <= terminal_width()
-    say_row(indent + bold(title) + (red(f"  {state}") if fits_beside_title and state else ""))
-    if state and not fits_beside_title:
-        _print_warning(indent, state)
+    _print_title(entry, indent, is_brief=is_brief)
     if isinstance(author, dict):
         unit = f", {author['unit']}" if author.get("unit") else ""
         name = author.get("name") or author.get("key")
@@ -114,6 +107,18 @@ def entry_head(entry: EntryView, indent: str = "") -> None:
     if isinstance(access, dict):
         _print_readers(access, indent)
     _print_notices(review_notices(entry), indent)
+
+
+def _print_title(entry: EntryView, indent: str, *, is_brief: bool) -> None:
+    """Print an entry's type and id, and its status if it does not count."""
+    status = str(entry.get("status"))
+    kind = _("task") if is_brief and is_task(entry) else format_type(entry)
+    title = f"{kind} {entry.get('short' if is_brief else 'id')}"
+    state = "" if status == "ok" else _(status).upper()
+    fits_beside_title = len(indent) + len(title) + len(state) + 2 <= terminal_width()
+    say_row(indent + bold(title) + (red(f"  {state}") if fits_beside_title and state else ""))
+    if state and not fits_beside_title:
+        _print_warning(indent, state)
 
 
 def _print_notices(notices: Iterable[Notice], indent: str) -> None:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from ledger.records.document import Document, SlotValue
     from node.api.calls import records
     from node.api.calls.erasures import ErasureAnswer, ErasureRequest
-    from node.api.calls.rows import EntryView
+    from node.api.calls.rows import EntryView, FieldValue
     from node.requests.views.sources import Sources
     from protocol.entry import Entry
 
@@ -119,17 +119,10 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         "author": writer_row(sources.ledger, document.author, document.record),
         "to": names(document.fields().get("to")),
         "named": entry.id.hex(),
-        "live": {slot: [op.hex() for op in ops] for slot in document.slots if (ops := document.live([slot]))},
-        "members": {
-            slot: {op.hex(): value.agency for op, value in values.items()}
-            for slot, values in document.slots.items()
-            if slot.startswith((TAG, LINK))
-        },
+        "live": _list_live_steps(document),
+        "members": _list_members(document),
         "values": document.fields(),
-        "conflicting": {
-            name or "retracted": [[version.op.hex(), version.value] for version in versions]
-            for name, versions in document.conflicts().items()
-        },
+        "conflicting": _list_conflicts(document),
         "merged": {name: merged.pack() for name, merged in document.merged.items()},
         "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
     }
@@ -149,6 +142,25 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         answer["tags"], answer["links"] = state["tags"], state["links"]
         answer["chain"] = chain_members(sources.ledger, sources.index, document)
     return answer
+
+
+def _list_live_steps(document: Document) -> dict[str, list[str]]:
+    """Return, by slot, the operations that a new value would replace."""
+    live = {slot: document.live([slot]) for slot in document.slots}
+    return {slot: [op.hex() for op in ops] for slot, ops in live.items() if ops}
+
+
+def _list_members(document: Document) -> dict[str, dict[str, str]]:
+    """Return, for each tag and link, the operations that have added it, with their agencies."""
+    slots = (slot for slot in document.slots if slot.startswith((TAG, LINK)))
+    return {slot: {op.hex(): value.agency for op, value in document.slots[slot].items()} for slot in slots}
+
+
+def _list_conflicts(document: Document) -> dict[str, list[list[FieldValue]]]:
+    return {
+        name or "retracted": [[version.op.hex(), version.value] for version in versions]
+        for name, versions in document.conflicts().items()
+    }
 
 
 def _list_last_steps(sources: Sources, document: Document) -> dict[str, int]:

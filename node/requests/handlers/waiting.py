@@ -106,13 +106,18 @@ def _add_recent_alerts(
     ledger, index, unit, now_ms = sources.ledger, sources.index, request.unit, sources.clock()
     listed_ids, dismissed_ids = {row["id"] for row in (*incoming, *outgoing)}, set(request.dismissed)
     recent = index.recent_alerts(unit, now_ms, clamp_rows(request.recent_max))
-    ids = [
-        id_ for id_, is_amended in recent if (is_amended or id_ not in dismissed_ids) and id_.hex() not in listed_ids
-    ]
+    undismissed_ids = (id_ for id_, is_amended in recent if is_amended or id_ not in dismissed_ids)
+    ids = [id_ for id_ in undismissed_ids if id_.hex() not in listed_ids]
     voices = index.voices(ledger)
     rows = (sources.boards.alert_row(document, voices, now_ms) for document in sources.boards.documents(ids))
     outgoing += [row for row in rows if unit not in units_owing(row, marked_too=False)]
-    for row in outgoing:
+    _name_acknowledgers(sources, unit, outgoing)
+
+
+def _name_acknowledgers(sources: Sources, unit: str, rows: list[WaitingRow]) -> None:
+    """Note in each alert that the unit has acknowledged which of its officers have done so."""
+    ledger, index = sources.ledger, sources.index
+    for row in rows:
         for state in row["units"] if "message" in row else ():
             if state["unit"] == unit and (first_ms := state["acknowledged_ms"]) is not None:
                 steps = step_operations(ledger, index.workflow_steps_of(bytes.fromhex(row["id"])))

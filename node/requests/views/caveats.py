@@ -50,12 +50,7 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
         receivers = Receivers(ledger, index.voices(ledger), fold)
         state = compute_exhibit_state(document.record, document.author, steps, receivers)
         caveats = _list_custody_caveats(state)
-        for row in rows:
-            comparison = state.comparisons.get(EntryId(bytes.fromhex(row["id"])))
-            if comparison and comparison.last_recorded:
-                row["last_recorded"] = {**comparison.last_recorded}
-            if comparison and comparison.alternatives:
-                row["maybe_recorded"] = comparison.alternatives
+        _add_comparisons(state, rows)
     else:
         caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
     if type_name == "alert":
@@ -74,6 +69,16 @@ def order_steps(ledger: Ledger, index: Index, type_name: str, document: Document
     steps = step_operations(ledger, index.workflow_steps_of(document.record))
     receivers = Receivers(ledger, index.voices(ledger), fold)
     return compute_exhibit_state(document.record, document.author, steps, receivers).reorder(rows, itemgetter("id"))
+
+
+def _add_comparisons(state: ExhibitState, rows: Iterable[StepCaveat]) -> None:
+    """Note in the rows of `give` steps what their givers had recorded, where that differs or is not known."""
+    for row in rows:
+        comparison = state.comparisons.get(EntryId(bytes.fromhex(row["id"])))
+        if comparison and comparison.last_recorded:
+            row["last_recorded"] = {**comparison.last_recorded}
+        if comparison and comparison.alternatives:
+            row["maybe_recorded"] = comparison.alternatives
 
 
 def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:

@@ -86,9 +86,10 @@ class _CustodyStory(RecordStory):
         open_order: Sequence[EntryId] = (),
     ) -> Case:
         """Return a case of all that was signed so far."""
+        handovers = {give.hex(): take and take.hex() for give, take in self.takes.items()}
         return self.bundle(name) | {
             "record": self.exhibit.hex(),
-            "handovers": {give.hex(): take and take.hex() for give, take in self.takes.items()},
+            "handovers": handovers,
             "holders": sorted(holders),
             "doubts": {give.hex(): doubt for give, doubt in (doubts or {}).items()},
             "differing": sorted(map(bytes.hex, differing)),

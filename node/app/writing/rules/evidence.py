@@ -202,11 +202,8 @@ def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:
         seizure = send(node, ShowRequest(prefix=seizure_id, **session.purpose()))
     if seizure is None or seizure.get("masked") or seizure.get("type") != "seizure":
         return ""
-    drugs = [
-        drug
-        for drug in cast("list[Value]", with_qualifiers(seizure.get("fields") or {}).get("items") or [])
-        if isinstance(drug, dict)
-    ]
+    items = cast("list[Value]", with_qualifiers(seizure.get("fields") or {}).get("items") or [])
+    drugs = [drug for drug in items if isinstance(drug, dict)]
     drugs = [drug for drug in drugs if describe_item(drug) == fields.get("object")] or drugs
     masses_g = [grams for drug in drugs if (grams := decimal(mass_of(drug)))]
     if not masses_g:

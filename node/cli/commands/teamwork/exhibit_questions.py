@@ -61,12 +61,7 @@ def choose_exhibit(session: TerminalSession, id_: str | None, *, giving: bool) -
     seizure = target_of(session, id_) if id_ is not None and can_ask() else None
     if id_ is not None and (seizure is None or seizure.type != "seizure"):
         return id_
-    exhibits = list_exhibits(session, seizure)
-    if giving:
-        exhibits = [exhibit for exhibit in exhibits if can_give(session, exhibit)]
-    else:
-        gives = takeable_gives(exhibits)
-        exhibits = [exhibit for exhibit in exhibits if exhibit["id"] in gives]
+    exhibits = _list_held(session, seizure) if giving else _list_takeable(session, seizure)
     listed = cut_list(exhibits, list_limits.MENU_ROWS, "hamkor evidence list --all")
     print_cut_notice(listed)
     offered = listed.rows
@@ -88,9 +83,19 @@ def choose_exhibit(session: TerminalSession, id_: str | None, *, giving: bool) -
     return registered.ids[0].hex()
 
 
+def _list_held(session: TerminalSession, seizure: Target | None = None) -> list[ExhibitRow]:
+    return [exhibit for exhibit in list_exhibits(session, seizure) if can_give(session, exhibit)]
+
+
+def _list_takeable(session: TerminalSession, seizure: Target | None) -> list[ExhibitRow]:
+    exhibits = list_exhibits(session, seizure)
+    gives = takeable_gives(exhibits)
+    return [exhibit for exhibit in exhibits if exhibit["id"] in gives]
+
+
 def choose_held_exhibit(session: TerminalSession) -> str:
     """Offer the exhibits that the officer's unit holds, and return the id of one. Raises UsageError."""
-    held = [exhibit for exhibit in list_exhibits(session) if can_give(session, exhibit)]
+    held = _list_held(session)
     if not held:
         raise UsageError("Your unit holds no exhibit.")
     listed = cut_list(held, list_limits.MENU_ROWS, "hamkor evidence list --all")
