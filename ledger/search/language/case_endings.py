@@ -49,12 +49,10 @@ def plain_forms(word: str) -> list[str]:
         return []
     if not word.endswith(_LAST_LETTERS):
         return []
-    forms = [
-        template.format(*match.groups())
-        for declined, templates in _RULES
-        if (match := declined.fullmatch(word))
-        for template in templates
-    ]
+    forms = []
+    for declined, templates in _RULES:
+        if match := declined.fullmatch(word):
+            forms += [template.format(*match.groups()) for template in templates]
     if (adjective := _ADJECTIVE.fullmatch(word)) and not is_given_name(word):
         forms += [adjective[1] + "iy", adjective[1] + "oy"]
     return [form for form in dict.fromkeys(forms) if len(form) >= _LETTERS_MIN]

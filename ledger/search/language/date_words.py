@@ -25,11 +25,16 @@ _MONTHS: Final = (
     "noyabr november",
     "dekabr december",
 )
+_MONTH_ENDINGS: Final = ("", "a", "ya", "e", "da", "ida")  # «март», «марта», "martda"
+
+
+def _list_spellings(name: str) -> list[str]:
+    """Return the abbreviations and the case forms of a month's name."""
+    return [name[:3], name[:4], name[:5], *(name + ending for ending in _MONTH_ENDINGS)]
+
+
 _MONTH_OF: Final = {
-    word: number
-    for number, names in enumerate(_MONTHS, 1)
-    for name in names.split()
-    for word in (name[:3], name[:4], name[:5], *(name + ending for ending in ("", "a", "ya", "e", "da", "ida")))
+    word: number for number, names in enumerate(_MONTHS, 1) for name in names.split() for word in _list_spellings(name)
 }
 _WEEKDAYS: Final = (
     "monday dushanba ponedelnik",

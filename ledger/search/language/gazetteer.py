@@ -113,7 +113,8 @@ def _index_first_words() -> dict[str | None, tuple[int, dict[tuple[str | None, .
 @cache
 def _collect_vocabulary() -> frozenset[str]:
     """Return every normalised word that occurs in some name."""
-    return frozenset(word for names in _index_names().values() for words in names for word in words if word is not None)
+    all_names = (words for names in _index_names().values() for words in names)
+    return frozenset(word for words in all_names for word in words if word is not None)
 
 
 def _find_known_form(word: str) -> str | None:

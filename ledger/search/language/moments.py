@@ -158,10 +158,24 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
 
     Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
     """
-    hour, minute = parts.clock or (0, 0)
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
+    times = _list_candidate_times(parts, now, tense)
+    if parts.year is None and parts.days_ahead is None and tense != "nearest":
+        times = [candidate for candidate in times if (candidate <= now if tense == "past" else candidate >= now)]
+    if not times:
+        return ""
+    nearest = min(times, key=lambda candidate: abs(candidate - now))
+    if not _agrees_with_words(parts, nearest.date(), now.date()):
+        return ""
+    return nearest.isoformat() if parts.clock else nearest.date().isoformat()
+
+
+def _list_candidate_times(parts: DateParts, now: datetime, tense: Tense) -> list[datetime]:
+    """Return the times around `now` that have these parts: for "14 March", those of last, this and next year."""
+    hour, minute = parts.clock or (0, 0)
+    is_fixed = parts.year is not None or parts.days_ahead is not None
     times = []
-    for offset in (0,) if parts.year is not None or parts.days_ahead is not None else (-1, 0, 1):
+    for offset in (0,) if is_fixed else (-1, 0, 1):
         with suppress(ValueError, OverflowError):  # such as 29 February
             candidate = now.replace(hour=hour, minute=minute)
             if parts.month:
@@ -171,14 +185,7 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
                 times.append(candidate + timedelta(days=parts.weekday - now.weekday(), weeks=offset))
             elif tense != "nearest" or not offset:  # for "nearest", an hour alone means today
                 times.append(candidate + timedelta(days=parts.days_ahead or offset))
-    if parts.year is None and parts.days_ahead is None and tense != "nearest":
-        times = [candidate for candidate in times if (candidate <= now if tense == "past" else candidate >= now)]
-    if not times:
-        return ""
-    nearest = min(times, key=lambda candidate: abs(candidate - now))
-    if not _agrees_with_words(parts, nearest.date(), now.date()):
-        return ""
-    return nearest.isoformat() if parts.clock else nearest.date().isoformat()
+    return times
 
 
 def _agrees_with_words(parts: DateParts, day: date, today: date) -> bool:
@@ -200,21 +207,25 @@ def moments(text: str) -> list[str]:
     if match is None:
         dated_parts = [parts for parts in date_parts(text) if parts.year]
         return [moment for parts in dated_parts if (moment := _complete_parts(parts, local(0), "past"))]
-    if match["first"]:
-        days = [(match["first"], match["month"], match["last"])]
-    elif match["one"]:
-        year = match["year"] if len(match["year"]) == 4 else f"20{match['year']}"
-        days = [(year, match["two"], match["one"])]
-        if match["between"] != ".":  # with dots nobody puts the month first
-            days.append((year, match["one"], match["two"]))
-    else:
-        days = [(match["of"], str(month_number(match["name"]) or 0), match["day"])]
-    zones = [match["zone"] or ""]
+    days, zones = _list_possible_days(match), [match["zone"] or ""]
     # "10:00-12:00" may be a range of hours, not a time with an offset.
     if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":
         zones.insert(0, "")
     readings = [_format_moment(day, match, zone) for day in days for zone in zones]
     return list(dict.fromkeys(reading for reading in readings if reading))
+
+
+def _list_possible_days(match: re.Match[str]) -> list[tuple[str, str, str]]:
+    """Return each (year, month, day) that a match of `_MOMENT` may mean, the likelier first."""
+    if match["first"]:  # 2026-03-14
+        return [(match["first"], match["month"], match["last"])]
+    if not match["one"]:  # 14 mart 2026
+        return [(match["of"], str(month_number(match["name"]) or 0), match["day"])]
+    year = match["year"] if len(match["year"]) == 4 else f"20{match['year']}"
+    day_first, month_first = (year, match["two"], match["one"]), (year, match["one"], match["two"])
+    if match["between"] == ".":  # with dots nobody puts the month first
+        return [day_first]
+    return [day_first, month_first]
 
 
 def _format_moment(day: Sequence[str], match: re.Match[str], zone: str) -> str:

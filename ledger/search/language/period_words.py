@@ -34,7 +34,8 @@ def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | 
             is_alone = all(is_known[:start] + is_known[end:])
             is_introduced = any(pattern.fullmatch(fold(text)) for pattern in (_REPORTING, _BOUNDING))
             is_long = size > 1 and not text.replace(" ", "").isdecimal()
-            is_clear = is_alone or is_introduced or (is_long and (start == 0 or end == len(words)))
+            is_at_edge = start == 0 or end == len(words)
+            is_clear = is_alone or is_introduced or (is_long and is_at_edge)
             if hours := parse_last_hours(text):
                 check_neighbours(words, start, end)
                 return WordReading(hours, (*words[:start], *words[end:]))
@@ -47,9 +48,9 @@ def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | 
 
 def is_name_or_empty(word: str) -> bool:
     """Return whether a query's word is a filter, a drug or a region, or means nothing."""
-    return bool(
-        ":" in word or is_connecting_word(word) or is_question_word(word) or substance_of(word) or region_of(word)
-    )
+    if ":" in word or is_connecting_word(word) or is_question_word(word):
+        return True
+    return bool(substance_of(word) or region_of(word))
 
 
 def _may_be_birth(words: str, days: Days, today: date) -> bool:

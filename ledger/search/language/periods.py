@@ -186,12 +186,7 @@ def _split_range(words: str) -> Iterator[tuple[str, str]]:
 def _parse_range(first_words: str, last_words: str, now_ms: int) -> Days | None:
     """Parse the two ends of a range. One may leave out the year or the month that the other names."""
     today, typed = local(now_ms).date(), (first_words, last_words)
-    year, first_rest = _split_year(first_words, today)
-    number = re.fullmatch(r"(\d\d?|i{1,3})\.?", first_rest)
-    if number and first_words.endswith(first_rest):  # «с 1 по 15 декабря», «I-II кварталы»
-        first_words = re.sub(r"^(?:\d\d?|i{1,3}|iv)\b|$", number[1], last_words, count=1) + (f" {year}" if year else "")
-    elif re.fullmatch(r"\d\d?(?:,? \d{4})?", last_words):  # "March 1-15"
-        last_words = re.sub(r"(?<=[a-z] )\d\d?$", last_words, first_words) if first_words[-1:].isdecimal() else ""
+    first_words, last_words = _complete_shortened_end(first_words, last_words, today)
     is_shortened = (first_words, last_words) != typed
     (first_words, first_edge), (last_words, last_edge) = _split_edge(first_words), _split_edge(last_words)
     if first_edge == "end":  # «с конца марта» names no day
@@ -202,11 +197,24 @@ def _parse_range(first_words: str, last_words: str, now_ms: int) -> Days | None:
     elif first := _find_latest(first_words, now_ms, today):
         ends = (_parse_single_period(last_words, now_ms, first[0].year + later) for later in (0, 1))
         last = next((days for days in ends if days and days[1] >= first[0]), None)
-    if not first or not last or first[0] > last[1] or (is_shortened and first[0].year != last[1].year):
+    if not first or not last or first[0] > last[1]:
+        return None
+    if is_shortened and first[0].year != last[1].year:  # «с 20 по 5 декабря» is no range of eleven months
         return None
     if last_edge == "start":
         return (first[0], last[0] - _DAY) if first[0] < last[0] else None
     return first[0], last[1]
+
+
+def _complete_shortened_end(first_words: str, last_words: str, today: date) -> tuple[str, str]:
+    """Return the two ends of a range. One that is only a number gets the month or quarter that the other names."""
+    year, first_rest = _split_year(first_words, today)
+    number = re.fullmatch(r"(\d\d?|i{1,3})\.?", first_rest)
+    if number and first_words.endswith(first_rest):  # «с 1 по 15 декабря», «I-II кварталы»
+        first_words = re.sub(r"^(?:\d\d?|i{1,3}|iv)\b|$", number[1], last_words, count=1) + (f" {year}" if year else "")
+    elif re.fullmatch(r"\d\d?(?:,? \d{4})?", last_words):  # "March 1-15"
+        last_words = re.sub(r"(?<=[a-z] )\d\d?$", last_words, first_words) if first_words[-1:].isdecimal() else ""
+    return first_words, last_words
 
 
 def _split_edge(words: str) -> tuple[str, str]:
@@ -239,9 +247,7 @@ def _parse_single_period(words: str, now_ms: int, year: int) -> Days | None:
     if match := _CALENDAR.fullmatch(words):
         current = find_calendar_period(today, _get_unit(match))
         return current if match["this"] else find_calendar_period(current[0] - timedelta(days=1), _get_unit(match))
-    if (match := _RECENT.fullmatch(numbered)) and (
-        match["recent"] or words == "polgoda" or (match["count"] and _get_unit(match) in ("day", "week"))
-    ):
+    if (match := _RECENT.fullmatch(numbered)) and _ends_today(match, words):
         return _subtract_units(today, int(match["count"] or 1), _get_unit(match)) + timedelta(days=1), today
     stated_year, rest = _split_year(numbered, today)
     if stated_year and not rest:
@@ -249,16 +255,32 @@ def _parse_single_period(words: str, now_ms: int, year: int) -> Days | None:
     with suppress(ValueError, UsageError):  # no such date exists, or it is ambiguous
         if match := _PART_OF_YEAR.fullmatch(rest):
             days = _find_part_of_year(match, stated_year or year, has_year=bool(stated_year))
-            return days if stated_year or not days or not match["month"] or month_start(days[1], 0) <= today else None
+            # In March, "9 months" without a year are not this year's.
+            must_have_passed = match["month"] and not stated_year
+            return None if days and must_have_passed and month_start(days[1], 0) > today else days
         if stated_year and re.fullmatch(r"\d\d\.\d{4}|\d{4}-\d\d", words):
             return find_calendar_period(date(stated_year, int(rest), 1), "month")
-        for parts in date_parts(_MONTH_WORD.sub("", _split_year(words, today)[1])):
-            if parts.month and not parts.clock and parts.is_plain:
-                day = date(parts.year or stated_year or year, parts.month, 1 if parts.day is None else parts.day)
-                return find_calendar_period(day, "month" if parts.day is None else "day")
-        begin_ms, end_ms = span("since", words, now_ms) if is_time(words) else (0, 0)
-        if end_ms - begin_ms >= 86_400_000:
-            return local(begin_ms).date(), local(end_ms - 1).date()
+        return _parse_day_or_month(words, now_ms, stated_year or year)
+    return None
+
+
+def _ends_today(match: re.Match[str], words: str) -> bool:
+    """Return whether a match of `_RECENT` counts back from today, as "the last 9 months" do and "9 months" do not."""
+    if match["recent"] or words == "polgoda":
+        return True
+    return bool(match["count"]) and _get_unit(match) in ("day", "week")  # «за 10 дней»
+
+
+def _parse_day_or_month(words: str, now_ms: int, year: int) -> Days | None:
+    """Parse a date such as «14 марта» or "March". Raises ValueError or UsageError if it is impossible or ambiguous."""
+    _year, without_year = _split_year(words, local(now_ms).date())
+    for parts in date_parts(_MONTH_WORD.sub("", without_year)):
+        if parts.month and not parts.clock and parts.is_plain:
+            day = date(parts.year or year, parts.month, 1 if parts.day is None else parts.day)
+            return find_calendar_period(day, "month" if parts.day is None else "day")
+    begin_ms, end_ms = span("since", words, now_ms) if is_time(words) else (0, 0)
+    if end_ms - begin_ms >= 86_400_000:
+        return local(begin_ms).date(), local(end_ms - 1).date()
     return None
 
 

@@ -150,15 +150,19 @@ def _split_into_runs(tokens: Sequence[str]) -> tuple[list[list[NameWord]], bool]
 
 def _is_other_word(word: str, before: str, after: str) -> bool:
     """Return True if a folded word, between these two, is certainly not part of a name."""
-    return (
-        not (word.isalpha() and word.isascii())
-        or word in name_words.FILLERS
-        or not name_words.BEFORE_OTHER_WORD.isdisjoint((word, before))
-        or not name_words.AFTER_OTHER_WORD.isdisjoint((word, after))
-        or name_words.COUNTRY.fullmatch(word) is not None
-        or (before.isdigit() and name_words.MONTH.fullmatch(word) is not None)
-        or (after.isdigit() and len(after) <= 2 and name_words.MONTH.fullmatch(word) is not None and word != "jan")
-    )
+    if not (word.isalpha() and word.isascii()) or word in name_words.FILLERS:
+        return True
+    if not name_words.BEFORE_OTHER_WORD.isdisjoint((word, before)):  # «уроженец Термеза»
+        return True
+    if not name_words.AFTER_OTHER_WORD.isdisjoint((word, after)):  # "Denov tumani"
+        return True
+    return name_words.COUNTRY.fullmatch(word) is not None or _is_month_of_date(word, before, after)
+
+
+def _is_month_of_date(word: str, before: str, after: str) -> bool:
+    """Return True if a folded word is a month beside the number of a day: «14 марта», "March 14"."""
+    is_before_day = after.isdigit() and len(after) <= 2 and word != "jan"  # Jan also ends names: "Ahmad Jan 35"
+    return (before.isdigit() or is_before_day) and name_words.MONTH.fullmatch(word) is not None
 
 
 def _join_parts(run: Sequence[NameWord]) -> list[NameWord]:
@@ -204,9 +208,12 @@ def _select_runs(runs: Sequence[list[NameWord]]) -> list[list[NameWord]]:
     if not long_runs:
         words = [word for run in runs for word in run]
         return [words] if any(len(word.folded) > 3 for word in words) else []  # AB 1985 AH is a plate
-    return [
-        run for run in long_runs if any(is_surname(word.folded) or word.role != "name" for word in run)
-    ] or long_runs
+    return [run for run in long_runs if _has_sign_of_name(run)] or long_runs
+
+
+def _has_sign_of_name(run: Sequence[NameWord]) -> bool:
+    """Return True if a run has a surname, or a word with a special role in a name."""
+    return any(is_surname(word.folded) or word.role != "name" for word in run)
 
 
 # -- from the words to surname and given name ---------------------------------------------------------

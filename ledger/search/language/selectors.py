@@ -223,7 +223,9 @@ def _judge_unusual_groups(digits: str, shape: tuple[int, ...], preceding_text: s
     if len(digits) > 13:
         return ()
     is_called = _CALLED.search(preceding_text) is not None
-    has_trunk_prefix = (digits[0] == "0" and shape[0] > 2 and len(digits) > 9) or (digits[0] == "8" and shape[0] == 1)
+    has_trunk_zero = digits[0] == "0" and shape[0] > 2 and len(digits) > 9  # 0555 123 456
+    has_trunk_eight = digits[0] == "8" and shape[0] == 1  # 8 701 123 45 67
+    has_trunk_prefix = has_trunk_zero or has_trunk_eight
     is_national = has_trunk_prefix or shape in _WITHOUT_TRUNK or (is_called and len(digits) > NATIONAL_DIGITS)
     if is_national and (readings := national_readings(digits, mobile_only=not is_called and shape not in _LONG)):
         return readings

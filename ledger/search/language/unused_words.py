@@ -132,7 +132,12 @@ def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> 
 def meaningful_words(words: Iterable[str], kind: ValueKind) -> tuple[str, ...]:
     """Return the words that are neither punctuation nor empty beside this kind of value."""
     pattern = empty_words_pattern(kind)
-    return tuple(word for word in words if (bare := _bare(word)) and not re.fullmatch(pattern, bare))
+
+    def is_meaningful(word: str) -> bool:
+        bare = _bare(word)
+        return bool(bare) and not re.fullmatch(pattern, bare)
+
+    return tuple(filter(is_meaningful, words))
 
 
 def empty_words_pattern(kind: ValueKind) -> str:
