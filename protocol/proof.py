@@ -139,7 +139,8 @@ def _decode_base64_lines(content: bytes) -> bytes:
     """Decode the lines of base64."""
     *lines, last = content.split(b"\n")
     text = b"".join(lines)
-    if last or not lines or any(len(line) != _LINE_CHARS for line in lines[:-1]) or len(lines[-1]) > _LINE_CHARS:
+    has_uneven_lines = any(len(line) != _LINE_CHARS for line in lines[:-1])
+    if last or not lines or has_uneven_lines or len(lines[-1]) > _LINE_CHARS:
         raise FormatError(
             "a proof's payload must be base64 in lines of {line_chars} characters, each ending in LF",
             line_chars=_LINE_CHARS,

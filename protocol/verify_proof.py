@@ -276,9 +276,13 @@ def is_ascending(values: list[Any]) -> bool:
 
 def many(rule: Rule, most: int, *, ascending: bool = True) -> Rule:
     """Return a rule that accepts arrays of at most `most` items that follow `rule`, by default strictly ascending."""
-    return lambda value: (
-        type(value) is list and len(value) <= most and all(map(rule, value)) and (not ascending or is_ascending(value))
-    )
+
+    def accepts(value: Any) -> bool:
+        if type(value) is not list or len(value) > most:
+            return False
+        return all(map(rule, value)) and (not ascending or is_ascending(value))
+
+    return accepts
 
 
 def anything(_: Any) -> bool:
@@ -1148,9 +1152,10 @@ def signed_text(shown: Shown) -> dict[str, Any]:
     for said in texts:  # the key of an attached file is never printed
         says = {name: value for name, value in said.fields.items() if name != "key" or "chunks" not in said.fields}
         rows[said.item.id in attested_ids].append({"id": said.item.id.hex(), "step": said.step, "says": says})
+    fields = {name: values for name, values in standing.items() if name is not None and values}
     return {
         "type": "" if is_erased else body_of(first)["type"],
-        "fields": {name: values for name, values in standing.items() if name is not None and values},
+        "fields": fields,
         "is_retracted": any(standing.get(None, ())),
         "attested": rows[True],
         "not_attested": rows[False],

@@ -39,7 +39,11 @@ class Careers:
 
     def __init__(self, authority: Authority, acts: Iterable[ActEntry]) -> None:
         self.authority = authority
-        self.acts = {act.id: act for act in acts if (signer := authority.of(act.key)) and signer.counts(act.seq)}
+        self.acts: dict[EntryId, ActEntry] = {}
+        for entry in acts:
+            signer = authority.of(entry.key)
+            if signer and signer.counts(entry.seq):
+                self.acts[entry.id] = entry
         found = defaultdict(list)
         for entry, act, certificate in list_certificates(authority, self.acts.values()):
             found[certificate.key].append((entry, act, certificate))

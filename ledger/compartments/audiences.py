@@ -55,12 +55,10 @@ class Audiences:
 
     def owed(self, space: Space, entry_ids: Iterable[EntryId]) -> list[EntryId]:
         """Return those of `entry_ids` whose keys no reader has given to the audience `space` yet, sorted."""
-        granted_ids = {
-            entry_id
-            for grant_entry in self.catalogue.grants[self.record]
-            if grant_entry.space == space and grant_entry.counts and self.trusts(grant_entry.author)
-            for entry_id in grant_entry.grant.entries
-        }
+        granted_ids = set[EntryId]()
+        for grant_entry in self.catalogue.grants[self.record]:
+            if grant_entry.space == space and grant_entry.counts and self.trusts(grant_entry.author):
+                granted_ids.update(grant_entry.grant.entries)
         return sorted(set(entry_ids) - granted_ids)
 
 
@@ -86,12 +84,11 @@ def find_audiences(
         if _is_valid_tell(catalogue, grant_entry) and only_by in (None, people.agency(grant_entry.author))
     )
     audiences = Audiences(catalogue, record, home, grantees, stand_ins, {})
-    while new_tells := {
-        grant_entry.space: grant_entry
-        for grant_entry in tells
-        if grant_entry.space not in audiences.tells
-        and any(map(audiences.trusts, authors_by_tell[grant_entry.id, grant_entry.space]))
-    }:
+
+    def is_new_and_trusted(tell: GrantEntry, so_far: Audiences) -> bool:
+        return tell.space not in so_far.tells and any(map(so_far.trusts, authors_by_tell[tell.id, tell.space]))
+
+    while new_tells := {tell.space: tell for tell in tells if is_new_and_trusted(tell, audiences)}:
         grantees = grantees.union(*(readers_of(catalogue, catalogue.definitions[space])[0] for space in new_tells))
         audiences = Audiences(catalogue, record, home, grantees, stand_ins, {**audiences.tells, **new_tells})
     return audiences

@@ -114,7 +114,8 @@ class Catalogue:
     def unknown_places(self) -> set[KnownPosition]:
         """Return the log positions that makers of keys name and that are not known here. Cost: O(places named)."""
         offers = (offer for space_offers in (*self.circles.values(), *self.epochs.values()) for offer in space_offers)
-        return {place for offer in offers for place in offer.keys.made or () if not self.knows(place)}
+        named_places = (place for offer in offers for place in offer.keys.made or ())
+        return {place for place in named_places if not self.knows(place)}
 
     def with_places(self, places: Iterable[KnownPosition]) -> "Catalogue":
         """Return a catalogue that also knows that these log positions are stored.

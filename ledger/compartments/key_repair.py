@@ -87,16 +87,10 @@ def _execute_plan(
         ring.add(scope.space, name, secret)
         known_places, only = known_by(catalogue, scope.left), None
     secret, giver = secrets[name], ring.public
-    people = {
-        person: box
-        for person in sorted(plan.people)
-        if (only is None or person in only) and (box := seal_to(secret, giver, person)) is not None
-    }
-    circles = {
-        circle_key: box
-        for circle_key in sorted(plan.circles)
-        if (only is None or circle_key in only) and (box := seal_secret(secret, giver, circle_key)) is not None
-    }
+    to_people = [person for person in sorted(plan.people) if only is None or person in only]
+    to_circles = [circle_key for circle_key in sorted(plan.circles) if only is None or circle_key in only]
+    people = {person: box for person in to_people if (box := seal_to(secret, giver, person)) is not None}
+    circles = {key: box for key in to_circles if (box := seal_secret(secret, giver, key)) is not None}
     carries = {older_name: mask_secret(secrets[older_name], secret, giver, older_name) for older_name in plan.carries}
     template = Keys(name, made=known_places, proof=proof_of(secret, giver))
     return KeyRepair(secret, tuple(_split_into_entries(template, people, circles, carries)))
@@ -231,8 +225,7 @@ def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
     # A reader may claim to have made a key that an outsider offered, so only proven offers are considered.
     name = _choose_write_key(find_good_keys(catalogue, scope) & made_by_readers, groups, carried)
     people, circles = recipients(catalogue, scope)
-    own_circles = [circle_scope for circle_scope in scope.circles or () if ring.public in circle_scope.people]
-    if own_circles and all(awaits(catalogue, ring, circle_scope) for circle_scope in own_circles):
+    if _awaits_own_circles(catalogue, ring, scope):
         people |= {ring.public}  # a newcomer must be able to read their own entries
     people = frozenset(person for person in people if sealing_public(person) is not None)
     with_box = ring.have(scope.space, [offer for offer in proven_offers if offer.keys.key == name])
@@ -245,6 +238,12 @@ def _plan_repair(catalogue: Catalogue, ring: Ring, scope: Scope) -> _Plan:
                 carries.append(older_name)
                 reachable |= reach([older_name], carried)
     return _Plan(name, people - with_box, circles - with_box, tuple(carries))
+
+
+def _awaits_own_circles(catalogue: Catalogue, ring: Ring, scope: Scope) -> bool:
+    """Return True if the ring's owner is in some of the scope's circles, and still awaits the key of each."""
+    own_circles = [circle_scope for circle_scope in scope.circles or () if ring.public in circle_scope.people]
+    return bool(own_circles) and all(awaits(catalogue, ring, circle_scope) for circle_scope in own_circles)
 
 
 def _choose_write_key(
@@ -270,14 +269,15 @@ def _find_shareable_keys(catalogue: Catalogue, ring: Ring, scope: Scope) -> set[
 
     A former reader may have made a key, but can no longer stop it from being shared.
     """
-    claims = [
-        (offer.keys.key, is_known(catalogue, offer.keys.made), offer.counts and offer.author in scope.people)
-        for offer in ring.true(scope.space, sealings(catalogue, scope))
-        if offer.keys.made is not None
-    ]
-    return {key for key, places_known, _ in claims if places_known} - {
-        key for key, places_known, by_reader in claims if by_reader and not places_known
-    }
+    safe_keys, doubtful_keys = set[bytes](), set[bytes]()
+    for offer in ring.true(scope.space, sealings(catalogue, scope)):
+        if offer.keys.made is None:
+            continue
+        if is_known(catalogue, offer.keys.made):
+            safe_keys.add(offer.keys.key)
+        elif offer.counts and offer.author in scope.people:
+            doubtful_keys.add(offer.keys.key)
+    return safe_keys - doubtful_keys
 
 
 def _is_any_reader_locked_out(catalogue: Catalogue, ring: Ring, scope: Scope) -> bool:

@@ -26,13 +26,13 @@ def find_named_lists(catalogue: Catalogue) -> list[Definition]:
 
     A definition alone is not enough, because anybody can state one.
     """
-    lists = [
-        definition
-        for space in catalogue.changes.keys() & catalogue.definitions.keys()
-        if list_name(definition := catalogue.definitions[space])
-        and any(isinstance(entry.change, Addition) for _, entry in effective_changes(catalogue, definition))
-    ]
+    changed = (catalogue.definitions[space] for space in catalogue.changes.keys() & catalogue.definitions.keys())
+    lists = [definition for definition in changed if list_name(definition) and _has_addition(catalogue, definition)]
     return sorted(lists, key=lambda definition: (list_name(definition), definition.raw))
+
+
+def _has_addition(catalogue: Catalogue, definition: Definition) -> bool:
+    return any(isinstance(entry.change, Addition) for _, entry in effective_changes(catalogue, definition))
 
 
 def members_of(catalogue: Catalogue, definition: Definition) -> list[Grantee]:

@@ -8,6 +8,7 @@ own nodes. It excludes the nodes of joint teams, which other agencies use too.
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import TypeVar
 
 from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
@@ -17,6 +18,9 @@ from ledger.entries.causal_past import read
 from protocol.compartment import Grantee
 from protocol.entry import EntryId
 from protocol.sealed_keys import KnownPosition
+
+_Key = TypeVar("_Key")
+_Member = TypeVar("_Member")
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,13 +124,17 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
             certifier_departures[agency].update(leaving.why(act.subject))
     return replace(
         base,
-        readers={reader: frozenset(keys) for reader, keys in readers.items()},
-        left={reader: frozenset(places) for reader, places in departures.items()},
-        stopped={agency: frozenset(places) for agency, places in certifier_departures.items()},
+        readers=_freeze_sets(readers),
+        left=_freeze_sets(departures),
+        stopped=_freeze_sets(certifier_departures),
         last=last_act_seqs,
-        ever={reader: frozenset(keys) for reader, keys in all_time_keys.items()},
+        ever=_freeze_sets(all_time_keys),
         acts=all_acts,
     )
+
+
+def _freeze_sets(sets: Mapping[_Key, set[_Member]]) -> dict[_Key, frozenset[_Member]]:
+    return {key: frozenset(members) for key, members in sets.items()}
 
 
 def _list_grantees(agency: PublicKey, standing: Standing) -> list[Grantee]:

@@ -82,12 +82,12 @@ class Ring:
     def true(self, space: Space, said: Iterable[KeyOffer]) -> list[KeyOffer]:
         """Return the offers whose key this ring has, and whose author proved to have it too. Cost: 1 us each."""
         secrets = self._secrets.get(space, {})
-        return [
-            offer
-            for offer in said
-            if (secret := secrets.get(offer.keys.key)) is not None
-            and proof_of(secret, offer.author) == offer.keys.proof
-        ]
+        proven_offers = []
+        for offer in said:
+            secret = secrets.get(offer.keys.key)
+            if secret is not None and proof_of(secret, offer.author) == offer.keys.proof:
+                proven_offers.append(offer)
+        return proven_offers
 
     def carried(self, space: Space, said: Iterable[KeyOffer]) -> dict[bytes, set[bytes]]:
         """Return, for each key of `space` in this ring, the older keys that the offers correctly carry under it."""

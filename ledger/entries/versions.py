@@ -42,11 +42,12 @@ def lacking(
     """
     standings = ledger.authority.standings
     workplaces = {_get_workplace(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
-    return {
-        node: version
-        for node, version in (node_versions or versions(ledger)).items()
-        if word not in version.can and (node in keys or _get_workplace(standings[node]) in workplaces)
-    }
+
+    def is_concerned(node: PublicKey) -> bool:
+        return node in keys or _get_workplace(standings[node]) in workplaces
+
+    stated = node_versions or versions(ledger)
+    return {node: version for node, version in stated.items() if word not in version.can and is_concerned(node)}
 
 
 def find_nodes_lacking_any(

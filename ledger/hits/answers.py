@@ -191,12 +191,12 @@ class Answerer:
         Only targets that it was asked about, or is about to be asked about, are included.
         """
         circle = self._papers.desks[agency].circle
-        return [
-            target
-            for target in self._matcher.unnamed(agency, key)
-            if now_ms < self._papers.until_ms(target)
-            or any(circle in question.readers for question in self._matcher.asked[target.id])
-        ]
+
+        def was_asked(target: OwnTarget) -> bool:
+            return any(circle in question.readers for question in self._matcher.asked[target.id])
+
+        unnamed = self._matcher.unnamed(agency, key)
+        return [target for target in unnamed if now_ms < self._papers.until_ms(target) or was_asked(target)]
 
     def _collect_proofs(self, question: DeskQuestion, now_ms: int) -> list[bytes]:
         """Return the sorted proofs of those matches of a question that the asker may be told of."""
@@ -222,12 +222,11 @@ class Answerer:
             from_ms, until_ms = self._spans.get(key_name, (now_ms, 0))
             if key_name == present_key.name:
                 from_ms, until_ms = min(from_ms, now_ms), max(until_ms, now_ms + 1)
+            of_agency = (candidate for candidate in unserved.values() if candidate.agency == agency)
             overlapping = [
                 candidate
-                for candidate in unserved.values()
-                if candidate.agency == agency
-                and from_ms < candidate.body.until_ms
-                and candidate.body.from_ms < until_ms
+                for candidate in of_agency
+                if from_ms < candidate.body.until_ms and candidate.body.from_ms < until_ms
             ]
             for question in sorted(overlapping, key=lambda candidate: candidate.id):
                 replies = self._get_own_replies(question.id)

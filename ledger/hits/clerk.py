@@ -92,13 +92,11 @@ class DeskWorker:
         The key must be less than a year old, and made by a member after the last member left.
         """
         desk = self.papers.desk
-        usable_namings = [
-            (paper.id, naming.secret)
-            for paper, naming in self.papers.namings
-            if paper.author in desk.members
-            and naming.without == desk.without
-            and abs(now_ms - paper.time_ms) < KEY_LIFETIME_MS
-        ]
+        usable_namings = []
+        for paper, naming in self.papers.namings:
+            is_by_present_desk = paper.author in desk.members and naming.without == desk.without
+            if is_by_present_desk and abs(now_ms - paper.time_ms) < KEY_LIFETIME_MS:
+                usable_namings.append((paper.id, naming.secret))
         return self.papers.keys[DeskKey(min(usable_namings)[1]).name] if usable_namings else None
 
     def partition_targets(self, now_ms: int) -> tuple[list[OwnTarget], list[OwnTarget]]:

@@ -55,9 +55,6 @@ def build_desk(people: People, agency: str, desk_body: DeskBody) -> AgencyDesk:
     assert root is not None
     circle = Grantee(root, desk_body.unit)
     all_time_members, members = people.ever.get(circle, frozenset()), people.of(circle)
-    nodes = frozenset(
-        key
-        for key in all_time_members
-        if (standing := people.authority.of(key)) is not None and standing.rank == "node"
-    )
+    standings = filter(None, map(people.authority.of, all_time_members))
+    nodes = frozenset(standing.key for standing in standings if standing.rank == "node")
     return AgencyDesk(desk_body, circle, members, nodes, sha256(b"".join(sorted(all_time_members - members))).digest())

@@ -248,11 +248,9 @@ def _read_phone_or_number(text: str, plain: str) -> TargetReading | None:
     digits, (readings, is_certain) = dialled_digits(value), read_phone(value)
     phone_forms, literal_forms = [f"1 phone {phone}" for phone in readings], _make_literal_forms(value)
     compared = [TargetMeaning("phone", phone) for phone in readings]
-    if kind == "phone" or value.lstrip("( ").startswith("+") or (readings and is_certain and not kind):
-        if has_exit_code(digits):  # earlier versions left a trunk prefix after the country code in the number
-            earlier_forms = [f"1 phone {digits}"] if digits[0] == "+" else []
-        else:  # and took these spellings for numbers
-            earlier_forms = [] if usual_phone(digits) and digits[:2] != "87" else literal_forms
+    is_written_as_phone = kind == "phone" or value.lstrip("( ").startswith("+")
+    if is_written_as_phone or (readings and is_certain and not kind):
+        earlier_forms = _make_earlier_phone_forms(digits, literal_forms)
         main = phone_forms[:1] if is_certain else phone_forms
         return (
             TargetReading(text, compared, main, phone_forms[:SELECTOR_FORMS_MAX], earlier_forms) if readings else None
@@ -267,6 +265,14 @@ def _read_phone_or_number(text: str, plain: str) -> TargetReading | None:
         return TargetReading(text, [as_number], literal_forms, literal_forms, spare)
     forms = [*phone_forms[: SELECTOR_FORMS_MAX - 1], *literal_forms]
     return TargetReading(text, [*compared, as_number], forms, forms, _make_literal_forms(plain))
+
+
+def _make_earlier_phone_forms(digits: str, literal_forms: list[str]) -> list[str]:
+    """Return the other forms that earlier versions made of a phone with these dialled digits."""
+    if has_exit_code(digits):  # they left a trunk prefix after the country code in the number
+        return [f"1 phone {digits}"] if digits[0] == "+" else []
+    was_read_as_phone = usual_phone(digits) and digits[:2] != "87"  # they took other spellings for numbers
+    return [] if was_read_as_phone else literal_forms
 
 
 def _make_literal_forms(text: str) -> list[str]:

@@ -67,11 +67,8 @@ def batch_selectors(selectors: Sequence[Selector], *, of_record: bool = False) -
 
 def list_standing(papers: HitMessages, now_ms: int) -> list[OwnTarget]:
     """Return the kept targets that have neither ended nor been dropped, the earliest first."""
-    standing = (
-        target
-        for target in papers.targets.values()
-        if target.is_kept and now_ms < papers.until_ms(target) and (target.id, target.readers) not in papers.dropped
-    )
+    unexpired = (target for target in papers.targets.values() if target.is_kept and now_ms < papers.until_ms(target))
+    standing = (target for target in unexpired if (target.id, target.readers) not in papers.dropped)
     return sorted(standing, key=lambda target: (target.from_ms, target.id))
 
 
@@ -93,15 +90,8 @@ def withdraw(
 
     `room` comes from `count_room`. With `why`, a target that gives another reason is replaced too.
     """
-    changes, affected = TargetChanges(), list[tuple[OwnTarget, list[Selector]]]()
-    covers: dict[tuple[object, ...], bool] = {}  # whether a selector's other target has passed the desk
-    for target in targets:
-        wanted = [selector for selector in target.body.selectors if is_wanted(target, selector)]
-        if len(wanted) < len(target.body.selectors) or why not in (None, target.body.why):
-            affected.append((target, wanted))
-        elif affected:  # only a later target lasts as long as the one that it replaces
-            for key in (_cover_key(target, selector) for selector in wanted):
-                covers[key] = covers.get(key, False) or _has_passed(papers, target)
+    changes = TargetChanges()
+    affected, covers = _find_affected(papers, targets, is_wanted, why)
     for target, wanted in affected:
         if rest := tuple(selector for selector in wanted if _cover_key(target, selector) not in covers):
             body = replace(target.body, selectors=rest, why=target.body.why if why is None else why)
@@ -116,6 +106,28 @@ def withdraw(
         else:
             changes.deferred += unwanted
     return changes
+
+
+def _find_affected(
+    papers: HitMessages,
+    targets: Sequence[OwnTarget],
+    is_wanted: Callable[[OwnTarget, Selector], bool],
+    why: str | None,
+) -> tuple[list[tuple[OwnTarget, list[Selector]]], dict[tuple[object, ...], bool]]:
+    """Return the targets that must go, each with its wanted selectors, and the selectors that other targets cover.
+
+    The second result says, by `_cover_key`, whether a covering target has passed the desk.
+    """
+    affected: list[tuple[OwnTarget, list[Selector]]] = []
+    covers: dict[tuple[object, ...], bool] = {}
+    for target in targets:
+        wanted = [selector for selector in target.body.selectors if is_wanted(target, selector)]
+        if len(wanted) < len(target.body.selectors) or why not in (None, target.body.why):
+            affected.append((target, wanted))
+        elif affected:  # only a later target lasts as long as the one that it replaces
+            for key in (_cover_key(target, selector) for selector in wanted):
+                covers[key] = covers.get(key, False) or _has_passed(papers, target)
+    return affected, covers
 
 
 def follow_record(

@@ -107,10 +107,9 @@ class ProofActs:
         See SPEC.md 14.
         """
         certificate = self.certified.get(key)
-        has_rank = key in self.roots or (
-            certificate is not None
-            and (certificate.rank == "admin" or (certificate.rank == "officer" and "coordinator" in certificate.roles))
-        )
+        rank, roles = ("", ()) if certificate is None else (certificate.rank, certificate.roles)
+        is_coordinator = rank == "officer" and "coordinator" in roles
+        has_rank = key in self.roots or rank == "admin" or is_coordinator
         owner = self._removed.get((author, self.agency_of(author)), self._first_roots.get(author))
         return has_rank and self._first_roots[key] == owner
 

@@ -53,8 +53,7 @@ def describe_custody(
             apart_rows.append(whole)
             continue
         row["has_any_take"] = whole.get("is_taken", False)
-        findings = (name for name in _FINDINGS if row.get(name) or whole.get(name))
-        unsettled = [name for name in findings if row.get(name) != whole.get(name)]
+        unsettled = _list_differing_findings(row, whole)
         for name in unsettled:
             row.pop(name, None)
         row["depends_on_unattested"] = bool(unsettled)
@@ -67,6 +66,12 @@ def describe_custody(
         for row in part
     ]
     return all_rows, state
+
+
+def _list_differing_findings(row: Row, other: Row) -> list[str]:
+    """Return the findings on which two rows of one step differ. A missing finding equals an empty one."""
+    findings = (name for name in _FINDINGS if row.get(name) or other.get(name))
+    return [name for name in findings if row.get(name) != other.get(name)]
 
 
 class _Chain:

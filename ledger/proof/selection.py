@@ -89,7 +89,8 @@ def _find_needed_retractions(
 ) -> set[EntryId]:
     """Return the retractions that stand, the chosen ones, and all steps that have undone or replaced one of these."""
     is_proposal = Document.created(creation).is_proposal
-    retractions = [step for step in steps if step.step == "retract" and not (step.apart or is_proposal(step))]
+    all_retractions = (step for step in steps if step.step == "retract")
+    retractions = [step for step in all_retractions if not (step.apart or is_proposal(step))]
     standing = fold(creation, retractions).slots.get(RETRACTED, {})
     standing_ids = {step_id for step_id, said in standing.items() if said.value}
     needed = [step for step in retractions if step.id in chosen_ids or step.id in standing_ids]

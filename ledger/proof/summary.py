@@ -47,7 +47,6 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     attested_ids = {proved.entry.id for proved in verdict.entries if verdict.is_attested(proved)}
     attested_steps = [op for op in steps if op.id in attested_ids]
     document, with_unattested = fold(creation, attested_steps), fold(creation, steps)
-    signed_entries = [proved.entry for proved in verdict.entries] + [witness.entry for witness in verdict.witnesses]
     council: list[Value] = [
         {"change": change_sentence(change), "agencies": list(voters)} for change, voters in acts.changes
     ]
@@ -57,7 +56,9 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         signers = ProofSigners(acts, verdict.entries)
         custody_rows, chain = describe_custody(creation, steps, attested_ids, partial(_describe_key, acts), signers)
         step_rows = chain.reorder(step_rows, lambda row: str(row["id"]))
-    handlings = (said for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values())
+    handlings = [  # a mark protects before it is attested
+        plain(said.value) for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values()
+    ]
     return {
         "verdict": verdict.verdict,
         "reason": verdict.reason,
@@ -77,19 +78,13 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "proposals": len(document.proposals),
         "tags": list(document.members(TAG)),
         "links": list(document.members(LINK)),
-        "files": [
-            plain_map(description.value)
-            for values in document.members(FILE).values()
-            for description in described(values)
-        ],
-        "handlings": [plain(said.value) for said in handlings],  # a mark protects before it is attested
+        "files": _describe_files(document),
+        "handlings": handlings,
         "steps": [row | {"is_attested": bytes.fromhex(str(row["id"])) in attested_ids} for row in step_rows],
         "custody": custody_rows,
         "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
-        "people": [
-            _describe_signer(acts, key, charter) for key in dict.fromkeys(entry.key for entry in signed_entries)
-        ],
+        "people": _describe_signers(acts, verdict, charter),
         "attested": [
             _describe_witness(acts, witness, len(verdict.entries))
             for witness in sorted(verdict.witnesses, key=_get_time_and_id)
@@ -97,6 +92,19 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "council": council,
         "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
     }
+
+
+def _describe_files(document: Document) -> list[Value]:
+    """Return the descriptions of the files that are attached to the record."""
+    return [
+        plain_map(description.value) for values in document.members(FILE).values() for description in described(values)
+    ]
+
+
+def _describe_signers(acts: ProofActs, verdict: Verdict, charter: Charter) -> list[Value]:
+    """Describe each key that signed an entry or a checkpoint of the proof, once."""
+    keys = [proved.entry.key for proved in verdict.entries] + [witness.entry.key for witness in verdict.witnesses]
+    return [_describe_signer(acts, key, charter) for key in dict.fromkeys(keys)]
 
 
 def signed_text(verdict: Verdict) -> dict[str, Value]:
@@ -276,14 +284,7 @@ def _describe_step(
 
     `replaced` has a tuple (slot, new value, replaced values) for each change.
     """
-    changed: list[Value] = [
-        {
-            "field": slot_name(slot),
-            **({"removed": True} if value is None else {"value": plain(value)}),
-            "replaces": [plain(old_value.value) for old_value in old_values if old_value.value is not None],
-        }
-        for slot, value, old_values in replaced
-    ]
+    changed: list[Value] = [_describe_change(slot, value, old_values) for slot, value, old_values in replaced]
     view = _describe_key(acts, op.author) | {
         "id": op.id.hex(),
         "time_ms": op.time_ms,
@@ -292,6 +293,15 @@ def _describe_step(
     }
     step_fields = {} if changed else {name: plain(value) for name, value in op.fields.items()}
     return view | {"changes": changed, "fields": step_fields, "state": document.state_of(op)}
+
+
+def _describe_change(slot: str, value: Value, old_values: Sequence[SlotValue]) -> dict[str, Value]:
+    """Describe what a step wrote into one slot, and what that replaced. A `value` of None is a removal."""
+    return {
+        "field": slot_name(slot),
+        **({"removed": True} if value is None else {"value": plain(value)}),
+        "replaces": [plain(old_value.value) for old_value in old_values if old_value.value is not None],
+    }
 
 
 def _describe_entry(acts: ProofActs, entry: Entry) -> dict[str, Value]:
