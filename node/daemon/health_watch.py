@@ -44,9 +44,11 @@ async def watch_health(driver: Driver) -> None:
 def own_troubles(driver: Driver) -> frozenset[str]:
     """Return the parts of this node that need attention, by their names in SPEC.md 6."""
     home, ledger = driver.home, driver.ledger
+    disk_trouble = driver.engine.failure or why_unwritable(home.path) or driver.wiper.describe_failure()
+    store_trouble = ledger.awaited or ledger.damage or driver.rescue.describe()
     parts = {
-        "disk": driver.engine.failure or why_unwritable(home.path) or driver.wiper.describe_failure(),
-        "store": ledger.awaited or ledger.damage or driver.rescue.describe(),
+        "disk": disk_trouble,
+        "store": store_trouble,
         "index": driver.indexing.trouble(),
         "signing": not ledger.awaited and (driver.own.failure or why_cannot_sign(home, ledger, driver.signer.public)),
         "clock": is_clock_wrong(own_clock(driver)),

@@ -35,11 +35,10 @@ def absent_nodes(
     ledger: Ledger, me: PublicKey | None, heard: Mapping[PublicKey, int], linked: Container[PublicKey] = ()
 ) -> list[Value]:
     """Return the other certified nodes that are not in `linked`, each with when it was last heard or None."""
-    return [
-        {"name": standing.name, "unit": standing.unit, "heard_ms": heard.get(key)}
-        for key, standing in sorted(ledger.authority.standings.items())
-        if standing.rank == "node" and standing.ended is None and key != me and key not in linked
-    ]
+    authority = ledger.authority
+    other_nodes = [key for key in sorted(authority.standings) if authority.is_node(key) and key != me]
+    absent = [authority.standings[key] for key in other_nodes if key not in linked]
+    return [{"name": node.name, "unit": node.unit, "heard_ms": heard.get(node.key)} for node in absent]
 
 
 def cut_off_ms(

@@ -63,9 +63,8 @@ def entry_of(ledger: Ledger, key: PublicKey, prefix: str) -> Entry:
     Raises UsageError unless there is exactly one.
     """
     with as_usage_error():
-        matches = [
-            entry for entry_id in ledger.ids_with(prefix) if (entry := ledger.entry(entry_id)) and entry.key == key
-        ]
+        candidates = map(ledger.entry, ledger.ids_with(prefix))
+        matches = [entry for entry in candidates if entry and entry.key == key]
     if len(matches) != 1:
         raise UsageError(
             "{digits} is not an entry of log {key} on this node",

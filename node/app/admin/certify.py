@@ -125,23 +125,24 @@ def plan_certificates(
     needed = find_needed(charter, people, signer, acts)
     after = with_next_acts(charter, people, signer, needed)
     changes = [_describe_change(session, people, signer, act, is_needed=act in needed, correct=correct) for act in acts]
-    leavers = [
-        change.before
-        for change in changes
-        if change.before
-        and (change.before.unit, change.before.rank) != (change.act.unit, change.act.rank)
-        and not correct
-    ]
+    leavers = [] if correct else _list_leavers(changes)
     left_behind = []
     if leavers:
         with session.node() as node:
             left_behind = find_left_behind(node, before, after, leavers)
-    return CertifyPlan(
-        changes,
-        [standing for key, standing in sorted(before.standings.items()) if after.of(key) is None],
-        [standing for key, standing in sorted(before.standings.items()) if standing.ended and after.may_write(key)],
-        left_behind,
-    )
+    standings = sorted(before.standings.items())
+    losing_standing = [standing for key, standing in standings if after.of(key) is None]
+    writing_again = [standing for key, standing in standings if standing.ended and after.may_write(key)]
+    return CertifyPlan(changes, losing_standing, writing_again, left_behind)
+
+
+def _list_leavers(changes: Sequence[CertificateChange]) -> list[Standing]:
+    """Return the present standings of the keys that get another unit or rank."""
+    return [
+        change.before
+        for change in changes
+        if change.before and (change.before.unit, change.before.rank) != (change.act.unit, change.act.rank)
+    ]
 
 
 def find_needed(charter: Charter, people: People, signer: PublicKey, acts: Sequence[Certify]) -> list[Certify]:
@@ -163,11 +164,10 @@ def find_needed(charter: Charter, people: People, signer: PublicKey, acts: Seque
 
 def _holds(people: People, present: Standing, act: Certify) -> bool:
     """Return whether a key's present certificate says what `act` does, and has the key's consent if that has."""
-    says_same = _terms_of(present) == _terms_of(act)
+    if _terms_of(present) != _terms_of(act):
+        return False
     signed = (old for _signer, old in people.leaving.certified() if old.subject == act.subject)
-    return says_same and (
-        not act.consent or any(_terms_of(old) == _terms_of(act) and has_consent(old) for old in signed)
-    )
+    return not act.consent or any(_terms_of(old) == _terms_of(act) and has_consent(old) for old in signed)
 
 
 def _terms_of(certificate: Certify | Standing) -> tuple[object, ...]:
@@ -223,15 +223,10 @@ def _describe_change(
         raise _other_key_error(present, [key for key in chain if key.rank == "agency" or key.ended is None])
     had_say, gets_say, orders = has_say(present), has_say(act), row.get("orders", [])
     keeps_access = (present.unit, present.name, present.rank) == (act.unit, act.name, act.rank)
-    return CertificateChange(
-        act,
-        present,
-        is_needed,
-        corrects,
-        orders if had_say and not gets_say else (),
-        orders if gets_say and not had_say else (),
-        None if keeps_access else exposed_records(session, {act.subject}),
-    )
+    lapsing_orders = orders if had_say and not gets_say else ()
+    reviving_orders = orders if gets_say and not had_say else ()
+    still_reads = None if keeps_access else exposed_records(session, {act.subject})
+    return CertificateChange(act, present, is_needed, corrects, lapsing_orders, reviving_orders, still_reads)
 
 
 def _find_mistyped(people: People, present: Standing, act: Certify, row: KeyStanding) -> list[Standing]:

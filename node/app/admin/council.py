@@ -188,6 +188,10 @@ def _describe_proposal(ledger: Ledger, proposal: Motion) -> ProposalRow:
     counted_votes = [name for name in proposal.yes if name in eligible]
     impossible = why_not_propose(ledger, proposal.change) if proposal.passed is None else None
     entry = ledger.entry(proposal.id)
+    missing_voters, votes_needed = list[str](), 0
+    if proposal.passed is None:
+        missing_voters = [name for name in eligible if name not in counted_votes]
+        votes_needed = max(0, authority.council.threshold - len(counted_votes))
     return {
         "id": proposal.id.hex(),
         "short": short_id(ledger, proposal.id),
@@ -195,8 +199,8 @@ def _describe_proposal(ledger: Ledger, proposal: Motion) -> ProposalRow:
         "what": change_sentence(proposal.change),
         "state": proposal.state,
         "yes": list(proposal.yes),
-        "missing": [name for name in eligible if name not in counted_votes] if proposal.passed is None else [],
-        "more": max(0, authority.council.threshold - len(counted_votes)) if proposal.passed is None else 0,
+        "missing": missing_voters,
+        "more": votes_needed,
         "passed": proposal.passed.hex() if proposal.passed is not None else None,
         "impossible": impossible,
         "time_ms": entry.time_ms if entry is not None else None,

@@ -1,7 +1,7 @@
 """Finds what stays behind when people leave their unit, by a move or by a revocation."""
 
 from collections.abc import Iterable, Sequence
-from typing import TypedDict, cast
+from typing import NamedTuple, TypedDict, cast
 
 from ledger.authority.careers import staffed_units
 from ledger.authority.evaluate import Authority, Standing
@@ -55,34 +55,55 @@ def _describe_unit(
     node: Node, unit: str, leavers: Sequence[Standing], silent: Sequence[SilentNode], *, is_dissolved: bool
 ) -> LeftBehind:
     officers = [leaver for leaver in leavers if leaver.rank == "officer"]
-    keys, names = {officer.key.hex() for officer in officers}, [officer.name for officer in officers]
-    rows: list[WaitingRow] = []
-    unlisted_exhibits = unlisted_questions = sealed_unread = 0
-    if officers:
-        answer = send(node, WaitingRequest(unit=unit, exhibits=True, given=[unit, *names]))
-        rows, sealed_unread = answer["rows"], answer.get("sealed_unread") or 0
-        unlisted_exhibits = answer["unlisted"]["held_exhibits"] if "unlisted" in answer else 0
-        unlisted_questions = max(0, answer["total"] - len(rows) - unlisted_exhibits)
+    keys = {officer.key.hex() for officer in officers}
+    rows, unlisted_exhibits, unlisted_questions, sealed_unread = _fetch_waiting(node, unit, officers)
     exhibits = [cast("ExhibitRow", row) for row in rows if row["type"] == "evidence" and not row.get("masked")]
     marked = [row for row in rows if row["type"] == "evidence" and row.get("masked")]  # who holds one is not shown
     exhibits.sort(key=lambda row: keys.isdisjoint(holder["key"] for holder in holders(row["author"], row["moves"])))
     questions = sorted(
         (row for row in rows if row["type"] != "evidence"), key=lambda row: row["author"]["key"] not in keys
     )
-    node_names = {leaver.name for leaver in leavers}
+    held_exhibits = [row for row in exhibits if is_held_by(row, unit)]
     return {
         "unit": unit,
         "dissolved": is_dissolved,
-        "exhibits": _list_work([*(row for row in exhibits if is_held_by(row, unit)), *marked], unlisted_exhibits),
+        "exhibits": _list_work([*held_exhibits, *marked], unlisted_exhibits),
         "handovers": _list_work([row for row in exhibits if pending_gives(row)], 0),
         "questions": _list_work(questions, unlisted_questions),
-        "not_heard": [
-            row
-            for row in silent
-            if row["name"] in node_names or (officers and _may_serve(row, unit, leavers[0].agency))
-        ],
+        "not_heard": _select_silent_nodes(silent, unit, leavers),
         "sealed_unread": bool(sealed_unread),
     }
+
+
+class _WaitingWork(NamedTuple):
+    """The exhibits and questions that wait at a unit, and how many more there are than `rows` shows."""
+
+    rows: list[WaitingRow]
+    unlisted_exhibits: int = 0
+    unlisted_questions: int = 0
+    sealed_unread: int = 0
+
+
+def _fetch_waiting(node: Node, unit: str, officers: Sequence[Standing]) -> _WaitingWork:
+    """Return what waits for the unit or for these officers. If no officer leaves, no work is left behind."""
+    if not officers:
+        return _WaitingWork([])
+    names = [officer.name for officer in officers]
+    answer = send(node, WaitingRequest(unit=unit, exhibits=True, given=[unit, *names]))
+    unlisted_exhibits = answer["unlisted"]["held_exhibits"] if "unlisted" in answer else 0
+    unlisted_questions = max(0, answer["total"] - len(answer["rows"]) - unlisted_exhibits)
+    return _WaitingWork(answer["rows"], unlisted_exhibits, unlisted_questions, answer.get("sealed_unread") or 0)
+
+
+def _select_silent_nodes(silent: Sequence[SilentNode], unit: str, leavers: Sequence[Standing]) -> list[SilentNode]:
+    """Return the silent nodes that leave the unit themselves, or at which an officer who leaves may have written."""
+    leaver_names = {leaver.name for leaver in leavers}
+    has_officers = any(leaver.rank == "officer" for leaver in leavers)
+
+    def may_hold_their_work(row: SilentNode) -> bool:
+        return has_officers and _may_serve(row, unit, leavers[0].agency)
+
+    return [row for row in silent if row["name"] in leaver_names or may_hold_their_work(row)]
 
 
 def _may_serve(node: SilentNode, unit: str, agency: str) -> bool:

@@ -7,6 +7,7 @@ from keys.errors import LocalError, UsageError
 from keys.keyfile import KeyOwner
 from keys.signing import PublicKey
 from keys.translatable import translatable, with_advice
+from ledger.authority.evaluate import Authority, Standing
 from ledger.authority.units import owner_of
 from ledger.compartments.people import People
 from ledger.hits.desks import DESK, AgencyDesk, build_desk
@@ -33,25 +34,11 @@ def plan_desk(
     node_row = send(node, StatusRequest()).get("node")
     local_node = people.authority.of(PublicKey(bytes.fromhex(node_row["key"]))) if node_row else None
     awaits_certificate = bool(node_row) and local_node is None
-    local_node = (
-        local_node
-        if local_node is not None and local_node.agency == owner.agency and local_node.ended is None
-        else None
-    )
+    if local_node is not None and (local_node.agency != owner.agency or local_node.ended is not None):
+        local_node = None  # it cannot serve this agency's desk
     if people.member(owner.agency) != people.agency(owner.public):
         raise LocalError("the key of {name} does not belong to a council member of this network", name=owner.name)
-    unit = (
-        unit
-        or (old_desk.body.unit if old_desk else "")
-        or (people.authority.unit_of(local_node.key) if local_node else "")
-    )
-    if (
-        local_node is not None
-        and not local_node.unit
-        and unit == local_node.name
-        and owner_of(unit, people.authority.agencies) is None
-    ):
-        unit = f"{owner.agency}-desk"
+    unit = _choose_unit(people.authority, owner.agency, unit, old_desk, local_node)
     if not unit and awaits_certificate:
         raise UsageError(
             "this node's certificate has not arrived yet",
@@ -77,6 +64,21 @@ def plan_desk(
     acts = (act for _signer, act in people.leaving.certified() if act.subject == local_node.key)
     consent = next((act.consent for act in acts if act.consent is not None and act.agency == local_node.agency), None)
     return body, Certify(local_node.key, "node", local_node.name, local_node.agency, unit, local_node.roles, consent)
+
+
+def _choose_unit(
+    authority: Authority, agency: str, typed_unit: str | None, old_desk: AgencyDesk | None, local_node: Standing | None
+) -> str:
+    """Return the desk's unit: the typed one, or else the old desk's, or else this node's. It is "" if there is none."""
+    unit = typed_unit or (old_desk.body.unit if old_desk else "")
+    if local_node is None:
+        return unit
+    unit = unit or authority.unit_of(local_node.key)
+    # A node without a unit goes by its own name, such as "server", which may be no unit of any agency.
+    is_node_name = not local_node.unit and unit == local_node.name
+    if is_node_name and owner_of(unit, authority.agencies) is None:
+        return f"{agency}-desk"
+    return unit
 
 
 def sign_desk(session: Session, node: Node, key: Path, body: DeskBody, certificate: Certify | None) -> list[EntryId]:

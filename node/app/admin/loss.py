@@ -231,14 +231,17 @@ def report_loss(
         changed_logs = moved(ledger, new_authority)
         void_entries = [entry for log in changed_logs for entry in entries_of(ledger, log)]
         changes, has_more = changed_records(ledger, search, void_entries)
+        chain = [standing_row(ledger, step) for step in ledger.authority.chain(subject.key)]
+        other_keys = [standing_row(ledger, standing) for standing in keys[1:]]
+        cutoff_seq = seq if last_id is not None else None
         answer: LossReport = {
             **_summarize_signed(ledger, subject, since_ms or 0),
             "key": standing_row(ledger, subject),
-            "chain": [standing_row(ledger, step) for step in ledger.authority.chain(subject.key)],
+            "chain": chain,
             "could_read": _count_plain(ledger, search),
             "sealed": exposed,
-            "with": [standing_row(ledger, standing) for standing in keys[1:]],
-            "cutoff": {"seq": seq if last_id is not None else None, "id": last_id},
+            "with": other_keys,
+            "cutoff": {"seq": cutoff_seq, "id": last_id},
             "command": _revocation_command(subject, last_id, voids_all=ledger.heads.get(subject.key).size > 0),
             "void": [moved_view(ledger, log) for log in changed_logs],
             "would_return": returning_view(ledger, new_authority),

@@ -120,12 +120,14 @@ def next_name(authority: Authority, old_node: Standing) -> str:
 def _plan_settings(copied: Settings, plan: NodePlan, path: Path) -> Settings:
     """Return the copy's settings as this machine can use them, overridden by the options."""
     settings = settings_for_this_machine(copied)
+    proxy = settings.proxy if plan.proxy is None else plan.proxy
+    folder_group = group_of(path) if path.is_dir() else ""
     return replace(
         settings,
         listen=tuple(plan.listen or settings.listen),
         announce=tuple(plan.announce or settings.announce),
-        proxy=settings.proxy if plan.proxy is None else plan.proxy,
-        group=(group_of(path) if path.is_dir() else "") or settings.group,
+        proxy=proxy,
+        group=folder_group or settings.group,
     )
 
 

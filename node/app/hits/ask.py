@@ -149,8 +149,20 @@ def _make_report(
     node: Node, answer: HitsAnswer, rows: Sequence[HitTargetRow], ids: Sequence[EntryId], on_record: OnRecord
 ) -> HitReport:
     """Summarize `rows`, which are the targets of one question in `answer`."""
-    no_desk, advice = answer.get("no_desk", []), []
+    no_desk = answer.get("no_desk", [])
     is_complete = bool(rows) and all(map(is_answered, rows))
+    advice = _list_advice(rows, no_desk, on_record, is_complete=is_complete)
+    last_heard = _find_unlinked_desks(node, rows[0]) if node.running and rows and not is_complete else {}
+    answers = agency_answers(rows, answer["now_ms"], last_heard) if rows else []
+    warnings = [] if node.running else [Notice(_("the node is stopped"), _("start it with: hamkor run"))]
+    return HitReport(ids, rows, answers, no_desk, advice, warnings, on_record)
+
+
+def _list_advice(
+    rows: Sequence[HitTargetRow], no_desk: Sequence[str], on_record: OnRecord, *, is_complete: bool
+) -> list[Notice]:
+    """Say what the answers to one question mean, and what to do next. `is_complete` if every agency has answered."""
+    advice = []
     if no_desk:
         text = _("not asked, since they have no desk: {agencies}").format(agencies=", ".join(no_desk))
         advice.append(Notice("  " + text))
@@ -169,10 +181,7 @@ def _make_report(
         advice.append(Notice(_("No desk reported a match, but see above.") if is_known_here else all_clear))
     if any(map(has_call, rows)):
         advice.append(Notice(_("On the call, say only the code words; let them name the target.")))
-    last_heard = _find_unlinked_desks(node, rows[0]) if node.running and rows and not is_complete else {}
-    answers = agency_answers(rows, answer["now_ms"], last_heard) if rows else []
-    warnings = [] if node.running else [Notice(_("the node is stopped"), _("start it with: hamkor run"))]
-    return HitReport(ids, rows, answers, no_desk, advice, warnings, on_record)
+    return advice
 
 
 def _find_unlinked_desks(node: Node, row: HitTargetRow) -> dict[str, int]:

@@ -47,7 +47,9 @@ def find_approvable(session: Session, node: Node, words: Sequence[str]) -> list[
         raise UsageError(
             "name the ids or agencies to approve", hint=translatable("or give --yes to approve everything pending")
         )
-    groups = [group for group in answer["waiting"] if not words or any(_is_named(group, word) for word in words)]
+    groups = answer["waiting"]
+    if words:
+        groups = [group for group in groups if any(_is_named(group, word) for word in words)]
     for word in words:
         if not any(_is_named(group, word) for group in groups):
             raise UsageError(

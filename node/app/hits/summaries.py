@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from node.api.calls.hits import PROGRESS, HitAskerRow, HitsAnswer, HitTargetRow
+from node.api.calls.hits import PROGRESS, HitAgencyRow, HitAskerRow, HitCallRow, HitsAnswer, HitTargetRow
 from node.text.formatting import abbreviate_list, moment, when
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -26,6 +26,17 @@ class TargetText(NamedTuple):
     head: str
     askers: list[str]
     all_clear: str  # empty unless all have answered and nobody says "call us"
+
+
+class _JointAnswer(NamedTuple):
+    """One agency's answers to all targets of a question, taken together."""
+
+    agency: str
+    phone: str
+    is_own: bool
+    progress: str  # that of the least advanced target
+    calls: list[HitCallRow]
+    time_fault: str
 
 
 def review_notices(answer: HitsAnswer) -> list[Notice]:
@@ -74,34 +85,63 @@ def agency_answers(
     have answered without a call are left out.
     """
     calls, states = list[AgencyAnswer](), list[AgencyAnswer]()
-    is_silent = rows[0]["mode"] == "silent"
+    question = rows[0]  # the targets of one question share their mode and times
     has_one_selector = sum(len(row["selectors"]) for row in rows) == 1
     own_progress = {answer["progress"] for row in rows for answer in row["answers"] if answer["own"]}
     has_left_desk = not own_progress.isdisjoint(("partly", "done"))
     for answers in zip(*(row["answers"] for row in rows), strict=True):  # one agency's answers to all the targets
-        agency, phone, is_own = answers[0]["agency"], answers[0]["phone"], answers[0]["own"]
-        progress = min((answer["progress"] for answer in answers), key=PROGRESS.index)
-        agency_calls = [call for answer in answers for call in answer["calls"]]
-        for call in agency_calls:
-            text = _("call its desk, {phone}, and say: {words}").format(phone=phone, words=call["words"])
+        joint = _join_answers(answers)
+        for call in joint.calls:
+            text = _("call its desk, {phone}, and say: {words}").format(phone=joint.phone, words=call["words"])
             about = "" if has_one_selector else ", ".join(call["selectors"]) + ": "
-            calls.append(AgencyAnswer(agency, about + text, is_call=True))
-        fault = min((answer["time_fault"] for answer in answers if "time_fault" in answer), default="")
-        if fault and not (fault == "late" and (progress != "done" or agency_calls or is_own or is_silent)):
-            states.append(AgencyAnswer(agency, _describe_time_fault(fault, rows[0]["time_ms"])))
-            continue
-        needs_no_state = progress == "done" and (agency_calls or briefly or is_own or is_silent)
-        was_dropped_unasked = progress == "none" and rows[0]["mode"] != "once" and rows[0]["until_ms"] <= now_ms
-        if needs_no_state or was_dropped_unasked or not (has_left_desk or is_own):
-            continue
-        if progress == "waits" and rows[0]["until_ms"] <= now_ms:
-            states.append(AgencyAnswer(agency, _("expired while waiting for approval, and was not compared")))
-            continue
-        text = _describe_progress(progress, is_own=is_own, is_silent=is_silent)
-        if progress == "none" and (heard_ms := (last_heard_ms or {}).get(agency)):
-            text += "; " + _("last heard from {time}").format(time=moment(heard_ms, now_ms))
-        states.append(AgencyAnswer(agency, text, command=_APPROVE_COMMAND if progress == "waits" and is_own else ""))
+            calls.append(AgencyAnswer(joint.agency, about + text, is_call=True))
+        was_reached = has_left_desk or joint.is_own
+        if _shows_time_fault(question, joint):
+            states.append(AgencyAnswer(joint.agency, _describe_time_fault(joint.time_fault, question["time_ms"])))
+        elif was_reached and _shows_state(question, joint, now_ms, briefly=briefly):
+            states.append(_describe_state(question, joint, now_ms, last_heard_ms or {}))
     return [*calls, *_describe_keepers(rows), *states]
+
+
+def _join_answers(answers: Sequence[HitAgencyRow]) -> _JointAnswer:
+    progress = min((answer["progress"] for answer in answers), key=PROGRESS.index)
+    calls = [call for answer in answers for call in answer["calls"]]
+    time_fault = min((answer["time_fault"] for answer in answers if "time_fault" in answer), default="")
+    return _JointAnswer(answers[0]["agency"], answers[0]["phone"], answers[0]["own"], progress, calls, time_fault)
+
+
+def _reads_as_no_match(question: HitTargetRow, joint: _JointAnswer) -> bool:
+    """Return whether another agency has answered in full without a call, where it could have asked for one."""
+    could_call = not joint.is_own and question["mode"] != "silent"
+    return joint.progress == "done" and could_call and not joint.calls
+
+
+def _shows_time_fault(question: HitTargetRow, joint: _JointAnswer) -> bool:
+    """Return whether to warn of the answer's time. A late answer misleads only if it reads as "no match"."""
+    if joint.time_fault == "late":
+        return _reads_as_no_match(question, joint)
+    return bool(joint.time_fault)
+
+
+def _shows_state(question: HitTargetRow, joint: _JointAnswer, now_ms: int, *, briefly: bool) -> bool:
+    """Return whether the agency's progress is worth a sentence."""
+    if joint.progress == "done":
+        return not briefly and _reads_as_no_match(question, joint)
+    was_dropped_unasked = joint.progress == "none" and question["mode"] != "once" and question["until_ms"] <= now_ms
+    return not was_dropped_unasked
+
+
+def _describe_state(
+    question: HitTargetRow, joint: _JointAnswer, now_ms: int, last_heard_ms: Mapping[str, int]
+) -> AgencyAnswer:
+    """Say how far an agency has got with the question."""
+    if joint.progress == "waits" and question["until_ms"] <= now_ms:
+        return AgencyAnswer(joint.agency, _("expired while waiting for approval, and was not compared"))
+    text = _describe_progress(joint.progress, is_own=joint.is_own, is_silent=question["mode"] == "silent")
+    if joint.progress == "none" and (heard_ms := last_heard_ms.get(joint.agency)):
+        text += "; " + _("last heard from {time}").format(time=moment(heard_ms, now_ms))
+    waits_at_own_desk = joint.progress == "waits" and joint.is_own
+    return AgencyAnswer(joint.agency, text, command=_APPROVE_COMMAND if waits_at_own_desk else "")
 
 
 def target_text(row: HitTargetRow, now_ms: int) -> TargetText:

@@ -1,5 +1,8 @@
 """Tells the author who may have read a sealed record that they have withdrawn (SPEC.md 13.10)."""
 
+from collections.abc import Sequence
+
+from ledger.authority.evaluate import Standing
 from ledger.compartments.holders import Holders, envelope_of
 from node.api.calls.checkpoints import ReceiptsRequest
 from node.api.calls.members import CannotRequest
@@ -22,21 +25,31 @@ def withdrawal_notices(session: Session, decrypted: DecryptedView, record: Entry
     readers = [*filter(None, map(people.authority.of, foreign_keys))]
     if not readers:
         return [Notice(_("Nobody at another agency could read it."))]
+    receivers, possible_receivers, old_nodes = _list_node_names(session, record, readers)
+    former_readers = [reader.name for reader in readers if reader.key not in access.people]
+    notices = [Notice(_("Its text will be hidden at other agencies as soon as their nodes receive the retraction."))]
+    for template, names in (
+        (_("Had access, and may have read it: {names}"), [f"{reader.agency} {reader.name}" for reader in readers]),
+        (_("Nodes that received it: {names}"), receivers),
+        (_("Nodes that may have received it: {names}"), possible_receivers),
+        (_("Nodes with an older version, which will still show it: {names}"), old_nodes),
+        (_("Former readers, who will not see the retraction: {names}"), former_readers),
+    ):
+        if names:
+            notices.append(Notice(template.format(names=", ".join(sorted(set(names))))))
+    return [*notices, Notice("", _("To erase it from all disks too: hamkor erase {id}").format(id=record.hex()[:7]))]
+
+
+def _list_node_names(
+    session: Session, record: EntryId, readers: Sequence[Standing]
+) -> tuple[list[str], list[str], list[str]]:
+    """Name the readers' nodes that received the record, those that may have, and those too old to hide it."""
     with session.node() as node:
         receipts = send(node, ReceiptsRequest(prefix=record.hex()))
         old_nodes = send(node, CannotRequest(can="grant", keys=[reader.key for reader in readers]))
     agencies, units = {reader.agency for reader in readers}, {reader.serves for reader in readers}
     all_nodes = receipts[0]["nodes"] if receipts else []
     nodes = [row for row in all_nodes if row["agency"] in agencies or row["unit"] in units]
-    former_readers = [reader.name for reader in readers if reader.key not in access.people]
-    notices = [Notice(_("Its text will be hidden at other agencies as soon as their nodes receive the retraction."))]
-    for template, names in (
-        (_("Had access, and may have read it: {names}"), [f"{reader.agency} {reader.name}" for reader in readers]),
-        (_("Nodes that received it: {names}"), [row["name"] for row in nodes if row["checkpoint"]]),
-        (_("Nodes that may have received it: {names}"), [row["name"] for row in nodes if not row["checkpoint"]]),
-        (_("Nodes with an older version, which will still show it: {names}"), [row["name"] for row in old_nodes]),
-        (_("Former readers, who will not see the retraction: {names}"), former_readers),
-    ):
-        if names:
-            notices.append(Notice(template.format(names=", ".join(sorted(set(names))))))
-    return [*notices, Notice("", _("To erase it from all disks too: hamkor erase {id}").format(id=record.hex()[:7]))]
+    receivers = [row["name"] for row in nodes if row["checkpoint"]]
+    possible_receivers = [row["name"] for row in nodes if not row["checkpoint"]]
+    return receivers, possible_receivers, [row["name"] for row in old_nodes]

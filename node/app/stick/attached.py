@@ -33,11 +33,12 @@ def note_holders(ledger: Ledger, store: FileStore, attached: Attached, words: It
 
     Raises OSError.
     """
-    only_here = {
-        list_hash
-        for list_hash in attached
-        if store.has(list_hash) and not ((holder := store.holder(list_hash)) and ledger.authority.is_node(holder))
-    }
+
+    def has_other_holder(list_hash: bytes) -> bool:
+        holder = store.holder(list_hash)
+        return bool(holder and ledger.authority.is_node(holder))
+
+    only_here = {list_hash for list_hash in attached if store.has(list_hash) and not has_other_holder(list_hash)}
     for word in words:
         holding, wants = word.holding(), unpack_hashes(word.wants)
         if len(wants) >= STICK_FILES_MAX:

@@ -59,6 +59,7 @@ def _count_urgent(session: Session, report: ExchangeReport) -> dict[str, int]:
         notify(notice_of(error))
         rows = []
     types_for_us = [row["type"] for row in rows if row["new"] and row["for_us"]]
-    steps = [step for row in rows if row["type"] == "rfi" and row["ours"] for step in row["steps"] or ()]
+    our_questions = [row for row in rows if row["type"] == "rfi" and row["ours"]]
+    steps = [step for row in our_questions for step in row["steps"] or ()]
     answers = sum(step["type"] in ANSWER_STEPS for step in steps)
     return {"alerts": types_for_us.count("alert"), "questions": types_for_us.count("rfi"), "answers": answers}

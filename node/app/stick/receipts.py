@@ -35,10 +35,12 @@ def has_met(ledger: Ledger, me: PublicKey, words: KnownWords, new_words: Iterabl
     `awaited` means that the store was lost. Then it must also hold everything that one of the new words reports.
     """
     head_of = ledger.heads.get
-    return words.own_log_size() <= head_of(me).size and any(
-        not awaited or all(head_of(key).size >= their_size for key, (their_size, _) in word.holding().items())
-        for word in new_words
-    )
+
+    def holds_all_of(word: Word) -> bool:
+        return all(head_of(key).size >= their_size for key, (their_size, _) in word.holding().items())
+
+    has_own_log = words.own_log_size() <= head_of(me).size
+    return has_own_log and any(not awaited or holds_all_of(word) for word in new_words)
 
 
 def words_request(ledger: Ledger, words: Mapping[PublicKey, Word], *, met: bool) -> StickRequest:

@@ -245,11 +245,8 @@ class StickExchange:
             with suppress(OSError):  # on a full disk, the stick alone has them
                 words.save()
             authority, unlinked = ledger.authority, load_unlinked(home)
-            readers = {
-                key
-                for key, standing in authority.standings.items()
-                if authority.is_node(key) and key != self._me and standing.agency not in unlinked
-            }
+            other_nodes = (key for key in authority.standings if authority.is_node(key) and key != self._me)
+            readers = {key for key in other_nodes if authority.standings[key].agency not in unlinked}
             needs = MissingEntries(ledger, readers, words.others())
             write = partial(self._write_file, ledger, readers, words, needs, attached)
             try:

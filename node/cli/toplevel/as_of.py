@@ -108,11 +108,9 @@ def as_of(session: TerminalSession, *, node: str, moment: str, words: list[str])
 def _find_node(ledger: Ledger, name: str, *, as_json: bool) -> Standing | None:
     """Return the node with this name, unit or key. If several match, print them and return None."""
     wanted = name.casefold()
+    all_nodes = [standing for _key, standing in sorted(ledger.authority.standings.items()) if standing.rank == "node"]
     nodes = [
-        standing
-        for _key, standing in sorted(ledger.authority.standings.items())
-        if standing.rank == "node"
-        and (standing.key.hex().startswith(wanted) or wanted in (standing.name.casefold(), standing.unit))
+        node for node in all_nodes if node.key.hex().startswith(wanted) or wanted in (node.name.casefold(), node.unit)
     ]
     if not nodes:
         raise UsageError("no node has the name, unit or key {name}; see: hamkor peers", name=name)

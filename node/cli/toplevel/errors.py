@@ -58,10 +58,10 @@ def near(word: str, names: Iterable[str]) -> list[str]:
 def _is_one_edit_away(word: str, name: str) -> bool:
     at = next((at for at, (a, b) in enumerate(zip(word, name, strict=False)) if a != b), min(len(word), len(name)))
     word_rest, name_rest = word[at:], name[at:]
-    swapped = word_rest[:2] == name_rest[:2][::-1] and word_rest[2:] == name_rest[2:]
-    return word != name and (
-        word_rest[1:] == name_rest[1:] or word_rest[1:] == name_rest or word_rest == name_rest[1:] or swapped
-    )
+    is_swapped = word_rest[:2] == name_rest[:2][::-1] and word_rest[2:] == name_rest[2:]
+    is_replaced = word_rest[1:] == name_rest[1:]
+    is_added_or_dropped = word_rest[1:] == name_rest or word_rest == name_rest[1:]
+    return word != name and (is_replaced or is_added_or_dropped or is_swapped)
 
 
 def alone(words: Sequence[str], word: str) -> bool:

@@ -33,20 +33,27 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if word is not None and word not in (commands := names_of(parser)):
         if not alone(words, word) and not _is_search(words[words.index(word) :]):
             parser.error(_suggest_command(word, list(commands)))
-        at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
-        args = parse([*words[:at], "find", *words[at:]])  # an unknown first word starts a search
-        if not any(later_word.startswith("-") for later_word in words[at + 1 :]) or alone(words, word):
-            args.run = "toplevel.first_screen:handle_unknown_word"
-        return args
+        return _parse_as_search(words, word)
     args, rest = parser.parse_known_args(words)
     more: tuple[str, type] | None = getattr(args, "more", None)
     if "--sealed" in rest and hasattr(args, "readers"):
         parser.error(_("this command has no --sealed; to seal what it writes, name the readers: --to WHO"), args.typed)
-    if rest and (more is None or any(word.startswith("-") and word != "-" for word in rest)):
+    has_unknown_option = any(word.startswith("-") and word != "-" for word in rest)
+    if has_unknown_option or (rest and more is None):
         parser.error(_("unrecognized arguments: %s") % quoted_line(" ".join(rest)), args.typed)
     if more is not None:
         name, kind = more
         setattr(args, name, [*getattr(args, name), *map(kind, rest)])
+    return args
+
+
+def _parse_as_search(words: Sequence[str], word: str) -> argparse.Namespace:
+    """Parse the arguments as if `find` stood before `word`, which is in a command's place but is none."""
+    at = len(words) - 1 - words[::-1].index(word) if alone(words, word) else words.index(word)
+    args = parse([*words[:at], "find", *words[at:]])
+    has_options = any(later_word.startswith("-") for later_word in words[at + 1 :])
+    if not has_options or alone(words, word):
+        args.run = "toplevel.first_screen:handle_unknown_word"
     return args
 
 

@@ -166,7 +166,8 @@ class Indexing:
 
     def _note_step(self, lines: Sequence[str]) -> None:
         """Take in the indexer's latest report of a step: ".", or "! " and why it is short of space."""
-        if reports := [line for line in lines if line == "." or line.startswith("! ")]:
+        reports = [line for line in lines if line == "." or line.startswith("! ")]
+        if reports:
             shortage = deserialize_message(json.loads(reports[-1][2:] or "null")) or ""
             if shortage and not self._shortage:
                 log.error("only alerts are indexed", extra={"error": shortage})

@@ -24,10 +24,11 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> FleetSummary:
         stated = dict.fromkeys(filter(ledger.authority.is_node, ledger.authority.standings), RELEASED)
     running = {key: version for key, version in stated.items() if key != me and ledger.heads.get(key).size}
     metered = {key for key, version in running.items() if METERED in version.can}
+    with_address = frozenset(key for key, addresses in ledger.addresses().items() if addresses)
     return FleetSummary(
         frozenset(stated),
         len(running) + 1,
-        frozenset(key for key, addresses in ledger.addresses().items() if addresses),
+        with_address,
         frozenset(metered | ({me} if is_metered(links) else set())),
         has_older=any(FLEETS not in version.can for version in running.values()),
     )

@@ -1,5 +1,6 @@
 """`hamkor certify`: certify nodes, officers or admins of your agency by their cards, or change them by name."""
 
+from collections.abc import Sequence
 from pathlib import Path
 
 from keys.errors import KeyFileError, UsageError
@@ -26,6 +27,7 @@ from node.client.sealed_access import fetch_people
 from node.home import Home
 from node.text.i18n import _
 from protocol.acts import Certify
+from protocol.entry import EntryId
 
 
 def declare(parser: Parser) -> None:
@@ -102,27 +104,32 @@ def certify(
             }
         )
     else:
-        for change, entry_id in zip(plan.changes, ids, strict=True):
-            act, text = change.act, _("{agency} certifies {name}: {roles}")
-            if not change.is_needed:
-                text = (
-                    _("the unit of {name} is corrected")
-                    if change.corrects
-                    else _("{name} is already certified like this")
-                )
-            roles = ", ".join(map(_, act.roles or (act.rank,)))
-            say(f"{entry_id.hex()[:10]}  {text.format(agency=owner.agency, name=act.name, roles=roles)}")
-        acts = [change.act for change in plan.changes if change.before is None]
-        if any(act.subject == _own_node_key(home) for act in acts):
-            say(
-                _(
-                    "other nodes accept this node once they have its certificate: run hamkor invite -o FILE on this "
-                    "node, and hamkor join FILE on one of them"
-                )
-            )
-        if any(act.rank == "node" for act in acts):
-            say(_("a node made by hamkor init also needs an invitation (hamkor invite); others connect by themselves"))
+        _print_signed(home, owner.agency, plan, ids)
     return 0
+
+
+def _print_signed(home: Home, agency: str, plan: CertifyPlan, ids: Sequence[EntryId]) -> None:
+    """Print a line for each certificate, and what a newly certified node needs next."""
+    for change, entry_id in zip(plan.changes, ids, strict=True):
+        act = change.act
+        if change.is_needed:
+            text = _("{agency} certifies {name}: {roles}")
+        elif change.corrects:
+            text = _("the unit of {name} is corrected")
+        else:
+            text = _("{name} is already certified like this")
+        roles = ", ".join(map(_, act.roles or (act.rank,)))
+        say(f"{entry_id.hex()[:10]}  {text.format(agency=agency, name=act.name, roles=roles)}")
+    first_certificates = [change.act for change in plan.changes if change.before is None]
+    if any(act.subject == _own_node_key(home) for act in first_certificates):
+        say(
+            _(
+                "other nodes accept this node once they have its certificate: run hamkor invite -o FILE on this "
+                "node, and hamkor join FILE on one of them"
+            )
+        )
+    if any(act.rank == "node" for act in first_certificates):
+        say(_("a node made by hamkor init also needs an invitation (hamkor invite); others connect by themselves"))
 
 
 def _print_plan(plan: CertifyPlan) -> None:
@@ -177,9 +184,10 @@ def _certificate_text(certificate: Certify | Standing) -> str:
 def _describe_change(change: CertificateChange) -> dict[str, object]:
     """Return what --json says of one key."""
     terms = ("rank", "name", "unit", "roles")
+    old_terms = change.before and {term: getattr(change.before, term) for term in terms}
     return {
         "key": change.act.subject,
-        "before": change.before and {term: getattr(change.before, term) for term in terms},
+        "before": old_terms,
         "after": {term: getattr(change.act, term) for term in terms},
         "signed": change.is_needed,
         "corrects": [certificate.act for certificate in change.corrects],

@@ -46,7 +46,8 @@ def with_own_names(who: People, certifier: PublicKey, acts: Sequence[Certify], *
 
 def _resolve_name_clash(act: Certify, bearers: Sequence[Certify]) -> Certify:
     """Warn while one of `bearers` has this certificate's name, and return it with the name that the user confirms."""
-    while namesakes := [bearer for bearer in bearers if bearer.name == act.name and bearer.subject != act.subject]:
+    other_keys = [bearer for bearer in bearers if bearer.subject != act.subject]
+    while namesakes := [bearer for bearer in other_keys if bearer.name == act.name]:
         text = _(
             "two keys would be called {name}: this one ({unit}) and {others}. Both can read records sealed for "
             "that name."

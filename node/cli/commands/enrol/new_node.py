@@ -113,7 +113,8 @@ def say_where_it_listens(home: Home, plan: NodePlan) -> None:
 
 def ask_unattended(session: TerminalSession, plan: NodePlan) -> None:
     """Ask whether the node must start without anybody typing a passphrase, unless an option has settled that."""
-    if plan.no_passphrase or session.passphrase_fd is not None or session.yes or session.json or not can_ask():
+    is_settled = plan.no_passphrase or session.passphrase_fd is not None
+    if is_settled or session.yes or session.json or not can_ask():
         return
     if is_service_home(session.new_home_path):
         note(

@@ -56,7 +56,8 @@ def new_officer(
     """Run `hamkor officer new`. At a terminal and without -o, it goes on to get the key certified."""
     if if_missing and output is None:
         raise UsageError("--if-missing needs the name of the key file: -o FILE")
-    if output is None and can_ask() and not session.json and (waiting := waiting_key(session, name)):
+    is_dialogue = output is None and can_ask() and not session.json
+    if is_dialogue and (waiting := waiting_key(session, name)):
         return send_card(session, waiting)
     if agency is None or output is None:
         own_agency, own_unit = node_place(session)

@@ -122,7 +122,8 @@ def _set_up_by_code(session: TerminalSession, visit: Visit, *, plan: NodePlan) -
 def _offer_key(session: TerminalSession, plan: NodePlan) -> None:
     """Offer to make an officer's key while the agency is on the telephone, and say how to run the node."""
     is_own = not is_service_home(session.home_path)  # otherwise root is typing, and the key would belong to root
-    if not can_ask() or session.yes or session.passphrase_fd is not None or session.key_option or not is_own:
+    is_scripted = not can_ask() or session.yes or session.passphrase_fd is not None
+    if is_scripted or session.key_option or not is_own:
         say(_("{agency} has certified the node. Run it:").format(agency=plan.agency))
         say_how_to_run(session, plan)
         return

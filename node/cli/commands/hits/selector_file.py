@@ -67,8 +67,8 @@ def _find_targets(sheet: Sheet, rows: Sequence[Row], column: str | None) -> tupl
         has_header &= not any(find_numbers(cell) for cell in header.cells)
     if has_header and not column:
         return header, _targets_in(header.cells)
-    chosen = _named_columns(header.cells, column) if column else [min(filled, default=0)] * (len(filled) < 2)
-    if not chosen or not (has_header or filled.issuperset(chosen) or not filled):
+    chosen = _choose_columns(header, column, filled, has_header=has_header)
+    if not chosen:
         raise UsageError(
             "choose a column of {file} with --column, by its heading or number. The first row is: {row}",
             file=sheet.name,
@@ -77,6 +77,15 @@ def _find_targets(sheet: Sheet, rows: Sequence[Row], column: str | None) -> tupl
     if has_header and {*chosen}.issubset(_columns_of(header.cells, _NAME)):
         chosen += _columns_of(header.cells, _BIRTH)[:1]
     return header if has_header else None, [chosen]
+
+
+def _choose_columns(header: Row, column: str | None, filled: set[int], *, has_header: bool) -> list[int]:
+    """Return the columns that --column names, or else the only filled one; [] if the choice is unclear."""
+    if not column:
+        return [min(filled, default=0)] if len(filled) < 2 else []
+    named = _named_columns(header.cells, column)
+    names_empty_column = filled and not filled.issuperset(named)  # --column 3 for a bare list of two columns
+    return [] if names_empty_column and not has_header else named
 
 
 def _titles(rows: Sequence[Row]) -> list[Row]:
@@ -93,15 +102,18 @@ def _open_table(sheet: Sheet, rows: Sequence[Row], header: Row | None, targets: 
         type_name, field = ("phone", "msisdn") if first[0] in _columns_of(names, "phones") else ("vehicle", "plate")
     parts = {field: [index for index in first if index not in births], _BIRTH: births}
     sources = [FieldSource(name, tuple(f"#{index + 1}" for index in parts[name])) for name in parts if parts[name]]
-    further = [  # rows that have only another target
-        row.line
-        for row in rows
-        if header and row.line > header.line and not any(cell_at(row.cells, index) for index in first)
-        if any(find_numbers(cell_at(row.cells, columns[-1])) for columns in targets)
-    ]
+    below_header = [row for row in rows if row.line > header.line] if header else []
+    further = [row.line for row in below_header if _has_only_other_target(row, targets)]
     titles = [] if header else [row.line for row in _titles(rows)]
     options = {"hidden": True, "header": bool(header), "skip_lines": titles, "data_lines": further}
     return Table(sheet, Map(tuple(sources), options), type_name, header=header)
+
+
+def _has_only_other_target(row: Row, targets: _Targets) -> bool:
+    """Return whether a row lacks the first target but has another, such as a phone without a name."""
+    if any(cell_at(row.cells, index) for index in targets[0]):
+        return False
+    return any(find_numbers(cell_at(row.cells, columns[-1])) for columns in targets)
 
 
 def _targets_in(names: Sequence[str]) -> _Targets:
@@ -119,13 +131,15 @@ def _targets_in(names: Sequence[str]) -> _Targets:
 
 
 def _columns_of(names: Sequence[str], *fields: str, type_name: str = "person") -> list[int]:
-    matches = [match_name(type_name, name) for name in names]
-    return [
-        index
-        for index, match in enumerate(matches)
-        if (match and match.field in fields and not match.names_something_else())
-        or (_NAME in fields and part_named(names[index]) in ("surname", "given name", "patronymic"))
-    ]
+    """Return the indexes of the columns whose headings stand for one of these fields."""
+
+    def is_wanted(heading: str) -> bool:
+        match = match_name(type_name, heading)
+        if match and match.field in fields and not match.names_something_else():
+            return True
+        return _NAME in fields and part_named(heading) in ("surname", "given name", "patronymic")
+
+    return [index for index, heading in enumerate(names) if is_wanted(heading)]
 
 
 def _named_columns(names: Sequence[str], column: str) -> list[int]:
@@ -139,14 +153,7 @@ def _named_columns(names: Sequence[str], column: str) -> list[int]:
 
 def _read_table(table: Table, targets: _Targets) -> Iterator[Selector]:
     """Say what is left out, and yield the selectors. A row that may be no record is asked about if it can be."""
-    if left_out := " / ".join(row.text for row in table.sorter.listed(are_unclear=False)):
-        note(_("skipped as a heading: {text}").format(text=left_out[:200]))
-    names, used = dict(enumerate(map(str.strip, table.names))), {index for columns in targets for index in columns}
-    if table.header:
-        asked = "; ".join(" + ".join(names.get(index) or str(index + 1) for index in columns) for columns in targets)
-        note(_("columns asked about: {columns}").format(columns=asked[:200]))
-    if others := ", ".join(name for index, name in names.items() if name and index not in used):
-        note(_("columns not asked about: {columns}").format(columns=others[:200]))
+    _note_what_is_read(table, targets)
     for (row, cells, _merged_columns), columns in table.data_rows():
         own_targets = targets if columns is table.columns else _other_targets(table, targets, columns.names)
         problem = row.problem or ("" if own_targets else unclear_header_problem())
@@ -159,6 +166,19 @@ def _read_table(table: Table, targets: _Targets) -> Iterator[Selector]:
             raise UsageError(
                 "{file}, line {line}: {why}; nothing was asked", file=table.sheet.name, line=row.line, why=problem
             )
+
+
+def _note_what_is_read(table: Table, targets: _Targets) -> None:
+    """Say which rows are skipped as headings, and which columns are asked about and which are not."""
+    if left_out := " / ".join(row.text for row in table.sorter.listed(are_unclear=False)):
+        note(_("skipped as a heading: {text}").format(text=left_out[:200]))
+    names, used = dict(enumerate(map(str.strip, table.names))), {index for columns in targets for index in columns}
+    if table.header:
+        asked = "; ".join(" + ".join(names.get(index) or str(index + 1) for index in columns) for columns in targets)
+        note(_("columns asked about: {columns}").format(columns=asked[:200]))
+    others = ", ".join(name for index, name in names.items() if name and index not in used)
+    if others:
+        note(_("columns not asked about: {columns}").format(columns=others[:200]))
 
 
 def _other_targets(table: Table, targets: _Targets, names: Sequence[str]) -> _Targets:

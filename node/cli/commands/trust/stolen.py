@@ -84,22 +84,29 @@ def stolen(
         print_json(report)
     else:
         _print_findings(report, keys, session.home_path)
-        entries = [entry for entry in report["newest"] if entry["kind"] in ("record", "step")]
-        rows: list[EntryView | ChangedRecordRow] = [*entries, *report["records"]]
-        count_masked([row for row in rows if row["marked"]])
+        _count_masked_rows(report)
     if (subject.rank == "node" or _is_brief(subject)) and subject.ended is None and not session.json:
         options = [("--since", since), ("--last", last), *(("--with", crew_name) for crew_name in with_ or ())]
         words = [word for option, argument in options if argument for word in (option, argument)]
-        if _is_brief(subject):
-            say()
-            text = _("NOTHING IS REVOKED YET. A thief can still use these keys: {names}")
-            alarm(text.format(names=keys_text([standing for standing in keys if standing.ended is None])))
-        say(_("To revoke all keys on that machine at once:") if subject.rank == "node" else _("To revoke the key:"))
-        say(
-            "  "
-            + command_for(session.home_path, shlex.join(["stolen", name, *words, "--key", f"{subject.agency}.key"]))
-        )
+        _print_how_to_revoke(session.home_path, subject, keys, ["stolen", name, *words])
     return 0
+
+
+def _print_how_to_revoke(home: Path, subject: Standing, keys: Sequence[Standing], typed: Sequence[str]) -> None:
+    """Print the command that revokes the keys, which is the `typed` one with --key."""
+    if _is_brief(subject):
+        say()
+        text = _("NOTHING IS REVOKED YET. A thief can still use these keys: {names}")
+        alarm(text.format(names=keys_text([standing for standing in keys if standing.ended is None])))
+    say(_("To revoke all keys on that machine at once:") if subject.rank == "node" else _("To revoke the key:"))
+    say("  " + command_for(home, shlex.join([*typed, "--key", f"{subject.agency}.key"])))
+
+
+def _count_masked_rows(report: LossReport) -> None:
+    """Count the entries and records of the report that have a mark."""
+    entries = [entry for entry in report["newest"] if entry["kind"] in ("record", "step")]
+    rows: list[EntryView | ChangedRecordRow] = [*entries, *report["records"]]
+    count_masked([row for row in rows if row["marked"]])
 
 
 def _ask_machine(authority: Authority) -> str:
