@@ -6,6 +6,7 @@ import os
 import sys
 from collections import Counter
 from dataclasses import asdict
+from operator import attrgetter
 from pathlib import Path
 from time import perf_counter
 from typing import TYPE_CHECKING, Final
@@ -227,23 +228,23 @@ def summary(results: "list[Done]", asked: int, seconds: float) -> dict[str, obje
     slowest = max(
         (result for result in outcomes if result.converged), key=lambda result: result.settled_s, default=None
     )
+    totals = {name: sum(map(attrgetter(name), outcomes)) for name in ("entries", "steps", "forks", "crashes")}
+    unused_faults = sorted(name for name, count in faults.items() if not count)
+    failures = [
+        {"seed": done.case.seed, "violations": done.violations, "again": done.case.line()}
+        for done in results
+        if done.violations
+    ]
     return {
         "asked": asked,
         "done": len(results),
         "seconds": round(seconds, 1),
         "seeds_per_s": round(len(results) / seconds, 2) if seconds else 0.0,
-        "entries": sum(result.entries for result in outcomes),
-        "steps": sum(result.steps for result in outcomes),
-        "forks": sum(result.forks for result in outcomes),
-        "crashes": sum(result.crashes for result in outcomes),
+        **totals,
         "faults": dict(sorted(faults.items())),
-        "never": sorted(name for name, count in faults.items() if not count),
+        "never": unused_faults,
         "slowest": None if slowest is None else {"seed": slowest.seed, "settled_s": slowest.settled_s},
-        "failed": [
-            {"seed": done.case.seed, "violations": done.violations, "again": done.case.line()}
-            for done in results
-            if done.violations
-        ],
+        "failed": failures,
     }
 
 

@@ -185,11 +185,8 @@ def _check_acknowledged(world: World, model: Found) -> list[str]:
     counted = {entry_id for ids in model.counted.values() for entry_id in ids}
     acknowledged = [(machine, entry) for machine in world.machines for entry in machine.acknowledged]
     for machine in world.machines:
-        missing = [
-            entry
-            for where, entry in acknowledged
-            if (where is machine or entry.id in counted) and machine.ledger.entry(entry.id) is None
-        ]
+        expected = [entry for where, entry in acknowledged if where is machine or entry.id in counted]
+        missing = [entry for entry in expected if machine.ledger.entry(entry.id) is None]
         if missing:
             problems.append(
                 f"invariant 2: machine {machine.number} lacks {len(missing)} acknowledged entries,"

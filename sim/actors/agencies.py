@@ -126,12 +126,11 @@ class Agencies:
             self._queue_acts(machine, root, Certify(admin.public, "admin", "admin", agency, "", ("admin",)))
         by_admin = self._stage.rng.randrange(2) == 0
         signing_machine, signer = (self._get_admin_machine(agency_index), admin) if by_admin else (machine, root)
+        officers = (officer.public for machine in self._stage.machines for officer in machine.officers)
         people = [
-            officer.public
-            for machine in self._stage.machines
-            for officer in machine.officers
-            if self._writers.agency[officer.public] == agency
-            and signing_machine.ledger.authority.of(officer.public) is None
+            key
+            for key in officers
+            if self._writers.agency[key] == agency and signing_machine.ledger.authority.of(key) is None
         ]
         if signing_machine.alive and not signing_machine.outbox:
             acts = [Certify(key, "officer", "officer", agency, "", ("officer",)) for key in people]

@@ -9,6 +9,7 @@ from itertools import count
 from random import Random
 from typing import cast
 
+from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, Document, fold
 from ledger.records.merged_field import ITEMS
@@ -48,16 +49,20 @@ class ListEditors:
         return None
 
     def _edit_somewhere(self) -> None:
+        idle_machines = [machine for machine in self._stage.machines if machine.alive and not machine.outbox]
         candidates = [
             (machine, officer)
-            for machine in self._stage.machines
+            for machine in idle_machines
             for officer in machine.officers
-            if machine.alive and not machine.outbox and self._writers.agency[officer.public] == self._agency
-            if machine.ledger.authority.of(officer.public) is not None
+            if self._may_edit(machine, officer.public)
         ]
         if candidates:
             machine, officer = self._rng.choice(candidates)
             self._writers.ask(machine, officer, lambda: self._draft(machine))
+
+    def _may_edit(self, machine: Machine, officer: PublicKey) -> bool:
+        """Return whether an officer belongs to the editing agency, and the machine knows their certificate."""
+        return self._writers.agency[officer] == self._agency and machine.ledger.authority.of(officer) is not None
 
     def _draft(self, machine: Machine) -> list[Draft]:
         """Return a correction of the oldest seizure that this machine has, or else a new seizure."""

@@ -279,12 +279,15 @@ class Writers:
     def _check_rival(self, machine: Machine, run: Run) -> None:
         """Check that a machine which saw a rival of an entry that it counts has recorded a fork."""
         log = machine.ledger.log(run.key)
+        if log is None:
+            return
         place = run.place
-        for row in run.rows if log is not None else ():
+        for row in run.rows:
             place = open_row(row, place).after
             seq = place.seq - 1
             stored = machine.ledger.ids_at(run.key, [seq])
-            if log is None or seq >= log.size or (log.forked_at is not None and log.forked_at <= seq) or not stored:
+            is_fork_known = log.forked_at is not None and log.forked_at <= seq
+            if seq >= log.size or is_fork_known or not stored:
                 return
             if stored[0][1] != place.prev:
                 message = (

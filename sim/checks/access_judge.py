@@ -60,20 +60,15 @@ class Judge:
         self._signed = writers.signed
         self._last_made_seq = _AFTER
         self._counted = {entry_id for ids in found.counted.values() for entry_id in ids}
-        self._certified = [
-            (entry, act)
-            for entry in self._signed.values()
-            if entry.kind == "act"
-            and entry.space is None
-            and isinstance(act := act_in(entry.body), Certify)
-            and staff.get(entry.key) == act.agency
-        ]
-        self._changes = [
-            (entry, change)
-            for entry in self._signed.values()
-            if entry.kind == "readers"
-            if isinstance(change := parse_readers(entry.body), (Addition, Removal))
-        ]
+        self._certified: list[tuple[Written, Certify]] = []
+        self._changes: list[tuple[Written, Addition | Removal]] = []
+        for entry in self._signed.values():
+            if entry.kind == "act" and entry.space is None:
+                act = act_in(entry.body)
+                if isinstance(act, Certify) and staff.get(entry.key) == act.agency:
+                    self._certified.append((entry, act))
+            elif entry.kind == "readers" and isinstance(change := parse_readers(entry.body), (Addition, Removal)):
+                self._changes.append((entry, change))
 
     def problems(self) -> list[str]:
         """Return the violations of access in a world that has converged."""
@@ -123,28 +118,33 @@ class Judge:
 
     def _list_grantees(self, definition: Definition) -> set[Grantee]:
         """Return a compartment's grantees after all additions and removals that count (SPEC.md 13.2)."""
-        standing, space = self._model.judgement.standing, definition.space(self._sealing.network_id)
+        if definition.owner is None:  # nobody can change its readers
+            return set(definition.readers)
+        space, owner = definition.space(self._sealing.network_id), self._staff[definition.owner]
         changes = [
-            (entry, change)
-            for entry, change in self._changes
-            if definition.owner is not None and change.space == space and entry.id in self._counted
+            (entry, change) for entry, change in self._changes if change.space == space and entry.id in self._counted
         ]
-        owner = self._staff[definition.owner] if definition.owner is not None else ""
         named = set[Grantee]()
         for reader in {*definition.readers, *(grantee for _, change in changes for grantee in change.readers)}:
-            removed, granted = set[EntryId](), [set[EntryId]()] if reader in definition.readers else []
+            removals = set[EntryId]()
+            seen_by_additions = [set[EntryId]()] if reader in definition.readers else []
             for entry, change in changes:
-                who = standing[entry.key]
-                owners = who.agency == owner and who.rank != "node"
-                own = who.agency == self._staff[reader.agency] and who.rank != "node"
-                own = own and (who.rank != "officer" or who.name == reader.name)
-                if reader in change.readers and isinstance(change, Addition):
-                    granted += [set(change.saw)] if owners else []
-                elif reader in change.readers and (owners or own):
-                    removed.add(entry.id)
-            if any(removed <= saw for saw in granted):
+                who = self._model.judgement.standing[entry.key]
+                if reader not in change.readers:
+                    continue
+                is_by_owner = who.agency == owner and who.rank != "node"
+                if isinstance(change, Addition):
+                    seen_by_additions += [set(change.saw)] if is_by_owner else []
+                elif is_by_owner or self._speaks_for(who, reader):
+                    removals.add(entry.id)
+            if any(removals <= seen for seen in seen_by_additions):
                 named.add(reader)
         return named
+
+    def _speaks_for(self, who: AuditedStanding, reader: Grantee) -> bool:
+        """Return whether a key may give up a reader's access: as its agency's root key or admin, or as that officer."""
+        is_of_agency = who.agency == self._staff[reader.agency] and who.rank != "node"
+        return is_of_agency and (who.rank != "officer" or who.name == reader.name)
 
     # -- who may have become a reader ---------------------------------------------------------------
 
@@ -180,14 +180,15 @@ class Judge:
         meanwhile, even if that cutoff became void too, or they left again.
         """
         space = note.definition.space(self._sealing.network_id)
-        return {
-            key
-            for giver in self._sealing.givers
-            if giver.has_all_of(note.heard, self._model.forks)
-            for key, who in giver.authority.standings.items()
-            if who.ended is None and key not in giver.forks
-            if any(is_(who, reader, self._staff[reader.agency]) for reader in giver.readers[space])
-        }
+        returned = set[PublicKey]()
+        for giver in self._sealing.givers:
+            if not giver.has_all_of(note.heard, self._model.forks):
+                continue
+            for key, who in giver.authority.standings.items():
+                is_active = who.ended is None and key not in giver.forks
+                if is_active and any(is_(who, reader, self._staff[reader.agency]) for reader in giver.readers[space]):
+                    returned.add(key)
+        return returned
 
     def _is_news(self, note: SealedNote, entry: Written) -> bool:
         """Return whether the writer may have missed this entry, by an author whom the writer thought still active.
@@ -218,15 +219,19 @@ class Judge:
             (row, self._sealing.notes[row.body or b""]) for row in rows.values() if row.body in self._sealing.notes
         ]
         problems: list[str] = []
-        readable = set[EntryId]()
         for row, note in notes:
             openers = self._find_openers(everything, rings, row, note.content, problems)
-            if (others := openers - self._find_allowed_readers(note)) and not others <= self._find_returned_readers(
-                note
-            ):
+            outsiders = openers - self._find_allowed_readers(note)
+            if outsiders and not outsiders <= self._find_returned_readers(note):
                 problems.append(f"invariant 9: somebody reads entry {row.id.hex()[:12]} who was none of its readers")
-        if problems:
-            return problems
+        return problems or self._check_repair(catalogue, keys, notes)
+
+    def _check_repair(
+        self, catalogue: Catalogue, keys: list[SigningKey], notes: list[tuple[StoredEntry, SealedNote]]
+    ) -> list[str]:
+        """Check that, after key repair, all readers can open each entry that one of them could open before."""
+        problems: list[str] = []
+        readable = set[EntryId]()
         with_void_keys = self._add_void_keys(catalogue)
         rings = {key.public: Ring(key) for key in keys}
         for row, note in notes:
@@ -259,10 +264,11 @@ class Judge:
     def _add_void_keys(self, catalogue: Catalogue) -> Catalogue:
         """Return the catalogue together with the void `keys` entries that some machine still holds."""
         machines = self._stage.machines
+        keys_entries = (entry for entry in self._signed.values() if entry.kind == "keys")
         return catalogue.with_rows(
             self._to_row(entry, counts=False)
-            for entry in self._signed.values()
-            if entry.kind == "keys" and any(machine.ledger.entry(entry.id) is not None for machine in machines)
+            for entry in keys_entries
+            if any(machine.ledger.entry(entry.id) is not None for machine in machines)
         )
 
     def _repair_keys(

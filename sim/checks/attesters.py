@@ -77,11 +77,10 @@ class Attesters:
     def quiet(self) -> bool:
         """Return whether every machine that may sign has attested all that it holds."""
         every_s, writer_count = self._stage.weather.attest_every_s, self._stage.weather.writers
-        return not any(
-            machine.number not in self._silenced and self._has_news(machine)
-            for machine in (self._stage.machines if every_s else ())
-            if not writer_count or machine.number < writer_count
-        )
+        if not every_s:
+            return True
+        attesters = [machine for machine in self._stage.machines if not writer_count or machine.number < writer_count]
+        return not any(machine.number not in self._silenced and self._has_news(machine) for machine in attesters)
 
     def _draft_checkpoint(self, machine: Machine) -> list[Draft]:
         """Return the drafts of the machine's next checkpoint, and now and then check them against the model."""
@@ -121,8 +120,10 @@ class Attesters:
     ) -> dict[PublicKey, list[EntryId]]:
         """Return the entries that a checkpoint of `node` must attest, if it is not full and follows `before`."""
         keys = sorted(counted)
+        later_keys = [key for key in keys if key > node]
+        earlier_keys = [key for key in keys if key < node]
         lags: dict[PublicKey, int] = {}  # in the order of the ring
-        for key in [key for key in keys if key > node] + [key for key in keys if key < node]:
+        for key in later_keys + earlier_keys:
             size, last_id = before.get(key, (0, None))
             new_kinds = {self._writers.signed[entry_id].kind for entry_id in counted[key][size:]}
             if size and new_kinds == {KIND} and counted[key][size - 1] == last_id:

@@ -146,14 +146,7 @@ def _judge_acts(
     readings: list[Mapping[PublicKey, EntryId]] = [_NOTHING]
     while True:
         judgement = read(readings[-1])
-        endorsed = {
-            key: cutoff.id
-            for key, seq in forks.items()
-            if (cutoff := judgement.cutoffs.get(key)) is not None
-            and cutoff.id is not None
-            and cutoff.seq >= seq
-            and len(_trace_chain(logs.get(key, {}), cutoff.id)) == cutoff.seq + 1
-        }
+        endorsed = _find_endorsed(judgement, logs, forks)
         if endorsed == readings[-1]:
             return judgement, endorsed
         if endorsed in readings:
@@ -161,6 +154,18 @@ def _judge_acts(
             endorsed = dict(set.intersection(*(set(reading.items()) for reading in circle)))
             return read(endorsed), endorsed
         readings.append(endorsed)
+
+
+def _find_endorsed(judgement: Judgement, logs: _Logs, forks: Mapping[PublicKey, int]) -> dict[PublicKey, EntryId]:
+    """Return the last id of each branch that a cutoff beyond its fork names, if all of the branch exists."""
+    endorsed = {}
+    for key, fork_seq in forks.items():
+        cutoff = judgement.cutoffs.get(key)
+        if cutoff is None or cutoff.id is None or cutoff.seq < fork_seq:
+            continue
+        if len(_trace_chain(logs.get(key, {}), cutoff.id)) == cutoff.seq + 1:
+            endorsed[key] = cutoff.id
+    return endorsed
 
 
 def _list_counted(

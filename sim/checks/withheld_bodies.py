@@ -32,8 +32,8 @@ def _list_missing_bodies(machine: Machine) -> list[bytes]:
         keys = [view.get("numbers", value[:4]) for value in places]
         rows = [view.get("rows", value[:12]) for value in places]
     sizes = {head.key: head.size for head in machine.ledger.heads}
-    return [
-        row[:32]
-        for value, key, row in zip(places, keys, rows, strict=True)
-        if row is not None and key is not None and SEEN.unpack(value)[1] < sizes.get(key, 0)  # type: ignore[call-overload]
-    ]
+    missing_ids = []
+    for place, key, row in zip(places, keys, rows, strict=True):
+        if row is not None and key is not None and SEEN.unpack(place)[1] < sizes.get(key, 0):  # type: ignore[call-overload]
+            missing_ids.append(row[:32])
+    return missing_ids

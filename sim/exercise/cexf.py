@@ -54,16 +54,7 @@ def draft(raw: bytes, source: str) -> tuple[str, list[str]]:
 
 def convert(raw: bytes, source: str) -> Conversion:
     """Convert a CEXF file. Raises FormatError."""
-    try:
-        document = json.loads(raw)
-    except (ValueError, RecursionError):
-        raise FormatError("{source} is not JSON", source=source) from None
-    if (
-        not isinstance(document, dict)
-        or not isinstance(document.get("exercise"), dict)
-        or not _objects_under(document, "injects")
-    ):
-        raise FormatError("{source} is not an exercise in the Common Exercise Format", source=source)
+    document = _parse_document(raw, source)
     about = document["exercise"]
     minutes = max(1, _minutes(about.get("total_duration"), default=120))
     title, description = (
@@ -85,14 +76,28 @@ def convert(raw: bytes, source: str) -> Conversion:
         timing = step["timing"] if isinstance(step.get("timing"), dict) else {}
         at_minutes = _minutes(timing.get("triggered_at"), default=-1 if number > 1 else 0)
         is_timed = 0 <= at_minutes <= minutes
-        dropped += [
-            f"{name}: timing.{key}" for key in timing if timing[key] and not (key == "triggered_at" and is_timed)
-        ]
+        converted_keys = ["triggered_at"] if is_timed else []
+        dropped += [f"{name}: timing.{key}" for key in timing if timing[key] and key not in converted_keys]
         when = f'answered = "inject-{number - 1}"\nlatest = "{minutes * number // (len(injects) + 1)}m"'
         when = f'at = "{at_minutes if is_timed else 0}m"' if is_timed or number == 1 else when
         parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {_toml_string(text)}\n')
         parts += _expectations(name, inject, unsearchable, dropped)
     return Conversion("\n".join(parts), unsearchable, dropped)
+
+
+def _parse_document(raw: bytes, source: str) -> dict[str, Any]:
+    """Return a file's JSON, which has an exercise and some injects. Raises FormatError."""
+    try:
+        document = json.loads(raw)
+    except (ValueError, RecursionError):
+        raise FormatError("{source} is not JSON", source=source) from None
+    if (
+        not isinstance(document, dict)
+        or not isinstance(document.get("exercise"), dict)
+        or not _objects_under(document, "injects")
+    ):
+        raise FormatError("{source} is not an exercise in the Common Exercise Format", source=source)
+    return document
 
 
 def _expectations(name: str, inject: Mapping[str, Any], unsearchable: list[str], dropped: list[str]) -> Iterator[str]:

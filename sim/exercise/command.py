@@ -414,24 +414,8 @@ def _report_debrief(args: argparse.Namespace, report: "Debrief", language_code: 
                 "points": scored,
                 "points_max": most,
                 "audit": report.audit.get("verdict"),
-                "expected": [
-                    {
-                        "name": outcome.expected.name,
-                        "points": outcome.points,
-                        "late_ms": outcome.late_ms,
-                        "id": outcome.deed.id if outcome.deed is not None else None,
-                        "time_ms": outcome.deed.time_ms if outcome.deed is not None else None,
-                    }
-                    for outcome in report.came
-                ],
-                "facts": [
-                    {
-                        "name": spread.fact.name,
-                        "id": spread.deed.id if spread.deed is not None else None,
-                        "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in spread.teams},
-                    }
-                    for spread in report.words
-                ],
+                "expected": _describe_outcomes(report),
+                "facts": _describe_facts(report),
             }
         )
         return 0 if scored == most and sound else 1
@@ -440,6 +424,32 @@ def _report_debrief(args: argparse.Namespace, report: "Debrief", language_code: 
         say(_("the debrief: {path}").format(path=args.html))
     sys.stdout.flush()
     return 0 if scored == most and sound else 1
+
+
+def _describe_outcomes(report: "Debrief") -> list[dict[str, object]]:
+    """Return what --json says of each expected action."""
+    return [
+        {
+            "name": outcome.expected.name,
+            "points": outcome.points,
+            "late_ms": outcome.late_ms,
+            "id": outcome.deed.id if outcome.deed is not None else None,
+            "time_ms": outcome.deed.time_ms if outcome.deed is not None else None,
+        }
+        for outcome in report.came
+    ]
+
+
+def _describe_facts(report: "Debrief") -> list[dict[str, object]]:
+    """Return what --json says of each fact: when each team could know it, read it and acted on it."""
+    return [
+        {
+            "name": spread.fact.name,
+            "id": spread.deed.id if spread.deed is not None else None,
+            "teams": {knew.unit: [knew.could_ms, knew.read_ms, knew.acted_ms] for knew in spread.teams},
+        }
+        for spread in report.words
+    ]
 
 
 def tell_scores(found: "Debrief", spoken: str) -> None:

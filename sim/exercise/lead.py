@@ -69,11 +69,9 @@ class Lead:
         answer = conductor.network.ask("consultations", "--limit", 1000, unit=CONTROL)
         read = {(row["node"]["unit"], record["id"]) for row in answer["rows"] for record in row["records"]}
         deliveries = [name for name in conductor.ids if isinstance(name, tuple)]
+        unread = [(name, unit) for name, unit in deliveries if (unit, conductor.ids[name, unit]) not in read]
         self.unopened = {
-            team.unit: [
-                name for name, unit in deliveries if unit == team.unit and (unit, conductor.ids[name, unit]) not in read
-            ]
-            for team in conductor.case.teams
+            team.unit: [name for name, unit in unread if unit == team.unit] for team in conductor.case.teams
         }
 
     def _append_log(self, text: str) -> None:

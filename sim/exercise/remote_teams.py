@@ -152,10 +152,11 @@ def follow(network: Network, unit: str) -> None:
     """Set the clock to the instructor's latest setting."""
     with suppress(HamkorError):  # the next call tries again
         hits = network.ask("find", "type:inject", "--limit", 1000, unit=unit)["hits"]
+        by_instructor = (hit for hit in hits if hit["author"]["unit"] == CONTROL)
         settings = [
             json.loads(hit["fields"]["synopsis"])
-            for hit in hits
-            if hit["author"]["unit"] == CONTROL and CLOCK in (hit["fields"].get("tags") or hit["tags"])
+            for hit in by_instructor
+            if CLOCK in (hit["fields"].get("tags") or hit["tags"])
         ]
         if settings:
             pace = Pace(**max(settings, key=lambda setting: int(setting["real_ms"])))

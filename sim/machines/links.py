@@ -223,7 +223,8 @@ def _make_topology(shape: str, size: int) -> tuple[list[tuple[int, ...]], list[t
             half = size // 2
             rings = _make_ring(0, half) + _make_ring(half, size)
             rings[0], rings[-1] = (*rings[0], size - 1), (*rings[-1], 0)
-            return rings, [tuple(m for m in numbers if m != n and (m < half) == (n < half)) for n in numbers]
+            islands = [range(half)] * half + [range(half, size)] * (size - half)  # that of each machine
+            return rings, [tuple(m for m in islands[n] if m != n) for n in numbers]
         case _:
             return _make_ring(0, size), [tuple(m for m in numbers if m != n) for n in numbers]
 

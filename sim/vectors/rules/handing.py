@@ -78,13 +78,14 @@ class _TeamStory(Story):
         boxed_secret = wrong_secret if wrong == "box" else key.secret
         people = [signer(name).public for name in to.split() if name != "circle"]
         circles = [SealingPublic(_CIRCLE_KEY.name)] if "circle" in to else []
+        proven_secret = wrong_secret if wrong == "proof" else key.secret
         keys = Keys(
             key.name,
             {reader: _seal_box(boxed_secret, who, sealing_public(reader)) for reader in people},
             {reader: _seal_box(boxed_secret, who, reader) for reader in circles},
             {older.name: mask_secret(older.secret, key.secret, author, older.name) for older in carries},
             made,
-            proof_of(wrong_secret if wrong == "proof" else key.secret, author),
+            proof_of(proven_secret, author),
         )
         self.write(who, "keys", encode_keys(keys), space=key.space)
 
