@@ -42,8 +42,9 @@ def find_lost_steps(ledger: Ledger, writer: PublicKey, cursor: int) -> list[Lost
             if is_stored_kind(id_and_row, "step"):
                 counts.update(record_states.keys() & cast("list[EntryId]", unpack_row(id_and_row[32:])[2]))
     first_root = ledger.authority.first_root
-    return [
-        LostSteps(record, record_states[record_id], count)
-        for record_id, count in counts.items()
-        if (record := ledger.entry(record_id)) is not None and first_root(record.key) != first_root(writer)
-    ]
+    lost_steps = []
+    for record_id, count in counts.items():
+        record = ledger.entry(record_id)
+        if record is not None and first_root(record.key) != first_root(writer):
+            lost_steps.append(LostSteps(record, record_states[record_id], count))
+    return lost_steps

@@ -243,11 +243,11 @@ class _CheckpointSearch:
             for node in nodes
             if (checkpoint := self._find_earliest_of_node(node, indexes))
         ]
-        lasts = [
-            (checkpoint.time_ms, checkpoint.id, node, checkpoint)
-            for node in nodes
-            if (checkpoint := latest(self._reader, node)) is not None and indexes <= self._find_covered(checkpoint)
-        ]
+        lasts = []
+        for node in nodes:
+            checkpoint = latest(self._reader, node)
+            if checkpoint is not None and indexes <= self._find_covered(checkpoint):
+                lasts.append((checkpoint.time_ms, checkpoint.id, node, checkpoint))
         firsts.sort(key=lambda candidate: candidate[:2])
         lasts.sort(key=lambda candidate: candidate[:2])
         for _, _, node, candidate in [*firsts, *lasts]:
