@@ -52,11 +52,8 @@ def compute_handover(
     """Return the handover of a case. `uncounted` has the steps that do not count, each with the reason."""
     counting = [step for step in steps if not step.apart]
     transfers = {step.id: step for step in sorted(counting, key=_by_time) if _is_transfer(step, case.agency)}
-    candidates = [(step, "") for step in counting if step.step in ANSWERS]
-    candidates += [(step, reason) for step, reason in uncounted if step.step == TAKEOVER]
-
     answers: dict[EntryId, list[TransferAnswer]] = {transfer_id: [] for transfer_id in transfers}
-    for step, reason in sorted(candidates, key=lambda candidate: _by_time(candidate[0])):
+    for step, reason in _list_candidates(counting, uncounted):
         transfer = transfers.get(parse_id(step.fields.get("transfer")) or _NO_ID)
         if transfer is None or not _may_answer(step, transfer, voices):
             continue
@@ -91,6 +88,15 @@ def find_continued_case(case: Document) -> EntryId | None:
         if relation == CONTINUES and any(value.agency == case.agency for value in values):
             return parse_id(other_id)
     return None
+
+
+def _list_candidates(
+    counting: Iterable[Operation], uncounted: Iterable[tuple[Operation, str]]
+) -> list[tuple[Operation, str]]:
+    """Return the steps that may be answers, in order, each with the reason why it does not count or "" if it does."""
+    candidates = [(step, "") for step in counting if step.step in ANSWERS]
+    candidates += [(step, reason) for step, reason in uncounted if step.step == TAKEOVER]
+    return sorted(candidates, key=lambda candidate: _by_time(candidate[0]))
 
 
 def _by_time(step: Operation) -> tuple[int, EntryId]:

@@ -60,7 +60,7 @@ def describe_handed_over(case: "Validity") -> list[str]:
 
 
 def describe_wait(transfer: "TransferRow") -> str:
-    text = _("{unit} has not taken the case over yet").format(unit=transfer["to"])
+    text = _("The case has not been taken over by {unit} yet").format(unit=transfer["to"])
     obstacle = obstacle_text(transfer)
     return f"{text} ({obstacle})" if obstacle else text
 

@@ -1,12 +1,14 @@
 """The vectors of events, deadlines, receipts, alerts and reviews, as a node's index and boards answer them."""
 
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
+from ledger.search.case_state import load_handover
 from ledger.search.current import CurrentStates
 from ledger.search.query import Query
 from ledger.search.reviews import review_ms
@@ -41,6 +43,10 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
     [(type_name, _entry, document)] = index.documents(ledger, [known])
     if what == "marked":
         return bool(document_mark(document))
+    if what == "handovers":
+        with patch.object(MemoryIndex, "voices", Search.voices):  # as for plain records
+            handover = load_handover(ledger, index, document)
+        return [[transfer.state for transfer in handover.transfers], [*map(bytes.hex, handover.continued_by)]]
     if what == "causes":
         return CurrentStates(ledger, index, 0).of_document(type_name, document).cause
     if what == "reviews":

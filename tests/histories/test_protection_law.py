@@ -20,6 +20,7 @@ from tests.support.sealed_town import town as town
 
 WHY = "--why 'case 7'"
 GIVE = "evidence give {id} --to scc-hq --seal {word} --mass 10"
+TRANSFER = "step {id} transfer to=scc-hq reason={word}"
 EXHIBIT = "exhibit_no=1 object={word}"
 ALERT = "add alert status=actual instruction={word}"
 CASE = "title=Open"
@@ -127,6 +128,10 @@ CASES = {
     "retract": [Case("case", "retract {id} {word}"), Case("case", "retract {plain} 'It repeats {id:.7}'")],
     "step": [
         Case("intel", "step {id} grade source_grade=A info_grade=1 reason={word}"),
+        Case("case", TRANSFER),
+        Case("case", f"{TRANSFER}; step {{id}} recall reason={{word}}"),
+        Case("case", f"{TRANSFER}; T:step {{id}} reject reason={{word}}"),
+        Case("case", f"{TRANSFER}; T:step {{id}} takeover"),
         Case("evidence", "step {id} give to=Tosheva seal_no={word} net_mass_g=10"),
         Case("rfi", "fix {plain} to=scc-hq; T:step {plain} reply answer=Here records={id}"),
     ],
@@ -297,6 +302,11 @@ def list_work_for_addressee(town):
         for row in list_rows("alert")
         if not (row.get("followed_by") or row.get("end") or row["author"]["unit"] == "scc-hq")
         if any(unit["unit"] == "scc-hq" and not unit["acknowledged_ms"] for unit in row["units"])
+    ]
+    work += [
+        (row["id"], "step {} takeover")
+        for row in town.json(f"handover {WHY}", "Karimov")["cases"]
+        if row["handover"]["transfers"][-1]["to"] == "scc-hq"
     ]
     return work + [
         (row["id"], "evidence take {} --seal A --mass 10")

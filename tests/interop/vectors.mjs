@@ -39,6 +39,7 @@ import { playUpgrade } from "./upgrade.mjs";
 import { playVisit } from "./visit.mjs";
 import { custodiesIn, erasedHolding, goneAlertsOf } from "./remains.mjs";
 import { custodyOf, placeFinder } from "./exhibits.mjs";
+import { handoverOf } from "./cases.mjs";
 import { alertStates, causeOf, endersOf, receiptsOwed, requestStates } from "./workflows.mjs";
 
 const unhex = (digits) => (digits === null ? null : Buffer.from(digits, "hex"));
@@ -186,6 +187,7 @@ function readWorkflow(ledger, { name, hex: _, ...maps }, charter, types) {
       causes: () => causeOf(document, chained(), ledger),
       reviews: () => reviewOf(document, documents, charter.founded, types),
       marked: () => document.isMarked,
+      handovers: () => handoverOf(document, documents, ledger, agencies, teams),
       receipts: () => receiptsOwed(documents, known, standing.get(known)),
     }[what]();
     check(sorted(found) === sorted(value), `${what}: ${sorted(found)}`);

@@ -16,13 +16,16 @@ const CONTENT = {
 const unitOf = ({ unit, rank, name }) => unit || (rank === "node" ? name : "");
 const timeOf = (text) => (/^\d{4}-\d\d-\d\dT(?!24)[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : null);
 
+/** Whether a step is the word of one of the units in `to`, to which the agency `asker` has written. */
+export function isWordOf({ author }, unit, to, asker, agencies, teams) {
+  if (unitOf(author)) return unitOf(author) === unit && speakers(asker, unit, agencies, teams).includes(author.agency);
+  return to.filter((one) => ownerOf(one, agencies) === author.agency).join() === unit;
+}
+
 /** For each unit in `to`, the steps that are its word. */
 function wordsOf(document, agencies, teams) {
   const to = listOf(document.field("to"));
-  return to.map((unit) => document.steps.filter(({ author }) => {
-    if (unitOf(author)) return unitOf(author) === unit && speakers(document.originator, unit, agencies, teams).includes(author.agency);
-    return to.filter((one) => ownerOf(one, agencies) === author.agency).join() === unit;
-  }));
+  return to.map((unit) => document.steps.filter((step) => isWordOf(step, unit, to, document.originator, agencies, teams)));
 }
 
 function earliest(steps, ...names) {

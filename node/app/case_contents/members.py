@@ -8,11 +8,10 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.case_rows import continued_case_id, list_transfers
 from node.api.request import send
 from node.app.core.session import Session
-from node.app.reading.case_links import INCLUDES, PART_OF
+from node.app.reading.case_links import INCLUDES, LEFT_OUT, PART_OF
 from node.client import Node
 
 NAME_ONLY: Final = "name_only"
-LEFT_OUT: Final = "left_out"
 
 
 @dataclass(frozen=True, slots=True)

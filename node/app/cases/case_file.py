@@ -50,6 +50,7 @@ class CaseFile:
     tasks: Sequence[CaseTask]  # those that other units wait on come first
     gaps: Sequence[str]  # sentences on the members that are not shown
     alerts: Sequence[CaseAlert]  # in force
+    earlier_cases: Sequence[ShowAnswer]  # that it continues, the nearest first
     handover: Sequence[HandoverFact]  # of the case that it continues, and then its own
     staying_exhibits: Sequence[ExhibitRow]  # that have not followed the case to its receiver
 
@@ -78,6 +79,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         tasks=list_open_items(contents),
         gaps=[*_describe_gaps(contents)],
         alerts=contents.alerts,
+        earlier_cases=contents.members.earlier_cases,
         handover=_describe_handover(contents),
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )

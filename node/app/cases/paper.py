@@ -20,7 +20,8 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     """
     case = case_file.case
     rows: dict[str, RecordRow] = {
-        row["id"]: row for row in (case, *case_file.records, *case_file.exhibits, *case_file.alerts)
+        row["id"]: row
+        for row in (case, *case_file.earlier_cases, *case_file.records, *case_file.exhibits, *case_file.alerts)
     }
     unmasked_rows = [
         row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")

@@ -37,8 +37,9 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
     alerts = [CaseLine("", row_text(row), sender_name(row), row["short"]) for row in case_file.alerts]
     history = [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]
+    handover = [CaseLine("", fact.text) for fact in case_file.handover]
     lists = [
-        (_("Handover of a case"), [CaseLine("", fact.text) for fact in case_file.handover]),
+        (_("Handover of a case"), handover),
         (_("Exhibits that have not been handed over"), staying),
         (_("Case history"), history),
         (_("People, vehicles and phones"), [*map(_associate_line, case_file.associates)]),

@@ -19,14 +19,20 @@ def describe_ending_handovers(session: Session, ids: Sequence[str], *, has_seale
     try:
         with session.node() as plain_node:
             node = ReadingNode(session, plain_node, opens_key=has_sealed or reader(session) is not None)
-            entries = [send(node, ShowRequest(prefix=id_, is_unshown=True)) for id_ in ids]
-            step_rows = [entry for entry in entries if entry is not None and entry["type"] in HANDOVER_STEPS]
-            cases = {row["id"]: send(node, ShowRequest(prefix=row["record"], is_unshown=True)) for row in step_rows}
+            texts = [text for id_ in ids for text in _describe_entry(node, id_)]
     except HamkorError as error:  # a broken index must not stop an erasure
         return [Notice(_("not checked for the handover of a case: {why}").format(why=notice_of(error).text))]
-    texts = [text for entry in entries if entry is not None for text in _describe_case(entry)]
-    texts += [text for step in step_rows if (case := cases[step["id"]]) for text in _describe_step(step, case)]
     return [Notice(text, is_alarm=True) for text in texts]
+
+
+def _describe_entry(node: ReadingNode, id_: str) -> Iterator[str]:
+    entry = send(node, ShowRequest(prefix=id_, is_unshown=True))
+    if entry is None:
+        return
+    yield from _describe_case(entry)
+    is_handover_step = entry["kind"] == "step" and entry["type"] in HANDOVER_STEPS
+    if is_handover_step and (case := send(node, ShowRequest(prefix=entry["record"], is_unshown=True))):
+        yield from _describe_step(entry, case)
 
 
 def _describe_case(case: ShowAnswer) -> Iterator[str]:

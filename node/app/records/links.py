@@ -67,11 +67,8 @@ def removable_links(record: ShowAnswer, agency: str) -> set[tuple[str, str]]:
     The link by which an alert ends another, or a case continues another, is not among them.
     """
     is_own = record["author"]["agency"] == agency
-    return {
-        (link["relation"], link["to"])
-        for link in record["links"]
-        if (is_own or agency in link["by"]) and link["relation"] not in (*ENDING_RELATIONS, CONTINUES)
-    }
+    links = [link for link in record["links"] if is_own or agency in link["by"]]
+    return {(link["relation"], link["to"]) for link in links if link["relation"] not in (*ENDING_RELATIONS, CONTINUES)}
 
 
 def declare_same_seizure(session: Session, *, id_: str, other: str, remove: bool, no: bool = False) -> WriteResult:

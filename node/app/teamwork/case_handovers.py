@@ -27,7 +27,7 @@ class WaitingCase(NamedTuple):
     transfer: TransferRow
 
 
-class CaseOutcome(NamedTuple):
+class CaseNews(NamedTuple):
     case: TransferredCaseRow
     facts: Sequence[HandoverFact]
 
@@ -38,7 +38,11 @@ class CaseHandovers:
 
     to_take: Sequence[WaitingCase] = field(default_factory=list)
     awaited: Sequence[WaitingCase] = field(default_factory=list)  # handed over by the unit, and not answered
-    outcomes: Sequence[CaseOutcome] = field(default_factory=list)  # that the officer has not been told
+    outcomes: Sequence[CaseNews] = field(default_factory=list)  # that the officer has not been told
+
+    @property
+    def waiting(self) -> list[WaitingCase]:
+        return [*self.to_take, *self.awaited]
 
     @property
     def has_news(self) -> bool:
@@ -90,12 +94,10 @@ def _select(cases: Sequence[TransferredCaseRow], place: _Place, seen_keys: set[s
     for case in cases:
         unseen = (fact for fact in list_handover_facts(case, case["reasons"]) if fact.key not in seen_keys)
         if facts := [fact for fact in unseen if _is_news(case, fact, place)]:
-            outcomes.append(CaseOutcome(case, facts))
-    return CaseHandovers(
-        to_take=[row for row in waiting if _is_taker(row.transfer, place)],
-        awaited=[row for row in waiting if _is_giver(row.case, row.transfer, place)],
-        outcomes=outcomes,
-    )
+            outcomes.append(CaseNews(case, facts))
+    to_take = [row for row in waiting if _is_taker(row.transfer, place)]
+    awaited = [row for row in waiting if _is_giver(row.case, row.transfer, place)]
+    return CaseHandovers(to_take, awaited, outcomes)
 
 
 def _is_news(case: TransferredCaseRow, fact: HandoverFact, place: _Place) -> bool:

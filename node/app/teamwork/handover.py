@@ -19,6 +19,7 @@ from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.api.row_state import is_in_force
 from node.app.core.session import Session
 from node.app.reading.operations import overlapping_first
+from node.app.teamwork.case_handovers import CaseHandovers, load_case_handovers
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import (
     ScreenLimits,
@@ -44,6 +45,7 @@ class ShiftSummary:
     operations: list[OperationRow]
     exhibits: list[ExhibitRow]  # that the unit holds
     to_take: list[InboxRow]  # exhibits that were given to it
+    cases: CaseHandovers
     changed: list[NewsRow]
     groups: list[NewsGroup]  # further changes, which the node has only counted
     unlisted: int  # changes beyond all those
@@ -112,6 +114,7 @@ def load_shift_summary(
             for row in exhibits
             if pending_gives_to(row, receivers) and not is_held_by(row, unit)
         ],
+        cases=load_case_handovers(session, node, status),
         changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
         groups=[group for group in news.get("groups", ()) if group.get("new", True) or group["author"]["unit"] == unit],
         unlisted=count_older_news(news),

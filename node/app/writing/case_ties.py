@@ -6,9 +6,9 @@ A second link in the same direction, `name_only`, says that the record was added
 A link `left_out` keeps a record out of a case, although it is in an earlier case that this one continues.
 """
 
-from node.app.case_contents.members import LEFT_OUT, NAME_ONLY
+from node.app.case_contents.members import NAME_ONLY
 from node.app.core.session import Session
-from node.app.reading.case_links import INCLUDES, PART_OF
+from node.app.reading.case_links import INCLUDES, LEFT_OUT, PART_OF
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of

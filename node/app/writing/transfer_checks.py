@@ -101,8 +101,8 @@ def _settled_error(transfer: TransferRow) -> UsageError:
 
 def _describe_reached(case: ShowAnswer, transfer: TransferRow) -> Notice:
     if transfer["state"] == "waiting":
-        text = _("{id} is handed over already: {state}.")
-        return Notice(text.format(id=case["short"], state=describe_wait(transfer)))
+        text = _("{id} is handed over already.").format(id=case["short"])
+        return Notice(f"{text} {describe_wait(transfer)}.")
     own_ids = tuple(dict.fromkeys(takeover["case"] for takeover in list_takeovers(transfer)))
     text = _("{unit} has already taken this case over, as {id}")
     ids = ", ".join(own_id[:7] for own_id in own_ids)

@@ -1,6 +1,6 @@
 """Lay out the handovers of cases for the news at a terminal."""
 
-from node.app.teamwork.case_handovers import CaseOutcome, WaitingCase
+from node.app.teamwork.case_handovers import CaseNews, WaitingCase
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.case_handovers import describe_offer, describe_wait
 from node.text.summaries import row_text
@@ -19,12 +19,12 @@ def awaited_case_lines(waiting: WaitingCase) -> list[str]:
     return [*_title_lines(waiting), *hanging_lines(" " * 6, describe_wait(waiting.transfer), 8)]
 
 
-def outcome_lines(outcome: CaseOutcome) -> list[str]:
+def outcome_lines(outcome: CaseNews) -> list[str]:
     lines = _title_lines(outcome)
     for fact in outcome.facts:
         lines += hanging_lines(" " * 6, fact.text, 8, red if fact.is_alarm else str)
     return lines
 
 
-def _title_lines(row: WaitingCase | CaseOutcome) -> list[str]:
+def _title_lines(row: WaitingCase | CaseNews) -> list[str]:
     return hanging_lines(f"  {bold(row.case['short'])}  ", row_text(row.case), 6)

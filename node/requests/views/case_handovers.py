@@ -46,13 +46,15 @@ def list_transferred(ledger: Ledger, index: Index, request: TransfersRequest) ->
 
 def _concerns(agency: str, case: Document, handover: HandoverRow) -> bool:
     if case.agency != agency:
-        return any(taker[0] == agency for transfer in handover["transfers"] for taker in transfer["takers"])
+        takers = (taker for transfer in handover["transfers"] for taker in transfer["takers"])
+        return any(taker_agency == agency for taker_agency, _unit in takers)
     has_lost_source = "continues" in handover and bool(handover["continues"]["cause"])
     return has_lost_source or bool(handover["transfers"])
 
 
 def _case_row(ledger: Ledger, index: Index, case: Document, handover: HandoverRow) -> TransferredCaseRow:
     steps, fields = step_operations(ledger, index.steps_named(case.record, HANDOVER_STEPS)), case.fields()
+    reasons = {step.id.hex(): reason for step in steps if isinstance(reason := step.fields.get("reason"), str)}
     return {
         "id": case.record.hex(),
         "short": short_id(ledger, case.record),
@@ -62,7 +64,7 @@ def _case_row(ledger: Ledger, index: Index, case: Document, handover: HandoverRo
         "marked": document_mark(case),
         "summary": summary({"title": fields["title"]} if "title" in fields else fields),
         "handover": handover,
-        "reasons": {step.id.hex(): reason for step in steps if isinstance(reason := step.fields.get("reason"), str)},
+        "reasons": reasons,
     }
 
 

@@ -13,6 +13,7 @@ from protocol.team import encode_team, team
 from sim.vectors.fixtures.ledger import signer
 from sim.vectors.fixtures.record_story import RecordStory, hour
 from sim.vectors.fixtures.vector_cast import ROOTS, Case
+from sim.vectors.rules.case_handover import make_case_handover_cases
 from sim.vectors.rules.remains import make_erased_alert_cases
 
 _ASKER: Final = "mia/mia-hq officer"
@@ -463,7 +464,7 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         " record. `requests`: for each unit in `to` its state, when its clock started and when it is due; `alerts`: for"
         " each unit when it was delivered, read and acknowledged; `ended`: the alerts that end it; `causes`: why it is"
         " ended; `reviews`: when it is due and when closed to searches; `marked`. Or `receipts`, by a node's key: the"
-        " records that it owes one."
+        " records that it owes one. `handovers` (11.7): the state of each transfer, and the cases that continue it."
     )
     cases = [
         *_make_deadline_cases(),
@@ -479,5 +480,6 @@ def make_workflow_vectors() -> tuple[str, list[Case], list[Case]]:
         *_make_review_cases(),
         *_make_handling_mark_cases(),
         *make_erased_alert_cases(),
+        *make_case_handover_cases(),
     ]
     return about, cases, []

@@ -25,6 +25,7 @@ from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
+from node.cli.views.case_handover_lines import awaited_case_lines, to_take_lines
 from node.cli.views.gaps import count_masked
 from node.cli.views.news_lines import (
     exhibit_lines,
@@ -74,6 +75,7 @@ def handover(session: TerminalSession, *, since: str) -> int:
             "questions": summary.questions,
             "operations": summary.operations,
             "exhibits": summary.exhibits,
+            "cases": [waiting.case for waiting in summary.cases.waiting],
             "changed": summary.changed,
             "now_ms": summary.now_ms,
             "not_heard": status.get("not_heard"),
@@ -95,6 +97,7 @@ def handover(session: TerminalSession, *, since: str) -> int:
             (_("open alerts"), len(summary.open_alerts) + summary.unlisted_alerts),
             (_("open questions"), summary.question_count),
             (_("exhibits to take"), len(summary.to_take)),
+            (_("handovers of cases"), len(summary.cases.waiting)),
             (_("alerts acknowledged and still in force"), standing.total),
             (_("exhibits held"), summary.held_count),
         )
@@ -120,6 +123,7 @@ def _build_sections(
     in_force = [news_lines(inbox_row(row), now_ms, named=False) for row in standing.rows]
     in_force = with_remainder(CutList(in_force, standing.total, standing.more))
     to_take = [exhibit_lines(row, now_ms) for row in summary.to_take]
+    cases = [*map(to_take_lines, summary.cases.to_take), *map(awaited_case_lines, summary.cases.awaited)]
     changed_rows, changed_groups = _select_changes(summary, standing)
     # On paper there is room for all.
     changes, change_count = first_blocks(
@@ -147,6 +151,7 @@ def _build_sections(
         *([(_("cancellations not acknowledged"), cancellations)] if cancellations else []),
         (_("open questions"), questions),
         *([(_("exhibits to take"), to_take)] if to_take else []),
+        *([(_("handovers of cases"), cases)] if cases else []),
         (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
         *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
         (_("exhibits held"), exhibits),

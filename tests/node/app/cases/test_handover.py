@@ -6,13 +6,17 @@ import pytest
 
 import hamkor
 from keys.errors import LocalError
+from node.api.calls.search import FindRequest
 from node.app.cases.membership import add_to_case
+from node.app.reading.all_matches import find_all
+from node.app.reading.case_links import load_cases_of
+from node.app.reading.reader import open_reading
 from node.app.writing import path as write_path
 from tests.support.sealed_town import PASSPHRASE, REPORT, Town, answering, town
 from tests.support.writing_officers import KARIMOV, TOSHEVA, UMAROV
 
 __all__ = ["town"]
-pytestmark = [pytest.mark.slow, pytest.mark.ci]
+pytestmark = pytest.mark.slow
 
 WHY = "--why 'case 17'"
 PROTECTIONS = {
@@ -21,7 +25,10 @@ PROTECTIONS = {
     "sealed": "--to scc-hq",
     "for officers": "handling.tlp=RED --to Tosheva",
 }
-each_protection = pytest.mark.parametrize("protection", PROTECTIONS.values(), ids=PROTECTIONS)
+IN_CI = {"for officers": [pytest.mark.ci]}  # in which the most can go wrong
+each_protection = pytest.mark.parametrize(
+    "protection", [pytest.param(words, id=name, marks=IN_CI.get(name, ())) for name, words in PROTECTIONS.items()]
+)
 
 
 def write(town: Town, line: str, by: str = "Karimov", at: str = "mia-hq") -> str:
@@ -67,6 +74,7 @@ def erase(town: Town, record: str, agency: str) -> str:
 def test_receiver_gets_a_case_of_its_own_which_follows_the_first(town: Town, protection: str) -> None:
     first = offer(town, protection)
     assert f"hamkor step {first[:7]} takeover" in town.ok("news", "Tosheva")
+    assert f"hamkor step {first[:7]} takeover" in town.ok("handover", "Tosheva")
     assert "takeover" not in town.run("news", "Umarov")[1]
 
     second = take(first)
@@ -124,6 +132,7 @@ def test_second_case_survives_the_erasure_of_the_first(town: Town, protection: s
         assert "must share that case" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
 
 
+@pytest.mark.ci
 def test_void_takeover_leaves_the_case_with_its_agency(town: Town) -> None:
     first = offer(town)
     take(first)
@@ -132,7 +141,7 @@ def test_void_takeover_leaves_the_case_with_its_agency(town: Town) -> None:
     assert "no longer counts. This case is open again." in read(town, "news", "Karimov")
 
 
-@pytest.mark.parametrize("protection", ["", PROTECTIONS["for officers"]], ids=["plain", "for officers"])
+@pytest.mark.parametrize("protection", [pytest.param("", marks=pytest.mark.ci), PROTECTIONS["for officers"]])
 @pytest.mark.parametrize("last_step", ["link", "takeover"])
 def test_takeover_that_was_cut_short_is_finished_by_repeating_it(
     town: Town, monkeypatch: pytest.MonkeyPatch, protection: str, last_step: str
@@ -155,6 +164,7 @@ def test_takeover_that_was_cut_short_is_finished_by_repeating_it(
     assert "first-tip" in read(town, f"show {begun}", "Tosheva")
 
 
+@pytest.mark.ci
 def test_takeovers_made_apart_beat_a_recall_and_are_shown_as_two(town: Town) -> None:
     town.hire("Rustamov", "scc", "scc-hq")
     first = offer(town)
@@ -186,6 +196,10 @@ def test_declined_case_goes_to_another_unit_and_onward(town: Town) -> None:
     put_report(town, first, "later-tip")
     assert find("status:open") == {third}
     assert "later-tip" in read(town, f"show {third}", "Tosheva")
+    session = TOSHEVA.start_session()
+    with open_reading(session) as node:
+        reports = find_all(node, FindRequest(words="later-tip", links=True))["hits"]
+        assert {case["id"] for case in load_cases_of(session, node, reports)} == {first, second, third}
 
 
 @each_protection
@@ -199,6 +213,7 @@ def test_record_that_the_receiver_takes_out_stays_out(town: Town, protection: st
     assert "later-tip" in read(town, f"show {first}", "Karimov")
 
 
+@pytest.mark.ci
 def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) -> None:
     first = write(town, "add case title=Burgut handling.tlp=RED --to Saidov --yes")
     put_report(town, first, "shared-tip", "--to Saidov")
@@ -220,6 +235,7 @@ def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) ->
     town.ok(f"tell {second} --to sss-hq --yes", "Tosheva")
 
 
+@pytest.mark.ci
 def test_case_lists_its_alerts_in_force_and_the_exhibits_that_stay(town: Town) -> None:
     first = offer(town)
     tip = put_report(town, first, "truck", "vehicles=75K917MA")
