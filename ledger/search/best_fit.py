@@ -88,13 +88,8 @@ def find_partial_matches(
     """
     typed_words, selectors = split_query(text)
     words = [word for word, phrase in typed_words if not phrase]
-    required_terms = [_make_term(f'"{word}"') for word, phrase in typed_words if phrase]
-    required_terms.append(_make_term(" ".join(f'tag:"{value}"' for name, value in selectors if name == "tag")))
-    numbers = [
-        _Clue(range(index, index + 1), value, _make_term(f'{name}:"{value}"'), _NUMBER_WEIGHT)
-        for index, (name, value) in enumerate(selectors, len(words))
-        if name in ("plate", "phone")
-    ]
+    required_terms = _make_required_terms(typed_words, selectors)
+    numbers = _make_number_clues(selectors, len(words))
 
     def narrow(clues: Sequence[_Clue]) -> Query:
         """Return the query for all of these clues, with the original's phrases and filters."""
@@ -116,29 +111,67 @@ def find_partial_matches(
     if not clues and not full_matches:
         words = [fit_query(other_keyboard(word)) for word in words]  # there, a comma is a letter
         clues = _select_occurring([*_find_clues(words)], search)
+    groups = _combine_clues(clues, search)
+    seen_ids = {hit.id for hit in full_matches}
+    near_alerts = [] if absent.issuperset(typed_clues) else [*_find_doubtful_alerts(query, find_alerts, seen_ids)]
+    if all(hit.is_earlier for hit in full_matches):
+        near_alerts += _find_near_alerts(typed_clues, search_alerts, seen_ids)
+    has_better = bool(full_matches) or _begins_strong(near_alerts)
+    fits: list[PartialMatch] = []
+    for group in sorted(groups, key=_rank_group, reverse=True):
+        if len(near_alerts) + len(fits) >= limit:
+            break
+        if _is_worth_listing(group, len(words), has_better=has_better or _begins_strong(fits)):
+            fits += _list_new_matches(group, search(group, limit + len(seen_ids)), seen_ids)
+    return [*near_alerts, *fits][:limit]
+
+
+def _make_required_terms(words: Sequence[tuple[str, bool]], filters: Sequence[tuple[str, str]]) -> list[str]:
+    """Return the terms for the phrases and tags, which a partial match must have too."""
+    phrases = [f'"{word}"' for word, is_phrase in words if is_phrase]
+    tags = " ".join(f'tag:"{value}"' for name, value in filters if name == "tag")
+    return [*map(_make_term, (*phrases, tags))]
+
+
+def _make_number_clues(filters: Sequence[tuple[str, str]], first_place: int) -> list[_Clue]:
+    """Return a clue for each plate: and phone:. Their places follow those of the words."""
+    return [
+        _Clue(range(index, index + 1), value, _make_term(f'{name}:"{value}"'), _NUMBER_WEIGHT)
+        for index, (name, value) in enumerate(filters, first_place)
+        if name in ("plate", "phone")
+    ]
+
+
+def _combine_clues(clues: Sequence[_Clue], search: Callable[[Sequence[_Clue]], list[Hit]]) -> list[tuple[_Clue, ...]]:
+    """Return each combination of the weightiest clues that some record has. No word is used twice in one."""
     groups: list[tuple[_Clue, ...]] = []
     for clue in sorted(clues, key=lambda clue: -clue.weight)[:_CLUES_MAX]:
         extended_groups = [
             (*group, clue) for group in groups if not any(set(member.places) & set(clue.places) for member in group)
         ]
         groups += [(clue,), *filter(search, extended_groups)]
-    fits: list[PartialMatch] = []
-    seen_ids = {hit.id for hit in full_matches}
-    near_alerts = [] if absent.issuperset(typed_clues) else [*_find_doubtful_alerts(query, find_alerts, seen_ids)]
-    if all(hit.is_earlier for hit in full_matches):
-        near_alerts += _find_near_alerts(typed_clues, search_alerts, seen_ids)
-    for group in sorted(groups, key=_rank_group, reverse=True):
-        strong, weight = _rank_group(group)
-        all_words = sum(len(clue.places) for clue in group) >= len(words)
-        has_better = full_matches or any(not fit.weak for fit in (*near_alerts[:1], *fits[:1]))
-        if len(near_alerts) + len(fits) >= limit or (not strong and not all_words and has_better):
-            continue
-        if all_words or group[0].weight > _CONTEXT_WEIGHT:
-            matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
-            hits = [hit for hit in search(group, limit + len(seen_ids)) if hit.id not in seen_ids]
-            seen_ids.update(hit.id for hit in hits)
-            fits += [PartialMatch(replace(hit, alike=False), matched_words, weight, not strong) for hit in hits]
-    return [*near_alerts, *fits][:limit]
+    return groups
+
+
+def _begins_strong(matches: Sequence[PartialMatch]) -> bool:
+    return bool(matches) and not matches[0].weak
+
+
+def _is_worth_listing(group: Sequence[_Clue], word_count: int, *, has_better: bool) -> bool:
+    """Return whether the records with these clues are listed. A weak group would only bury better matches."""
+    if sum(len(clue.places) for clue in group) >= word_count:
+        return True
+    is_strong, _weight = _rank_group(group)
+    return (is_strong or not has_better) and group[0].weight > _CONTEXT_WEIGHT
+
+
+def _list_new_matches(group: Sequence[_Clue], hits: Sequence[Hit], seen_ids: set[EntryId]) -> list[PartialMatch]:
+    """Return those of a group's hits that are not listed yet, and add their ids to `seen_ids`."""
+    is_strong, weight = _rank_group(group)
+    matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
+    new_hits = [hit for hit in hits if hit.id not in seen_ids]
+    seen_ids.update(hit.id for hit in new_hits)
+    return [PartialMatch(replace(hit, alike=False), matched_words, weight, not is_strong) for hit in new_hits]
 
 
 def _select_occurring(clues: Sequence[_Clue], search: Callable[[Sequence[_Clue]], list[Hit]]) -> list[_Clue]:
