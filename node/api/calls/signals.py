@@ -4,10 +4,10 @@ The node only selects. `node/app/teamwork/signals.py` decides whom each concerns
 """
 
 from collections.abc import Sequence
-from typing import NotRequired, TypedDict
+from typing import NotRequired
 
 from node.api.arguments import AnyText
-from node.api.calls.rows import EntryView, SealedCoverage
+from node.api.calls.rows import EntryView, Maskable, SealedCoverage
 from node.api.request import NodeRequest
 
 
@@ -33,10 +33,9 @@ class SignalsRequest(NodeRequest[SignalsAnswer]):
     is_unshown: bool = False  # nobody will see the rows, so an exercise does not count them as read
 
 
-class NewSeizureRow(TypedDict):
+class NewSeizureRow(Maskable):
     id: str
     time_ms: int
-    marked: str
     seq: int  # how many steps it has
     sealed: NotRequired[bool]
 

@@ -98,8 +98,8 @@ class Dossier:
 
     @property
     def sure_events(self) -> list[SubjectEvent]:
-        """The events of records that have more than a similar name or number."""
-        return [event for event in self.events if event.likeness > Likeness.SIMILAR and not is_sighting(event.row)]
+        """The events that have more than a similar name or number."""
+        return [event for event in self.events if event.likeness > Likeness.SIMILAR]
 
     @property
     def similar_events(self) -> list[SubjectEvent]:
@@ -150,11 +150,18 @@ def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
 def _add_sightings(session: Session, node: Node, dossier: Dossier) -> Dossier:
     """Return the dossier with an event for each sighting of its subject, and none for an alert's other targets."""
     names = [dossier.subject, *(name.subject for name in dossier.followed.group.undisputed_names)]
-    events = [*dossier.events]
+    events = [*map(_without_sighting_remarks, dossier.events)]
     for step, likeness in judge_sightings(names, load_sightings(session, node, (event.row for event in events))):
         events.append(SubjectEvent({**step, "summary": "", "arrival": 0, "matched": []}, likeness))
     events.sort(key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
     return replace(dossier, events=events)
+
+
+def _without_sighting_remarks(event: SubjectEvent) -> SubjectEvent:
+    remarks = event.row.get("remarks", ())
+    if not any(map(is_sighting, remarks)):
+        return event
+    return replace(event, row={**event.row, "remarks": [remark for remark in remarks if not is_sighting(remark)]})
 
 
 def _list_matches(subject: Subject, session: Session, node: Node, _words: str) -> MatchList[SearchResult]:

@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, Literal, TypeAlias
 
-from ledger.records.field_values import names
+from ledger.records.field_values import names, time_ms
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.news import ANSWER_STEPS
 from node.api.calls.rows import EntryView, RecordRow
@@ -31,11 +31,12 @@ from node.api.row_state import binding_successor, is_in_force
 from node.client import Node
 from node.text.changes import describe_step
 from node.text.formatting import masked_text
-from node.text.labels import sighting_text
+from node.text.labels import sighting_text, sighting_title
 from node.text.summaries import row_text
 
 SignalKind: TypeAlias = Literal["stopped", "seen", "comment", "seizure", "request", "answer", "sighting"]
 NEWS_MS: Final = 7 * 86_400_000  # for which an answer or a seizure is new enough for a card
+_AT_ONCE_MS: Final = 60_000
 _UNANSWERED_STATES: Final = ("undelivered", "open", "acknowledged")
 
 
@@ -101,7 +102,12 @@ class HeardSignal:
             return row_text(entry) + (f" ({self.target}: {self.doubt})" if self.doubt else "")
         if self.kind == "comment":
             return str(entry["fields"].get("text", ""))
-        return describe_step(entry, self.record) if self.kind == "answer" else sighting_text(entry["fields"])
+        if self.kind == "answer":
+            return describe_step(entry, self.record)
+        fields = dict(entry["fields"])
+        if abs((time_ms(fields.get("seen_at")) or 0) - entry["time_ms"]) < _AT_ONCE_MS:
+            fields.pop("seen_at", None)  # a card says when it was written
+        return sighting_text(fields) or sighting_title(fields)
 
 
 def ask_for_signals(listener: Listener) -> SignalsAnswer:

@@ -1,0 +1,50 @@
+"""From the red banner of a look-up to a stop, and from the sender's card to the cancellation."""
+
+import re
+
+import pytest
+
+from tests.support.page_world import serving_officer, without_socket_table
+from tests.support.sealed_town import PASSPHRASE
+from tests.support.writing_officers import KARIMOV, TOSHEVA, town
+
+__all__ = ["town"]
+
+pytestmark = [pytest.mark.slow, pytest.mark.ci]
+
+
+def send(officer, to, *targets, readers=None):
+    return officer.add("alert", readers, kind="alert", status="actual", to=[to], instruction="Stop", targets=[*targets])
+
+
+@pytest.fixture(scope="module")
+def window(town):
+    with without_socket_table(), serving_officer("mia-hq", "Karimov", PASSPHRASE.encode()) as served:
+        yield served.window
+
+
+@pytest.mark.parametrize(("plate", "readers", "says"), [("75K917MA", None, "Every agency"), ("75K918MA", ["mia-hq"], "Tosheva")])
+def test_banner_leads_to_a_form_that_knows_the_target_and_the_stop_joins_its_story(window, plate, readers, says):
+    alert = send(TOSHEVA, "mia-hq", "01A777BC", plate, readers=readers)
+    story = window.send("/find", {"words": plate})
+    form = window.get(re.search(f'id="report-{alert[:7]}[^"]*" href="([^"]*)', window.get(story))[1])
+    assert re.findall('name="target" value="([^"]*)" required checked', form) == [plate]
+    assert says in form.partition('id="readers"')[2]
+    fields = {"outcome": "stopped", "target": plate, "place": "<Boysun>", "position": "38.2, 67.2", ":back": story}
+    assert window.send(f"/r/{alert}/step/sighting", fields | {":seen_at": "@1773510000000"}) == story
+    events = window.get(story).partition('<ol class="events">')[2]
+    assert (events.count("&lt;Boysun&gt;"), "2026-03-14" in events) == (1, True)
+    assert "Boysun" in window.get(f"{story}/map")
+    assert "Boysun" not in window.get(window.send("/find", {"words": "01A777BC"})).partition('<ol class="events">')[2]
+
+
+def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, window):
+    alert = send(KARIMOV, "scc-hq", "60C414DA", "60C415DA")
+    TOSHEVA.step(alert, "sighting", outcome="stopped", target="60C414DA")
+    assert f"/r/{alert}/found" in window.get("/frame")
+    dialog = window.post(f"/r/{alert}/found", {}).json["dialog"]
+    assert "60C415DA" in dialog
+    assert "60C415DA" in town.ok("wanted", "Karimov")
+    window.send(f"/r/{alert}/found", press=["Yes"])
+    assert "60C415DA" not in town.run("wanted", "Karimov")[1]
+    assert f"/r/{alert}/found" not in window.get("/frame")
