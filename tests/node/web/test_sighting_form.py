@@ -23,7 +23,9 @@ def window(town):
         yield served.window
 
 
-@pytest.mark.parametrize(("plate", "readers", "says"), [("75K917MA", None, "Every agency"), ("75K918MA", ["mia-hq"], "Tosheva")])
+@pytest.mark.parametrize(
+    ("plate", "readers", "says"), [("75K917MA", None, "Every agency"), ("75K918MA", ["mia-hq"], "Tosheva")]
+)
 def test_banner_leads_to_a_form_that_knows_the_target_and_the_stop_joins_its_story(window, plate, readers, says):
     alert = send(TOSHEVA, "mia-hq", "01A777BC", plate, readers=readers)
     story = window.send("/find", {"words": plate})
