@@ -19,6 +19,7 @@ from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.signal_cards import reveal_marked
 from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties, own_unit
+from node.client import Node
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
@@ -45,12 +46,7 @@ def now(call: PageCall) -> Response:
     session, status = call.session, call.status  # first, because a stopped node's store opens only once
     session.memory.alerts_first = True
     with call.reading() as node:
-        if call.shift.cleaned_moment != (moment := (status["arrived"], wall_ms() // 60_000)):
-            forget_erased_locally(session, node)  # it reads all that the key signed last, which may be a whole import
-            for notice in send_kept_entries(session, node):
-                notify(notice)
-            call.shift.lapse_notices = warn_of_lapsing_alerts(session, node)
-            call.shift.cleaned_moment = moment
+        _tidy_up(call, node, status["arrived"])
         limits = None if call.part("all") else _screen_limits()
         news_max = list_limits.NEWS_ROWS if call.part("all") == "1" else SEQ_MAX  # years of it take a second click
         inbox = load_inbox(session, node, status, limits=limits, news_max=news_max)
@@ -68,7 +64,8 @@ def now(call: PageCall) -> Response:
     call.shift.waiting = [inject["short"] for inject in inbox.happens] + [row["short"] for row in inbox.duties()]
     call.shift.waiting += decisions.short_ids()
     call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
-    others = [*(row for row in settled if not row["steps"]), *(row for _name, row in inbox.watched), *inbox.others]
+    others = [row for row in settled if not row["steps"]]
+    others += [*(row for _name, row in inbox.watched), *inbox.others]
     shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + list_limits.PAGE_NEWS]
     work, news = inbox.unlisted_work, _list_news(shown_others, inbox.groups, is_brief=limits is not None)
     unlisted_count = len(others) - len(shown_others) + inbox.unlisted
@@ -94,6 +91,18 @@ def now(call: PageCall) -> Response:
         ),
         others=CutList(news, len(news) + unlisted_count),
     )
+
+
+def _tidy_up(call: PageCall, node: Node, arrived: int) -> None:
+    """Forget erased texts, send kept entries and look for lapsing alerts, once for each arrival and minute."""
+    moment = (arrived, wall_ms() // 60_000)
+    if call.shift.cleaned_moment == moment:
+        return
+    forget_erased_locally(call.session, node)  # it reads all that the key signed last, which may be a whole import
+    for notice in send_kept_entries(call.session, node):
+        notify(notice)
+    call.shift.lapse_notices = warn_of_lapsing_alerts(call.session, node)
+    call.shift.cleaned_moment = moment
 
 
 def mark_seen(call: PageCall) -> Response:
