@@ -108,10 +108,10 @@ class Units:
         self.write("karimov", "add", "person", "names=Saidov Rustam", f"vehicles={PLATE}", "phones=901234567")
         question = self.write("tosheva", "ask", "oct", "Is Saidov Rustam known to you?")
         self.write("tosheva", "add", "evidence", "exhibit_no=4-117", "object=12 packages", "seal_no=A 4411")
-        self.write(
+        self.write("karimov", "rfi", "new", "--to=imt-4", "--urgency=urgent", "Did 01A777BC pass Sariosiyo today?")
+        self.write(  # after the urgent question, so that its card is the open one
             "karimov", "alert", "send", "--to=imt-4", f"--target={PLATE}", "Left Termiz. Stop it; search the tanks."
         )
-        self.write("karimov", "rfi", "new", "--to=imt-4", "--urgency=urgent", "Did 01A777BC pass Sariosiyo today?")
         for officer in OFFICERS:
             self.write(
                 officer, "op", "add", "--kind=search", "--from=+1h", "--to=+8h", "--at=38.41,67.96", "--radius=2000"
