@@ -159,10 +159,9 @@ class _Erasures(NamedTuple):
         if author not in self.standing:
             return None
         reasons = self._find_reasons(erased_id)
+        certified_keys = [key for key in sorted(reasons) if key in self.standing]
         authorized_keys = [
-            key
-            for key in sorted(reasons)
-            if key in self.standing and _may_order_erasure(self.standing[key]) and self.is_owner(key, author)
+            key for key in certified_keys if _may_order_erasure(self.standing[key]) and self.is_owner(key, author)
         ]
         if len(authorized_keys) < 2:
             return None

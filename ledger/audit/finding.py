@@ -99,7 +99,9 @@ class Report:
 
     def to_json(self) -> dict[str, object]:
         """Return the report as a JSON map."""
-        return {
+        faults = [fault.to_json() for fault in self.faults]
+        notes = [note.to_json() for note in self.notes]
+        report: dict[str, object] = {
             "verdict": "sound" if self.sound else "faulty",
             "network": self.network.hex(),
             "root": self.root.hex(),
@@ -107,14 +109,17 @@ class Report:
             "entries": self.entries,
             "signatures": self.signatures,
             "checkpoints": self.checkpoints,
-            "faults": [fault.to_json() for fault in self.faults],
+            "faults": faults,
             "fault_count": self.fault_count,
-            "notes": [note.to_json() for note in self.notes],
+            "notes": notes,
             "note_count": self.note_count,
             "altered": self.altered,
             "lacks_certificates": self.lacks_certificates,
             "reach": None if self.reach is None else [agency.to_json() for agency in self.reach],
-        } | ({} if self.sealed is None else {"sealed": self.sealed})
+        }
+        if self.sealed is not None:
+            report["sealed"] = self.sealed
+        return report
 
 
 class Findings:

@@ -23,6 +23,7 @@ from protocol.hit import (
     PROOF_BYTES,
     SILENT,
     TAG_BYTES,
+    DeskReply,
     Inquirer,
     Progress,
     QuestionBody,
@@ -45,6 +46,13 @@ class _Match(NamedTuple):
     proof: bytes
     caller: Inquirer
     overlapped: bool
+
+
+def _collect_claimed_proofs(replies: list[tuple[HitEntryOrigin, DeskReply]]) -> dict[bytes, HitEntryOrigin]:
+    """Return each proof of a hit in these replies, with the last reply that has it. A proof of zeros claims nothing."""
+    return {
+        proof: origin for origin, reply in replies for proof in split_bytes(reply.proofs, PROOF_BYTES) if any(proof)
+    }
 
 
 def check_hits(papers: AuditedHitMessages, findings: Findings) -> dict[str, object]:
@@ -151,12 +159,7 @@ class _DeskAudit:
             kept_matches = [
                 match for match in matches.get(question_id, ()) if papers.targets[match.target][1].mode == KEEP
             ]
-            claimed_proofs = {
-                proof: origin
-                for origin, reply in replies
-                for proof in split_bytes(reply.proofs, PROOF_BYTES)
-                if any(proof)
-            }
+            claimed_proofs = _collect_claimed_proofs(replies)
             answered_count += any(reply.progress >= Progress.PARTLY for _, reply in replies)
             hit_count += bool(claimed_proofs)
 
@@ -182,6 +185,8 @@ class _DeskAudit:
     def describe_target(self, target_id: EntryId) -> dict[str, object]:
         """Return the report's row for one target."""
         origin, target = self._papers.targets[target_id]
+        responses = self._papers.responses.get(target_id, ())
+        calling_agencies = {response.agency for _, response in responses if any(response.mask)}
         return {
             "id": target_id.hex(),
             "time_ms": origin.time_ms,
@@ -194,9 +199,7 @@ class _DeskAudit:
             "until_ms": self._papers.until_ms(target_id),
             "agreed": self._papers.seconds(target_id),
             "askers": sorted(self._askers.get(target_id, ())),
-            "calls": sorted(
-                {response.agency for _, response in self._papers.responses.get(target_id, ()) if any(response.mask)}
-            ),
+            "calls": sorted(calling_agencies),
         }
 
     def _iter_proved_hits(self, target_id: EntryId, agency: str) -> Iterator[tuple[Progress, int]]:
@@ -273,11 +276,11 @@ class _DeskAudit:
         says "done" has the code names of all such targets. Otherwise it is a note.
         """
         evidence = [origin for origin, _ in (*self._own_questions[target], *self._papers.askings.get(target, ()))]
-        knowing_replies = [
-            origin
-            for origin in final_replies
-            if any(earlier.author == origin.author and earlier.seq < origin.seq for earlier in evidence)
-        ]
+
+        def follows_evidence(reply: HitEntryOrigin) -> bool:
+            return any(earlier.author == reply.author and earlier.seq < reply.seq for earlier in evidence)
+
+        knowing_replies = [origin for origin in final_replies if follows_evidence(origin)]
         observed = translatable(
             "the desk does not report that {question} asks about the watched target {target}",
             question=short(question),

@@ -73,12 +73,16 @@ class Readership:
         Cost: O(keys), cached.
         """
         if reader not in self._now:
+            standings = self.judgement.standing.items()
+            active = (
+                (key, standing)
+                for key, standing in standings
+                if key not in self.judgement.cutoffs and key not in self.forked
+            )
             self._now[reader] = frozenset(
                 key
-                for key, standing in self.judgement.standing.items()
-                if key not in self.judgement.cutoffs
-                and key not in self.forked
-                and self.agencies[key] == reader.agency
+                for key, standing in active
+                if self.agencies[key] == reader.agency
                 and _matches_reader(reader, standing.rank, standing.agency, standing.unit, standing.name)
             )
         return self._now[reader]
@@ -86,12 +90,16 @@ class Readership:
     def ever(self, reader: Grantee) -> frozenset[PublicKey]:
         """Return the keys that the reader's agency ever certified for it, even ended ones. Cost: O(acts), cached."""
         if reader not in self._ever:
-            self._ever[reader] = frozenset(
-                certificate.subject
+            agency_certificates = (
+                certificate
                 for signer, certificate in self._certificates
                 if self.agencies[signer] == reader.agency
                 and self.judgement.standing[signer].agency == certificate.agency
-                and _matches_reader(reader, certificate.rank, certificate.agency, certificate.unit, certificate.name)
+            )
+            self._ever[reader] = frozenset(
+                certificate.subject
+                for certificate in agency_certificates
+                if _matches_reader(reader, certificate.rank, certificate.agency, certificate.unit, certificate.name)
             )
         return self._ever[reader]
 

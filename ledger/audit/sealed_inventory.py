@@ -230,16 +230,18 @@ def sealing_view(sealing: SealedInventory, owners: Owners, opened: Mapping[Space
                 "without_key": _format_owners(owners, current_keys - holders),
             }
         rows.append(row if opened is None else row | {"opened": opened.get(space, 0)})
-    tells = [
-        {
-            "record": grant.record.hex(),
-            "by": _format_owner(owners, entry.author),
-            "time_ms": entry.fact.time_ms,
-            "readers": [sealing.people.text(reader) for reader in sealing.now(Space(entry.fact.space or b""))],
-        }
-        for entry, grant in sealing.grants
-        if grant.tell is None and entry.fact.space in sealing.definitions
-    ]
+    tells: list[dict[str, object]] = []
+    for entry, grant in sealing.grants:
+        if grant.tell is None and entry.fact.space in sealing.definitions:
+            told_readers = sealing.now(Space(entry.fact.space or b""))
+            tells.append(
+                {
+                    "record": grant.record.hex(),
+                    "by": _format_owner(owners, entry.author),
+                    "time_ms": entry.fact.time_ms,
+                    "readers": [sealing.people.text(reader) for reader in told_readers],
+                }
+            )
     view: dict[str, object] = {"entries": sum(used.entries for used in sealing.used.values()), "compartments": rows}
     return view | ({"tells": tells} if tells else {})
 

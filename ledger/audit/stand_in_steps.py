@@ -35,17 +35,7 @@ def note_stand_ins(people: Readership, logs: Logs, findings: Findings) -> None:
         return
     careers = AuditedCareers(people, people.judgement.standing, logs)
     claims = list(_find_claims(logs, _read_logs(careers, logs, coordinators)))
-    wanted = {_predecessor_id(step) for _signed, step in claims}
-    stored = logs.read_kept_rows(careers.by_key) if claims else ()
-    authors = {entry_id.hex(): key for key, _seq, _prev, entry_id, _row in stored if entry_id.hex() in wanted}
-    foreign_authors = {  # nearly all ends are on the writer's own agency's alerts, and their logs need not be parsed
-        author
-        for signed, step in claims
-        if (author := authors.get(_predecessor_id(step))) is not None
-        and (step.step == "give" or people.judgement.standing[author].agency != signed.certificate.act.agency)
-    }
-    rows = _read_logs(careers, logs, foreign_authors)
-    predecessors = {row.fact.id.hex(): row.certificate for row in rows if row.fact.id.hex() in wanted}
+    predecessors = _find_predecessors(people, careers, logs, claims)
     for signed, step in claims:
         predecessor, writer = predecessors.get(_predecessor_id(step)), signed.certificate.act
         if predecessor is None or (step.step == "end" and predecessor.act.agency == writer.agency):
@@ -59,12 +49,32 @@ def note_stand_ins(people: Readership, logs: Logs, findings: Findings) -> None:
         findings.note("stand-in", writer.subject, signed.seq, signed.fact.id, observed, means)
 
 
+def _find_predecessors(
+    people: Readership, careers: AuditedCareers, logs: Logs, claims: list[tuple[_Signed, Step]]
+) -> dict[str, AuditedCertificate]:
+    """Return, by `_predecessor_id`, the certificates under which the entries that these steps act on were written."""
+    wanted = {_predecessor_id(step) for _signed, step in claims}
+    stored = logs.read_kept_rows(careers.by_key) if claims else ()
+    authors = {entry_id.hex(): key for key, _seq, _prev, entry_id, _row in stored if entry_id.hex() in wanted}
+    # Nearly all ends are on the writer's own agency's alerts, and their logs need not be parsed.
+    foreign_authors: set[PublicKey] = set()
+    for signed, step in claims:
+        author = authors.get(_predecessor_id(step))
+        if author is None:
+            continue
+        if step.step == "give" or people.judgement.standing[author].agency != signed.certificate.act.agency:
+            foreign_authors.add(author)
+    rows = _read_logs(careers, logs, foreign_authors)
+    return {row.fact.id.hex(): row.certificate for row in rows if row.fact.id.hex() in wanted}
+
+
 def _read_logs(careers: AuditedCareers, logs: Logs, keys: Collection[PublicKey]) -> Iterator[_Signed]:
     """Yield the records and steps of those of the keys that have certificates."""
     named: dict[PublicKey, tuple[frozenset[EntryId], int]] = {}  # with the place of the best certificate among them
     for key, seq, fact in counting_entries(logs, careers.by_key.keys() & keys):
         act_ids, place = named.get(key, (frozenset(), -1))
-        if new_ids := [ref for ref in fact.refs if ref in careers.acts and ref not in act_ids]:
+        new_ids = [ref for ref in fact.refs if ref in careers.acts and ref not in act_ids]
+        if new_ids:
             place = max(place, *(careers.best_shown(key, ref) for ref in new_ids))
             act_ids = act_ids.union(new_ids)
             named[key] = act_ids, place
@@ -94,8 +104,7 @@ def _is_vacant(
     holds_post, fact = _make_post_check(people, step, predecessor), signed.fact
     known = [*signed.named_acts, predecessor.entry.id]
     if step.step == "end":
-        ended_ms = written_ms(step.time_ms, fact.time_ms)
-        ended_ms = ended_ms if time_ref(ended_ms) in fact.refs else fact.time_ms
+        ended_ms = _find_end_time_ms(step, fact)
         officers = (officer for career in careers.by_key.values() for officer in career if holds_post(officer))
         known += [officer.entry.id for officer in officers if officer.time_ms <= ended_ms]
     while True:
@@ -104,9 +113,7 @@ def _is_vacant(
             place = max((place for place, shown in enumerate(career) if shown.entry.id in view), default=None)
             if place is None or not holds_post(career[place]):
                 continue
-            ways_out = [
-                act.id for act in careers.acts.values() if key in people.judgement.cutoffs and _ends(people, act, key)
-            ]
+            ways_out = _list_ending_acts(people, careers, key)
             if view.isdisjoint(ways_out):
                 ways_out += [later.entry.id for later in career[place + 1 :] if not holds_post(later)]
                 timely = sorted((careers.dates[act], act) for act in ways_out if careers.dates[act] <= fact.time_ms)
@@ -116,6 +123,19 @@ def _is_vacant(
         if not departures:
             return True
         known += departures
+
+
+def _find_end_time_ms(step: Step, fact: Facts) -> int:
+    """Return when an end was written: at the time that its step states if the refs confirm it, else at its entry's."""
+    stated_ms = written_ms(step.time_ms, fact.time_ms)
+    return stated_ms if time_ref(stated_ms) in fact.refs else fact.time_ms
+
+
+def _list_ending_acts(people: Readership, careers: AuditedCareers, key: PublicKey) -> list[EntryId]:
+    """Return the ids of the acts that end a key. There are none unless it has a cutoff."""
+    if key not in people.judgement.cutoffs:
+        return []
+    return [act.id for act in careers.acts.values() if _ends(people, act, key)]
 
 
 def _make_post_check(

@@ -165,6 +165,7 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
         for stored_row in stretch.rows:
             row = stored_row[32:] if has_id_prefix else stored_row
             kind, time_ms, refs, space, body, signature = fields = unpack_row(row)
+            # The usual entry: a plain record in canonical form that names no other entry and no time of its own.
             if (
                 kind == "record"
                 and refs == []
@@ -221,7 +222,9 @@ def why_malformed(fact: Facts) -> str:
             else ""
         )
     kind = KINDS.get(fact.kind)
-    if kind is None or kind.parse is None or not kind.listed or fact.kind == "checkpoint" or fact.body is None:
+    if kind is None or kind.parse is None or not kind.listed:
+        return ""
+    if fact.kind == "checkpoint" or fact.body is None:
         return ""  # checkpoints are read elsewhere
     try:
         kind.parse(fact.body)
