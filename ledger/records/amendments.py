@@ -42,9 +42,9 @@ def outdated_responses(type_name: str, agency: str, steps: Sequence[Operation]) 
         return frozenset()
     amendments = current_amendments(type_name, agency, steps)
     step_ids = {step.id for step in steps}
-    return frozenset(
-        response.id
-        for response in responses
-        if not all(step.id in response.refs or response.has_seen(step.author, step.seq) for step in amendments)
-        or len(set(response.refs) - step_ids) > 1  # one of its refs is the record itself
-    )
+
+    def is_outdated(response: Operation) -> bool:
+        has_seen_all = all(step.id in response.refs or response.has_seen(step.author, step.seq) for step in amendments)
+        return not has_seen_all or len(set(response.refs) - step_ids) > 1  # one of its refs is the record itself
+
+    return frozenset(response.id for response in responses if is_outdated(response))

@@ -87,7 +87,9 @@ def read_ancestry(
 
 
 def _setting(name: str, steps: Iterable[FieldStep | None]) -> list[FieldStep]:
-    return [step for step in steps if step is not None and not step.is_proposal and name in step.values]
+    """Return the steps that set the field `name`, and do not only propose a value."""
+    known_steps = (step for step in steps if step is not None)
+    return [step for step in known_steps if not step.is_proposal and name in step.values]
 
 
 def since_base(ancestry: Ancestry, sides: Sequence[EntryId]) -> "FieldHistory | None":
@@ -144,4 +146,8 @@ class FieldHistory:
 
     def _latest(self, ops: Sequence[EntryId]) -> list[EntryId]:
         """Leave out the steps that another of them saw. A step may name an old one for the sake of another field."""
-        return [op for op in ops if not any(other != op and self.saw(other, op) for other in ops)]
+
+        def is_superseded(op: EntryId) -> bool:
+            return any(other != op and self.saw(other, op) for other in ops)
+
+        return [op for op in ops if not is_superseded(op)]

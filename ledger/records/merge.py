@@ -201,12 +201,11 @@ class _Replay:
     def _surviving_versions(self, element_id: ElementId, sides: Sequence[EntryId]) -> _Versions:
         """Return the values of an element that every side either still has or never saw."""
         by_side = {side: self.states[side].get(element_id, {}) for side in sides}
-        return {
-            op: value
-            for versions in by_side.values()
-            for op, value in versions.items()
-            if all(op in by_side[side] or not self._history.saw(side, op) for side in sides)
-        }
+
+        def survives(op: EntryId) -> bool:
+            return all(op in by_side[side] or not self._history.saw(side, op) for side in sides)
+
+        return {op: value for versions in by_side.values() for op, value in versions.items() if survives(op)}
 
     def _unanswered_removals(
         self, element_id: ElementId, writers: Iterable[EntryId], clock: Mapping[int, int]
@@ -218,8 +217,12 @@ class _Replay:
             seen_count = bisect_right(removals, clock.get(chain, 0), key=history.position.__getitem__)
             if seen_count and not any(history.saw(writer, removals[seen_count - 1]) for writer in writers):
                 unanswered.append(removals[seen_count - 1])
+
+        def is_superseded(op: EntryId) -> bool:
+            return any(other != op and history.saw(other, op) for other in unanswered)
+
         # Which steps share a chain depends on the order of the replay, and the result must not.
-        return [op for op in unanswered if not any(other != op and history.saw(other, op) for other in unanswered)]
+        return [op for op in unanswered if not is_superseded(op)]
 
 
 def _item_words(ancestry: Ancestry) -> dict[EntryId, list[Value]]:

@@ -52,10 +52,11 @@ def identify(
     _pair_by_key(pairs, found, lambda old: [old_neighbours[old]], new_neighbours)
 
     numbers: defaultdict[bytes, Iterator[int]] = defaultdict(count)
-    return [
-        pairs.get(index) or next((new, number) for number in numbers[new] if (new, number) not in found)
-        for index, new in enumerate(written)
-    ]
+
+    def make_unused_id(encoded: bytes) -> ElementId:
+        return next((encoded, number) for number in numbers[encoded] if (encoded, number) not in found)
+
+    return [pairs.get(index) or make_unused_id(new) for index, new in enumerate(written)]
 
 
 def _pair_ends(found: Mapping[ElementId, Collection[bytes | None]], written: Sequence[bytes]) -> dict[int, ElementId]:

@@ -182,11 +182,12 @@ def relation_of(alert: Document) -> str:
 def earlier_alerts(alert: Document) -> list[bytes]:
     """Return the ids of the alerts that an alert cancels or updates. Links added by other agencies do not count."""
     relation = relation_of(alert) or None
-    return [
-        bytes.fromhex(link.rpartition(":")[2])
-        for link, versions in alert.members(LINK).items()
-        if link.rpartition(":")[0] == relation and any(version.agency == alert.agency for version in versions)
-    ]
+    earlier_ids = []
+    for link, versions in alert.members(LINK).items():
+        link_relation, _colon, target = link.rpartition(":")
+        if link_relation == relation and any(version.agency == alert.agency for version in versions):
+            earlier_ids.append(bytes.fromhex(target))
+    return earlier_ids
 
 
 def _list_ancestors(ledger: Ledger, index: AlertSource, alert: Document) -> list[bytes]:

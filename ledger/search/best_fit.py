@@ -200,7 +200,8 @@ def _find_doubtful_alerts(
 def list_telling_words(text: str) -> list[str]:
     """Return the words of a query of which each alone makes a record a partial match, if nothing matches better."""
     clues = _find_clues([word for word, phrase in split_query(text)[0] if not phrase])
-    return [clue.text for clue in clues if clue.term and clue.weight > _CONTEXT_WEIGHT and len(clue.places) == 1]
+    single_words = [clue for clue in clues if clue.term and len(clue.places) == 1]
+    return [clue.text for clue in single_words if clue.weight > _CONTEXT_WEIGHT]
 
 
 def _find_near_alerts(
@@ -219,12 +220,17 @@ def _find_near_alerts(
 def _leave_one_out(clues: Sequence[_Clue]) -> list[tuple[_Clue, ...]]:
     """Return the groups that lack at most one of a query's words and numbers, the heaviest first."""
     single = [clue for clue in clues if clue.weight != _INITIAL_WEIGHT]
-    short_names = [clue for clue in single if not clue.term and len(clue.text) == 2 and clue.text.isalpha()]  # Ли, Ан
+    short_names = [clue for clue in single if _is_short_name(clue)]
     single = [clue._replace(term=_make_term(f'"{clue.text}"')) if clue in short_names else clue for clue in single]
     whole = tuple(clue for clue in single if clue.term)
     groups = [whole, *combinations(whole, len(whole) - 1)] if len(single) > 1 and whole else []
     groups = [group for group in groups if group]
     return sorted(groups, key=_rank_group, reverse=True)
+
+
+def _is_short_name(clue: _Clue) -> bool:
+    """Return whether a word that has no search term may be a name of two letters: Ли, Ан."""
+    return not clue.term and len(clue.text) == 2 and clue.text.isalpha()
 
 
 def _rank_group(group: Sequence[_Clue]) -> tuple[bool, int]:

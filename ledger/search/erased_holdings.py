@@ -131,12 +131,14 @@ class ErasedHoldings:
 
     def _list_plain_steps(self, record: EntryId) -> list[Operation]:
         """Return all steps by people on a plain record that count, without their texts."""
-        return [
-            operation_of(self._ledger, step, "", {})
-            for step in self._ledger.entries_of(self._index.all_steps_of(record))
-            if self._ledger.status(step) == "ok"
-            if (writer := self._ledger.authority.of(step.key)) is not None and writer.rank != "node"
-        ]
+        operations = []
+        for step in self._ledger.entries_of(self._index.all_steps_of(record)):
+            if self._ledger.status(step) != "ok":
+                continue
+            writer = self._ledger.authority.of(step.key)
+            if writer is not None and writer.rank != "node":
+                operations.append(operation_of(self._ledger, step, "", {}))
+        return operations
 
     @cached_property
     def _reader(self) -> TagReader:

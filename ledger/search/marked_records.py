@@ -62,7 +62,8 @@ def _read_late_marks(ledger: Ledger, search: Index, records: Collection[bytes] |
     steps = ledger.kept_at(search.steps_that_may_mark(records)) if progress.cursor < progress.skimmed else []
     for first in range(progress.skimmed, due, _BATCH_ENTRIES):
         rows = ledger.kept(first, _BATCH_ENTRIES, _MARK_BYTES)[0]
-        steps += [row for row in rows if row.kind == "step" and _MARK_BYTES in (row.body or b"")]
+        late_steps = [row for row in rows if row.kind == "step"]
+        steps += [step for step in late_steps if _MARK_BYTES in (step.body or b"")]
     return {record: mark for record, mark in map(_read_step_mark, steps) if mark}
 
 

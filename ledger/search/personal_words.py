@@ -27,16 +27,8 @@ def find_personal_spans(text: str, records: Iterable[Value], *, prose: bool = Tr
     """
     field_texts = [pair for fields in records for pair in _walk_texts(fields, "")]
     names = {name for field, field_text in field_texts if field in _NAME_FIELDS for name in _list_names(field_text)}
-    capitals = {
-        coarse(word)
-        for field, field_text in field_texts
-        if prose and field in _PROSE_FIELDS
-        for word in _WORD.findall(field_text)
-        if word[0].isupper()
-    }
-    numbers = {number for _, field_text in field_texts for number in (*plates(field_text), *phones(field_text))}
-    numbers |= {compact_number(field_text) for field, field_text in field_texts if field in _NUMBER_FIELDS}
-    numbers = {number for number in numbers if len(number) >= _NUMBER_CHARS_MIN}
+    capitals = _collect_capitalised_words(field_texts) if prose else set()
+    numbers = _collect_numbers(field_texts)
     words, spans, index = list(_WORD.finditer(text)), [], 0
     while index < len(words):
         start, word = words[index].start(), words[index][0]
@@ -49,6 +41,19 @@ def find_personal_spans(text: str, records: Iterable[Value], *, prose: bool = Tr
             spans.append((start, words[index + matched_words - 1].end()))
         index += matched_words or 1
     return spans
+
+
+def _collect_capitalised_words(field_texts: list[tuple[str, str]]) -> set[str]:
+    """Return the coarse forms of the capitalised words in the running text among these (field, text) pairs."""
+    prose_texts = [text for field, text in field_texts if field in _PROSE_FIELDS]
+    return {coarse(word) for text in prose_texts for word in _WORD.findall(text) if word[0].isupper()}
+
+
+def _collect_numbers(field_texts: list[tuple[str, str]]) -> set[str]:
+    """Return the plates and phones in any of these (field, text) pairs, and the values of the fields for numbers."""
+    numbers = {number for _, text in field_texts for number in (*plates(text), *phones(text))}
+    numbers |= {compact_number(text) for field, text in field_texts if field in _NUMBER_FIELDS}
+    return {number for number in numbers if len(number) >= _NUMBER_CHARS_MIN}
 
 
 def _list_names(text: str) -> list[str]:

@@ -64,10 +64,12 @@ def list_orders(
             if may_erase(stored.authority, entry.key, owners[text.key]):
                 erasures.append((entry, parse_erasure(entry.plain or b"")))
     withdrawals = [entry for entry, erasure in erasures if erasure.ground is None]
+
+    def is_withdrawn(order: Entry) -> bool:
+        return any(later.key == order.key and later.seq > order.seq for later in withdrawals)
+
     return [
-        StoredOrder(entry, erasure, any(later.key == entry.key and later.seq > entry.seq for later in withdrawals))
-        for entry, erasure in erasures
-        if erasure.ground is not None
+        StoredOrder(entry, erasure, is_withdrawn(entry)) for entry, erasure in erasures if erasure.ground is not None
     ]
 
 
@@ -103,12 +105,12 @@ def load_gone_alert(ledger: Ledger, index: StepSource, alert_id: bytes) -> Docum
 
 def _list_undoings(ledger: Ledger, step_ids: Iterable[EntryId], end_ids: set[EntryId]) -> list[Operation]:
     """Return the steps that undid an end and lost their text with the alert. No other step names an end."""
-    return [
-        operation_of(ledger, step, "end", {"undo": True})
-        for step in ledger.entries_of(step_ids if end_ids else ())
-        if step.body is None and step.id not in end_ids and not end_ids.isdisjoint(step.refs)
-        if ledger.status(step) == "ok" and not _is_ordered_itself(ledger, step)
-    ]
+    undoings = []
+    for step in ledger.entries_of(step_ids if end_ids else ()):
+        may_undo_end = step.body is None and step.id not in end_ids and not end_ids.isdisjoint(step.refs)
+        if may_undo_end and ledger.status(step) == "ok" and not _is_ordered_itself(ledger, step):
+            undoings.append(operation_of(ledger, step, "end", {"undo": True}))
+    return undoings
 
 
 def read_closed_record(ledger: Ledger, index: StepSource, record: Entry) -> ClosedRecord | None:

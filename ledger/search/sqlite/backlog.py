@@ -44,7 +44,8 @@ def skim(db: sqlite3.Connection, ledger: Ledger, rows: Sequence[StoredEntry]) ->
     db.executemany("INSERT OR IGNORE INTO sealed VALUES (?)", list_sealing_arrivals(rows, ledger))
     plain_rows = [row for row in rows if row.space is None]
     db.executemany("INSERT OR REPLACE INTO waiting_steps VALUES (?, ?, ?)", _list_steps(plain_rows))
-    return [row for row in plain_rows if row.kind == "record" and ALERT_BYTES in (row.body or b"")]
+    records = [row for row in plain_rows if row.kind == "record"]
+    return [record for record in records if ALERT_BYTES in (record.body or b"")]
 
 
 def _list_steps(rows: Iterable[StoredEntry]) -> Iterator[tuple[int, bytes, bool]]:

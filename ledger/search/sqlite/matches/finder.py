@@ -99,11 +99,11 @@ class MatchFinder:
     def hits(self, limit: int) -> list[Hit]:
         """Return the first `limit` records with their ids, and those of their steps that match."""
         kinds = self.kinds(limit)
-        steps = {
-            doc: [*(self._earlier_steps if kind.is_earlier else self._steps).get(doc, ())]
-            for doc, kind in kinds.items()
-            if doc in self._steps or doc in self._earlier_steps
-        }
+        steps: dict[int, list[int]] = {}
+        for doc, kind in kinds.items():
+            if doc in self._steps or doc in self._earlier_steps:
+                steps_by_doc = self._earlier_steps if kind.is_earlier else self._steps
+                steps[doc] = [*steps_by_doc.get(doc, ())]
         ids = read_ids(self._db, [*kinds, *(step for matched in steps.values() for step in matched)])
         hits = []
         for doc, kind in kinds.items():

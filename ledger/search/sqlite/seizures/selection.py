@@ -231,11 +231,10 @@ class SeizureSelection:
         source, values = self._source(span, ("s.view = ?", [self._view]), joins=is_filtered)
         rows = self._db.execute(f"SELECT s.record, s.other, s.kind {source}", values).fetchall()
         sides = {(record, other) for record, other, kind in rows if kind == POSSIBLE}
-        return DoubleReports(
-            {record: other for record, other, kind in rows if kind != POSSIBLE},
-            frozenset(record for record, _other, kind in rows if kind == REPEATED_WITH_MORE),
-            sorted((record, other) for record, other in sides if record < other and (other, record) in sides),
-        )
+        counted_as = {record: other for record, other, kind in rows if kind != POSSIBLE}
+        to_compare = frozenset(record for record, _other, kind in rows if kind == REPEATED_WITH_MORE)
+        possible = sorted((record, other) for record, other in sides if record < other and (other, record) in sides)
+        return DoubleReports(counted_as, to_compare, possible)
 
     def facts(self, limit: int) -> list[SeizureFacts]:
         """Return the facts of the latest seizures that are not closed, including second reports."""
