@@ -327,11 +327,12 @@ def _add_verified_rows(sealed: Sealed, raw_rows: Iterable[_RawRow], named_entrie
     catalogue = sealed.held.with_rows(map(_to_catalogue_row, verified))
     rows = sorted([*sealed.rows, *verified], key=lambda arrived: arrived.arrival)
     usable_ids = {arrived.entry.id for arrived in rows if arrived.entry.body is not None and not arrived.disputed}
+    # An act or a list of readers that is not usable here has its body withheld.
+    complete_entries = (
+        entry for entry in named_entries if entry.kind not in ("act", "readers") or entry.id in usable_ids
+    )
     places = [
-        KnownPosition(entry.key, entry.seq)
-        for entry in named_entries
-        if entry.kind not in ("act", "readers") or entry.id in usable_ids  # otherwise its body is withheld
-        if _is_signed(entry, charter.network_id)
+        KnownPosition(entry.key, entry.seq) for entry in complete_entries if _is_signed(entry, charter.network_id)
     ]
     return replace(sealed, held=catalogue.with_places(places), rows=rows)
 
@@ -373,13 +374,14 @@ def parse_valid_entries(sealed: Sealed, rows: object) -> list[Entry]:
     """Parse rows of header, signature and body, and return the entries that are properly signed and that count."""
     if not isinstance(rows, list):
         raise not_understood()
-    return [
-        entry
-        for entry in _parse_entries(rows)
-        if _is_signed(entry, sealed.charter.network_id)
-        and (standing := sealed.held.people.authority.of(entry.key)) is not None
-        and standing.counts(entry.seq)
-    ]
+    valid_entries = []
+    for entry in _parse_entries(rows):
+        if not _is_signed(entry, sealed.charter.network_id):
+            continue
+        standing = sealed.held.people.authority.of(entry.key)
+        if standing is not None and standing.counts(entry.seq):
+            valid_entries.append(entry)
+    return valid_entries
 
 
 def _fetch_acts(node: Node) -> tuple[list[Entry], dict[PublicKey, int]]:

@@ -71,11 +71,8 @@ def write(
         return []
     with lock_key_file(key_path):
         mark = Mark.open(mark_path(key_path), signer.public)
-        capabilities = {
-            capability
-            for draft_kind, body, _refs in drafts
-            if draft_kind == "act" and (capability := required_capability(body)) is not None
-        }
+        required = (required_capability(body) for draft_kind, body, _refs in drafts if draft_kind == "act")
+        capabilities = {capability for capability in required if capability is not None}
         prepared = _flush_pending(node, mark, kind, sorted(capabilities))
         check_clock(prepared.doubt, prepared.now_ms, insisted=clock_is_right)
         with suppress(OSError, HamkorError):  # this must not stop a writer; `news` tries again and reports the failure

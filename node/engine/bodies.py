@@ -92,12 +92,13 @@ class Bodies:
 
     def due_ns(self) -> int | None:
         """Return the monotonic time at which to ask a peer next; None if there is nothing, or nobody, to ask."""
-        times = [
-            0 if cursor.at < self._ledger.wanted else cursor.again_ns
-            for cursor in self._cursors.values()
-            if cursor.at < self._ledger.wanted or cursor.again_ns is not None
-        ]
-        return max(self._next_ns, min(time for time in times if time is not None)) if times else None
+        times_ns = []
+        for cursor in self._cursors.values():
+            if cursor.at < self._ledger.wanted:
+                times_ns.append(0)  # this peer has not been asked for everything yet
+            elif cursor.again_ns is not None:
+                times_ns.append(cursor.again_ns)
+        return max(self._next_ns, min(times_ns)) if times_ns else None
 
     def ask(self, mono_ns: int, busy: Container[tuple[PublicKey, PublicKey]]) -> tuple[PublicKey, Want] | None:
         """Choose the peer to ask now, and return it with the want to send; None if there is nothing to ask.

@@ -128,18 +128,20 @@ class LinkChoice:
         engine = self._engine
         self._wishes = {key: until for key, until in self._wishes.items() if until > now.mono_ns or key in engine.peers}
         carriers = self._relaying_peers() - {key for key in self._wishes if self._is_wished(key, now)}
-        spare = [
-            key
-            for key, peer in engine.peers.items()
-            if (self._is_metered or key in self._wishes)
-            and not self._is_wished(key, now)
-            and len(carriers - {key}) >= self._links_wanted
-            and abs(now.wall_ms - peer.since_ms) >= _SETTLED_MS
-            and not (peer.inbound and engine.routes.links_of(key) is None)  # an older node would dial again at once
-            and not peer.to_send
-            and engine.routes.through(key) is not None
-        ]
+        closable = (key for key in engine.peers if self._is_metered or key in self._wishes)
+        spare = [key for key in closable if self._is_spare(key, carriers, now)]
         return max(spare, key=lambda key: (key in self._wishes, self._tie_breaker(key)), default=None)
+
+    def _is_spare(self, key: PublicKey, carriers: set[PublicKey], now: Now) -> bool:
+        """Return whether nothing is lost if the link to this peer is closed. `carriers` relay this node's entries."""
+        peer, routes = self._engine.peers[key], self._engine.routes
+        if self._is_wished(key, now) or len(carriers - {key}) < self._links_wanted:
+            return False
+        if abs(now.wall_ms - peer.since_ms) < _SETTLED_MS:
+            return False
+        if peer.inbound and routes.links_of(key) is None:
+            return False  # an older node would dial again at once
+        return not peer.to_send and routes.through(key) is not None
 
     def request_link(self, node: PublicKey, now: Now) -> bool:
         """Ask for a temporary link to a node, to exchange a file. Return False if there are too many such requests."""
@@ -164,8 +166,8 @@ class LinkChoice:
         Metered peers cannot, nor can those that dialled in and have no address, such as vehicles.
         """
         dialable, metered = self.census.dialable, self.census.metered
-        peers = self._engine.peers.items()
-        return {key for key, peer in peers if (key in dialable or not peer.inbound) and key not in metered}
+        reachable = [key for key, peer in self._engine.peers.items() if key in dialable or not peer.inbound]
+        return {key for key in reachable if key not in metered}
 
     def _tie_breaker(self, node: PublicKey) -> tuple[int, bytes]:
         """Return a sort key: the node's position in the settings, then a hash that both nodes compute alike."""

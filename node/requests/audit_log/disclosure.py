@@ -122,17 +122,12 @@ class Disclosure:
             return self.notes(request, records, own=own)
         read = self.notes(request, ())[0].read
         officer = request.get("officer") if request.get("sign") is True else None
-        earlier = [
-            line
-            for line in self._journal.open_lines(reading)
-            if (line.read.why, line.read.command, line.read.user) == (read.why, read.command, read.user)
-        ]
+        earlier = _select_same_purpose(self._journal.open_lines(reading), read)
         covering = [line for line in earlier if officer is None or line.read.officer == officer]
-        if records <= _records_of(covering) and any(records or own or not line.own for line in covering):
+        if _is_logged(covering, records, own=own):
             return []
         replaced, kept_records = [], set[EntryId]()
-        for added_ns in {line.added_ns for line in earlier}:
-            group = [line for line in earlier if line.added_ns == added_ns]
+        for added_ns, group in _group_by_time_added(earlier).items():
             group_records, signer = _records_of(group), group[0].read.officer
             is_absorbed = signer == officer or (signer is None and group_records <= records)
             if added_ns and is_absorbed and len(group_records) < CONSULTED_MAX:
@@ -240,6 +235,29 @@ def no_room_error() -> LocalError:
 
 def _records_of(lines: Sequence[JournalLine]) -> set[EntryId]:
     return {record for line in lines for record in line.read.records}
+
+
+def _is_logged(lines: Sequence[JournalLine], records: set[EntryId], *, own: bool) -> bool:
+    """Return whether these lines already log a reading of `records`, or a search that showed none."""
+    if not records <= _records_of(lines):
+        return False
+    # A line that only this node's people may read cannot stand for a search that others may know of.
+    return any(records or own or not line.own for line in lines)
+
+
+def _select_same_purpose(lines: Iterable[JournalLine], read: Consultation) -> list[JournalLine]:
+    """Return the lines with the same purpose, command and user as `read`."""
+    return [
+        line
+        for line in lines
+        if (line.read.why, line.read.command, line.read.user) == (read.why, read.command, read.user)
+    ]
+
+
+def _group_by_time_added(lines: Sequence[JournalLine]) -> dict[int, list[JournalLine]]:
+    """Return the lines by `added_ns`. Those that were added together can only be replaced together."""
+    times_ns = {line.added_ns for line in lines}
+    return {added_ns: [line for line in lines if line.added_ns == added_ns] for added_ns in times_ns}
 
 
 def _take_search_counts(request: Request, answer: Value) -> tuple[set[EntryId], int, int]:

@@ -65,17 +65,21 @@ def decode_line(line: bytes) -> dict[str, Any]:
 
 def note_fields(note: JournalLine) -> dict[str, Any]:
     read = note.read
-    return {
+    fields: dict[str, Any] = {
         "time_ms": note.time_ms,
         "command": read.command,
         "user": read.user,
         "why": read.why,
         "officer": read.officer.hex() if read.officer is not None else None,
         "records": [record.hex() for record in read.records],
-        **({"own": True} if note.own else {}),
-        **({"step": note.step} if note.step else {}),
-        **(_signature_fields(read.signed) if read.signed is not None else {}),
     }
+    if note.own:
+        fields["own"] = True
+    if note.step:
+        fields["step"] = note.step
+    if read.signed is not None:
+        fields.update(_signature_fields(read.signed))
+    return fields
 
 
 def _signature_fields(signed: Reading) -> dict[str, Any]:

@@ -112,7 +112,8 @@ class Searched:
         if not self._may_hide(query):
             return frozenset()
         entries = map(self._ledger.opened, ids) if isinstance(self._ledger, InMemory) else ()
-        steps = {entry.id: parse_step(entry.body or b"").record for entry in entries if entry and entry.kind == "step"}
+        step_entries = (entry for entry in entries if entry and entry.kind == "step")
+        steps = {entry.id: parse_step(entry.body or b"").record for entry in step_entries}
         hidden = frozenset(step for step, record in steps.items() if record in self.outside.adopted)
         if query.marked:
             return hidden
@@ -165,18 +166,22 @@ class Searched:
                 counted |= marked_since.intersection(
                     search.counted(query, now_ms=now_ms, authors=authors, marked_only=False)
                 )
+        tables: dict[str, Value] = {"rows": _total_rows(totals[by])}
+        if also_by:
+            tables["tables"] = {grouping: _total_rows(totals[grouping]) for grouping in also_by}
+        if "credit" in totals:
+            tables["credited"] = _credited_rows(totals["credit"])
+        marked_count = search.marked("seizure") + len(marked_since)
         return {
             "by": by,
-            "rows": _total_rows(totals[by]),
-            **({"tables": {grouping: _total_rows(totals[grouping]) for grouping in also_by}} if also_by else {}),
-            **({"credited": _credited_rows(totals["credit"])} if "credit" in totals else {}),
+            **tables,
             "same": len(repeated),
             "possibly": self._shorten_pairs(possible),
             **comparison,
-            "marked_left_out": 0 if query.marked else search.marked("seizure") + len(marked_since),
+            "marked_left_out": 0 if query.marked else marked_count,
             "counted": list(sorted(counted)),  # noqa: C413  # `list` gives the type that `Value` needs
             "erased": self._ledger.erased_records(),
-            "searched": search.marked("seizure") + len(marked_since) if query.marked else 0,
+            "searched": marked_count if query.marked else 0,
         }
 
     def heaviest(self, query: Query, most: int, authors: Authors) -> list[PlacedMatch]:
@@ -324,16 +329,12 @@ def list_seized_items(seizure: Document, substances: Collection[str] = ()) -> li
 
 def _describe_items(items: Value, substances: Collection[str]) -> list[dict[str, Any]]:
     """Do `list_seized_items` for the value of the field. A mass that a person has stated is included."""
-    stated = (
-        (without_calculated_mass(seized) for seized in items if isinstance(seized, dict))
-        if isinstance(items, list)
-        else ()
-    )
-    return [
-        {part: str(seized[part]) for part in ("substance", "amount", "unit", "mass_g") if part in seized}
-        for seized in stated
-        if not substances or seized.get("substance") in substances
-    ]
+    if not isinstance(items, list):
+        return []
+    stated = (without_calculated_mass(seized) for seized in items if isinstance(seized, dict))
+    selected = (seized for seized in stated if not substances or seized.get("substance") in substances)
+    parts = ("substance", "amount", "unit", "mass_g")
+    return [{part: str(seized[part]) for part in parts if part in seized} for seized in selected]
 
 
 def compare_amounts(

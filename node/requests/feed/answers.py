@@ -32,7 +32,8 @@ async def answer_changes(node: Backend, raw_request: Request) -> Value:
     reader = FeedReader(node, _purpose_of(request), request.types, limit=request.limit)
     page, rows = await reader.read_page(request.since)
     has_more = page.is_full or node.desk.index.cursor() < node.desk.ledger.arrival()
-    if has_more and not rows and is_same_place(page.cursor, request.since) and (trouble := node.index_trouble()):
+    is_stuck = has_more and not rows and is_same_place(page.cursor, request.since)
+    if is_stuck and (trouble := node.index_trouble()):
         raise IndexBehindError(trouble)  # asking for more would not help
     _hide_without_purpose(node, request, rows)
     answer: Page = {
@@ -66,9 +67,11 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
         if not page.is_full:
             break
     _hide_without_purpose(node, request, list(alerts.values()))
+    targets = [target for alert in alerts.values() for target in list_targets(alert)]
+    masked = [alert for alert in alerts.values() if alert.get("masked")]
     answer: Wanted = {
-        "targets": [target for alert in alerts.values() for target in list_targets(alert)],
-        "marked_left_out": sum(bool(alert.get("masked")) and not alert["state"] for alert in alerts.values()),
+        "targets": targets,
+        "marked_left_out": sum(not alert["state"] for alert in masked),
         "closed": sum(map(_has_lapsed, alerts.values())),
         "sealed_unread": page.sealed_unread,
         "cursor": cursor,
@@ -130,8 +133,9 @@ def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
     fields = alert["fields"]
     if alert.get("masked") or not is_in_force(alert) or fields.get("status") in ("exercise", "test"):
         return
-    lists = [fields.get("targets"), *(side.get("value") for side in alert["conflicts"].get("targets", ()))]
-    texts = [text for targets in lists if isinstance(targets, list) for text in targets if isinstance(text, str)]
+    versions = [fields.get("targets"), *(side.get("value") for side in alert["conflicts"].get("targets", ()))]
+    lists = [targets for targets in versions if isinstance(targets, list)]
+    texts = [text for targets in lists for text in targets if isinstance(text, str)]
     for text in dict.fromkeys(texts):
         for kind, value in read_alert_target(text):
             yield {

@@ -49,15 +49,17 @@ def prepare(sources: Sources, request: PrepareRequest) -> PrepareAnswer:
             "the node's disk has no space left, so this cannot be signed or stored until some is freed",
             hint=translatable("free some space, or raise store_mib_max in hamkor.toml"),
         )
+    seq, prev, time_ms_min = (0, None, 0) if log is None else (log.size, log.id, log.time_ms)
+    is_whole = sources.whole() or (not ledger.awaited and alone(ledger.authority, sources.me))
     return {
         "network_id": ledger.network_id,
-        "seq": log.size if log is not None else 0,
-        "prev": log.id if log is not None else None,
-        "time_ms_min": log.time_ms if log is not None else 0,
+        "seq": seq,
+        "prev": prev,
+        "time_ms_min": time_ms_min,
         "name": standing.name,
         "acts": list(acts_to_name(ledger, key)),
         "certificate": certificate_to_name(ledger, key),
-        "whole": sources.whole() or (not ledger.awaited and alone(ledger.authority, sources.me)),
+        "whole": is_whole,
         "awaited": _AWAITED if ledger.awaited else "",
         "clock": doubt_row(find_clock_problem(ledger, key, wall_ms() if request.now_ms is None else request.now_ms)),
     }

@@ -98,12 +98,14 @@ class UnsentEntries:
                     self.confirm(key, sources.index.attested_size(node, key, SEQ_MAX))
         spans = self.unconfirmed()
         authority = self._ledger.authority
+        unsent_count = sum(self._count_written(key, span) for key, span in spans.items())
+        owners = [(key, authority.of(key)) for key in sorted(linked)]
         answer: SentAnswer = {
-            "unsent": sum(self._count_written(key, span) for key, span in spans.items()),
+            "unsent": unsent_count,
             "linked": [
                 {"name": owner.name, "unit": authority.unit_of(key), "agency": owner.agency, "holds": key in holders}
-                for key in sorted(linked)
-                if (owner := authority.of(key)) is not None
+                for key, owner in owners
+                if owner is not None
             ],
             "not_heard": sources.absent(),
             "unit": authority.unit_of(sources.me) if sources.me is not None else "",

@@ -68,6 +68,8 @@ def _list_erased(ledger: Ledger) -> Iterator[_Removal]:
                 order["author"]["key"]: order for order in sorted(gone["words"], key=lambda row: row["seq"])
             }
             orders = [order for order in latest_orders.values() if order["ground"]]
+            # An erased text stays erased even if its orders have ceased to count.
+            shown_orders = [order for order in orders if order["counts"]] or orders
             by: list[Remover] = [
                 {
                     "author": order["author"],
@@ -75,8 +77,7 @@ def _list_erased(ledger: Ledger) -> Iterator[_Removal]:
                     "ground": order["ground"],
                     "reason": order["reason"],
                 }
-                # An erased text stays erased even if its orders have ceased to count.
-                for order in [order for order in orders if order["counts"]] or orders
+                for order in shown_orders
             ]
             yield _Removal(entry, gone["state"], sorted(by, key=lambda remover: remover["time_ms"] or 0))
 
@@ -101,11 +102,11 @@ def _find_withdrawals(document: Document, withdrawn: Operation, steps: Iterable[
     agencies = list_withdrawing_agencies(withdrawn.step, withdrawn.agency, document.agency)
     standing_ids = document.slots.get(WITHDRAWN + withdrawn.id.hex(), {})
     removals = [(slot, None) for slot, _value in changes(withdrawn)]
-    return [
-        step
-        for step in steps
-        if step.agency in agencies and (step.id in standing_ids or (removals and [*changes(step)] == removals))
-    ]
+
+    def takes_back(step: Operation) -> bool:
+        return step.id in standing_ids or (bool(removals) and [*changes(step)] == removals)
+
+    return [step for step in steps if step.agency in agencies and takes_back(step)]
 
 
 def _describe_removers(ledger: Ledger, steps: Iterable[Operation]) -> list[Remover]:

@@ -78,20 +78,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     for fit in fits[:room]:
         hits.append(fit.hit)
         partial_fits[fit.hit.id] = fit
-    brief_rows = BriefMatches(sources, request.brief_fields) if request.brief_fields else None
-    rows: list[SearchMatch] = []
-    unreadable = 0
-    for hit, preloaded in preloader.with_records(hits):
-        try:
-            row = brief_rows.row_of(hit, *preloaded) if brief_rows and preloaded else None
-            row = row or _match_row(sources, current_states, hit, preloaded, with_links=request.links)
-        except DamagedError:
-            unreadable += 1
-            continue
-        if row is None:
-            continue
-        _add_how_it_matches(row, hit, partial_fits.get(hit.id), None if brief_rows else query.person)
-        rows.append(row)
+    rows, unreadable = _build_match_rows(
+        sources, request, query, current_states, preloader.with_records(hits), partial_fits
+    )
     answer: FindAnswer = {
         "format": 1,
         "hits": rows,
@@ -111,6 +100,32 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     if fits and len(fits) > room:
         answer["more_partial"] = True
     return answer
+
+
+def _build_match_rows(
+    sources: Sources,
+    request: FindRequest,
+    query: Query,
+    current_states: CurrentStates,
+    hits: Iterable[tuple[Hit, _Preloaded | None]],
+    partial_fits: dict[EntryId, PartialMatch],
+) -> tuple[list[SearchMatch], int]:
+    """Return the rows for these hits, and how many hits have none because their entries are damaged."""
+    brief_rows = BriefMatches(sources, request.brief_fields) if request.brief_fields else None
+    rows: list[SearchMatch] = []
+    unreadable = 0
+    for hit, preloaded in hits:
+        try:
+            row = brief_rows.row_of(hit, *preloaded) if brief_rows and preloaded else None
+            row = row or _match_row(sources, current_states, hit, preloaded, with_links=request.links)
+        except DamagedError:
+            unreadable += 1
+            continue
+        if row is None:
+            continue
+        _add_how_it_matches(row, hit, partial_fits.get(hit.id), None if brief_rows else query.person)
+        rows.append(row)
+    return rows, unreadable
 
 
 def _add_how_it_matches(row: SearchMatch, hit: Hit, fit: PartialMatch | None, person: PersonDescription | None) -> None:
@@ -188,9 +203,10 @@ def _newly_ended_alerts(
     hits = (
         sources.searched.find(replace(query, types=("alert",), before=None), SEQ_MAX, authors, -1) if ending_ids else []
     )
+    unlisted_ids = [hit.id for hit in hits if hit.id not in listed_ids]
     ended_ids = {
         alert.record
-        for alert in sources.boards.documents([hit.id for hit in hits if hit.id not in listed_ids])
+        for alert in sources.boards.documents(unlisted_ids)
         for row in later_alerts_of(sources.ledger, sources.index, alert.record, alert.agency)
         if bytes.fromhex(row["id"]) in ending_ids
     }

@@ -38,14 +38,16 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
         selected = _select(sources, sources.searched, request, query)
     marks = record_marks(ledger, index, selected.ids) if query.marked and index.marked() else {}
     marked_count = _count_searchable_marked(sources, request, query)
+    alike_ids: list[bytes] = [record for record in selected.ids if record in selected.alike]
+    left_out_count, searched_count = (0, marked_count) if query.marked else (marked_count, 0)
     return {
         "plain_ids": [*selected.ids],
         "sealed_ids": [],
-        "alike_ids": [record for record in selected.ids if record in selected.alike],
+        "alike_ids": alike_ids,
         "rows": [{"id": record.hex(), "marked": mark} for record, mark in marks.items() if mark],
         "closed": selected.closed,
-        "marked_left_out": 0 if query.marked else marked_count,
-        "searched": marked_count if query.marked else 0,
+        "marked_left_out": left_out_count,
+        "searched": searched_count,
     }
 
 

@@ -36,19 +36,17 @@ _creation_lock: Final = Lock()
 
 def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[ImportedRecordRow]:
     """Return the status of these records, and of those that have these import ids."""
-    rows_by_id = {
-        import_id: [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
-        for import_id, rows in sources.index.imported_as(request.ids, with_retracted=True).items()
-    }
-    records_by_id = {
-        import_id: [row for row in rows if request.why or not row.marked] for import_id, rows in rows_by_id.items()
-    }
-    if marked := [row.record for rows in records_by_id.values() for row in rows if row.marked]:
+    rows_by_id = {}
+    for import_id, rows in sources.index.imported_as(request.ids, with_retracted=True).items():
+        agency_rows = [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
+        rows_by_id[import_id] = [row for row in agency_rows if request.why or not row.marked]
+    readable_rows = [row for rows in rows_by_id.values() for row in rows]
+    if marked := [row.record for row in readable_rows if row.marked]:
         raw_request = request.as_map()
         sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
-    described = _describe(sources, [*request.records, *(row.record for rows in records_by_id.values() for row in rows)])
+    described = _describe(sources, [*request.records, *(row.record for row in readable_rows)])
     answer = [described[record] for record in request.records if record in described]
-    for import_id, rows in records_by_id.items():
+    for import_id, rows in rows_by_id.items():
         answer += [{**described[row.record], "import_id": import_id} for row in rows if row.record in described]
     return answer
 

@@ -100,10 +100,12 @@ class SourceRecords:
         ]
         agency_of = self._opened.ledger.authority.first_root  # another agency's steps only propose a change
         agency = agency_of(thread[0].entry.key)
+        agency_threads = (
+            entries for entries in (thread, *related) if entries and agency_of(entries[0].entry.key) == agency
+        )
         own_versions, *related_versions = (
             _list_versions([arrived for arrived in entries if agency_of(arrived.entry.key) == agency])
-            for entries in (thread, *related)
-            if entries and agency_of(entries[0].entry.key) == agency
+            for entries in agency_threads
         )
         history = read_history(answer["type"], own_versions)
         if restored_ms := _find_restoration_ms(related_versions):

@@ -56,7 +56,8 @@ def hits_view(
     desk, "waiting" lists what needs a second person's agreement. The words of marked records are masked, and are not
     searched, unless the caller asks to `reveal` them and logs that reading.
     """
-    papers, ids = clerk.papers, [*map(EntryId, ids_in(request, "ids"))] if "ids" in request else None
+    papers = clerk.papers
+    ids = [*map(EntryId, ids_in(request, "ids"))] if "ids" in request else None
     view = _TargetView(papers, key, records, author_of, now_ms, reveal=reveal)
     at_desk, left_out = key in papers.desk.members, 0
     if ids is not None and not request.get("news"):
@@ -68,21 +69,23 @@ def hits_view(
     targets = [standing for standing in targets if view.is_readable(standing.target)]
     if request.get("news"):
         awaited = set(ids or ())
-        targets = [
-            standing for standing in targets if standing.askers or standing.calls or standing.target.id in awaited
-        ]
-    if isinstance(words := request.get("words"), str) and words:
+        targets = [standing for standing in targets if _is_news(standing, awaited)]
+    words = request.get("words")
+    if isinstance(words, str) and words:
         check_query(words)
         targets, left_out = view.filter_by_words(targets, words)
     targets.sort(key=_last_activity_ms)
     limit = request.get("limit")
     latest = targets[max(0, len(targets) - limit) :] if type(limit) is int else targets
+    overflow_count = sum(
+        more for readers, (_, more) in papers.overflow.items() if not view.grantees.isdisjoint(readers)
+    )
     answer: HitsAnswer = {
         "rows": [view.target_row(standing) for standing in latest],
         "total": len(targets),
         "at_desk": at_desk,
         "now_ms": now_ms,
-        "more": sum(more for readers, (_, more) in papers.overflow.items() if not view.grantees.isdisjoint(readers)),
+        "more": overflow_count,
         "waiting": _approval_rows(clerk, view, now_ms) if at_desk else [],
         "no_desk": sorted(papers.who.authority.council.members.keys() - papers.desks.keys()),
         "marked_left_out": left_out,
@@ -90,6 +93,11 @@ def hits_view(
     if request.get("review"):
         answer["misread"], answer["outdated"] = view.list_misread(), view.list_outdated()
     return cast("dict[str, Value]", answer)
+
+
+def _is_news(standing: TargetStatus, awaited: set[EntryId]) -> bool:
+    """Return whether a target has a hit in either direction, or the caller waits for its answers."""
+    return bool(standing.askers or standing.calls) or standing.target.id in awaited
 
 
 class _TargetView:
@@ -176,13 +184,16 @@ class _TargetView:
         rows: list[MisreadRow] = []
         for target in self._standing:
             misread = [] if target.body.record else self.records.misread(target)  # a record's are replaced
+            if not misread:
+                continue
+            neighbours = [
+                other for other in self._standing if other.readers == target.readers and not other.body.record
+            ]
             watched_texts = {
                 selector.text
-                for other in (self._standing if misread else ())
+                for other in neighbours
                 for selector in other.body.selectors
-                if other.readers == target.readers
-                and not other.body.record
-                and selector not in self.records.misread(other)
+                if selector not in self.records.misread(other)
             }
             if texts := [selector.text for selector in misread if selector.text not in watched_texts]:
                 rows.append({"id": target.id.hex(), "selectors": texts})
@@ -229,21 +240,20 @@ def _target_row(
     papers: HitMessages, standing: TargetStatus, author: Author, texts: Sequence[str], mark: str
 ) -> HitTargetRow:
     target, body = standing.target, standing.target.body
-    answers: list[HitAgencyRow] = [
-        {
-            "agency": agency,
-            "own": agency == papers.agency,
-            "progress": PROGRESS[progress],
-            "phone": papers.desks[agency].body.phone,
-            "nodes": [key.hex() for key in sorted(papers.desks[agency].nodes)],
-            "calls": [
-                {"selectors": [*call.selectors], "words": to_words(call.words)}
-                for call in standing.calls
-                if call.agency == agency
-            ],
-        }
-        for agency, progress in standing.progress.items()
-    ]
+    answers: list[HitAgencyRow] = []
+    for agency, progress in standing.progress.items():
+        desk = papers.desks[agency]
+        calls = [call for call in standing.calls if call.agency == agency]
+        answers.append(
+            {
+                "agency": agency,
+                "own": agency == papers.agency,
+                "progress": PROGRESS[progress],
+                "phone": desk.body.phone,
+                "nodes": [key.hex() for key in sorted(desk.nodes)],
+                "calls": [{"selectors": [*call.selectors], "words": to_words(call.words)} for call in calls],
+            }
+        )
     askers: list[HitAskerRow] = [
         {
             "name": asker.caller.name,
@@ -277,6 +287,11 @@ def _target_row(
 
 def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[HitApprovalRow]:
     """Return what waits for a second person: each silent target, and what exceeds the quota of an officer or agency."""
+    return [*_own_approval_rows(clerk, view, now_ms), *_foreign_approval_rows(clerk, now_ms)]
+
+
+def _own_approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[HitApprovalRow]:
+    """Return a row for each silent target that waits, and one for the other waiting targets of each officer."""
     papers, rows = clerk.papers, list[HitApprovalRow]()
     groups: dict[tuple[str, bytes], list[OwnTarget]] = defaultdict(list)
     for target in clerk.partition_targets(now_ms)[1]:
@@ -284,6 +299,9 @@ def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[Hi
     for (name, silent), targets in groups.items():
         examples = targets[: list_limits.HIT_EXAMPLES]
         texts = [text for target in examples for text in view.texts(target)]
+        marked_records = [(example.body.record or b"").hex() for example in examples if view.records.mark(example)]
+        reasons = list(dict.fromkeys(target.body.why for target in targets if target.body.why))
+        selector_count = sum(len(target.body.selectors) for target in targets)
         rows.append(
             {
                 "agency": papers.agency,
@@ -291,18 +309,18 @@ def _approval_rows(clerk: DeskWorker, view: _TargetView, now_ms: int) -> list[Hi
                 "own": name == papers.name_of(view.key),
                 "silent": bool(silent),
                 "ids": [target.id for target in targets],
-                "count": sum(len(target.body.selectors) for target in targets),
+                "count": selector_count,
                 "selectors": texts[: None if silent else list_limits.HIT_EXAMPLES],
-                "marked_records": [
-                    (example.body.record or b"").hex() for example in examples if view.records.mark(example)
-                ],
-                "why": "; ".join(
-                    list(dict.fromkeys(target.body.why for target in targets if target.body.why))[
-                        : list_limits.HIT_EXAMPLES
-                    ]
-                ),
+                "marked_records": marked_records,
+                "why": "; ".join(reasons[: list_limits.HIT_EXAMPLES]),
             }
         )
+    return rows
+
+
+def _foreign_approval_rows(clerk: DeskWorker, now_ms: int) -> list[HitApprovalRow]:
+    """Return a row for each agency whose questions wait because they exceed its quota."""
+    papers, rows = clerk.papers, list[HitApprovalRow]()
     open_questions = [question for question in clerk.answerer.waiting() if now_ms < question.body.until_ms]
     for agency in sorted({question.agency for question in open_questions}):
         unapproved = [

@@ -71,10 +71,8 @@ class JointSeizures:
         """Return the argument "elsewhere" for all indexes. `selects` says that the question sums up seizures."""
         events = find_components(self.counted_as.items()) if selects else []
         matching = {record for record, row in self._rows.items() if row.get("speaks", True)}
-        return {
-            "counted_as": [[*pair] for pair in self.counted_as.items()],
-            "selected": [record for event in events if event & matching for record in sorted(event - matching)],
-        }
+        selected = [record for event in events if event & matching for record in sorted(event - matching)]
+        return {"counted_as": [[*pair] for pair in self.counted_as.items()], "selected": selected}
 
     def answer_same(self, request: SameRequest) -> SameAnswer:
         """Return the rows that an index above needs: those connected with its own reports, or with `records`."""
@@ -93,11 +91,10 @@ class JointSeizures:
         """Add to this index's statistics what only a comparison with the reports below can tell."""
         denied = self._find_denied()
         possible = group_reports(self._links(SAME_EVENT), self._reports()).possible
+        across = (pair for pair in possible if self._is_across(pair))
+        undecided = (pair for pair in across if pair not in denied and not self._is_one_seizure(pair))
         own["possibly"] += self._shorten(
-            pair
-            for pair in possible
-            if self._is_across(pair) and pair not in denied and not self._is_one_seizure(pair)
-            if all(self._rows[record].get("matches", True) for record in pair)
+            pair for pair in undecided if all(self._rows[record].get("matches", True) for record in pair)
         )
         if "alike" not in own:
             return
@@ -115,16 +112,16 @@ class JointSeizures:
     def list_questions(self, agency: str, *, with_alike: bool) -> list[list[SeizureBrief]]:
         """Return what `seizures.questions` would, for the pairs with one report in this index and one below."""
         denials = self._links(OTHER_EVENT)
-        pairs = [
-            pair
-            for pair, linked_by in sorted(self._links(SAME_EVENT).items())
-            if self._is_across(pair) and agency not in linked_by and agency not in denials.get(pair, ())
-        ]
+        pairs = []
+        for pair, linked_by in sorted(self._links(SAME_EVENT).items()):
+            has_answered = agency in linked_by or agency in denials.get(pair, ())
+            if self._is_across(pair) and not has_answered:
+                pairs.append(pair)
         pairs += self._find_alike() if with_alike else []
         request = SeizureBriefsRequest(records=sorted({record for pair in pairs for record in pair}), **self._purpose)
         answers = seizures.briefs(self._sources, request), self._below(request.as_map()) if pairs else None
-        found = [brief for answer in answers for brief in cast("list[SeizureBrief | None]", answer or ()) if brief]
-        briefs = {bytes.fromhex(brief["id"]): brief for brief in found}
+        found = [brief for answer in answers for brief in cast("list[SeizureBrief | None]", answer or ())]
+        briefs = {bytes.fromhex(brief["id"]): brief for brief in found if brief}
         sides = ([briefs[record] for record in pair] for pair in pairs if briefs.keys() >= {*pair})
         ordered = (sorted(pair, key=lambda brief: brief["author"]["agency"] != agency) for pair in sides)
         return [pair for pair in ordered if pair[0]["author"]["agency"] == agency]
@@ -156,11 +153,11 @@ class JointSeizures:
 
     def _find_denied(self) -> set[_Pair]:
         """Return the pairs that the agency of either report says are two different seizures."""
-        return {
-            pair
-            for pair, agencies in self._links(OTHER_EVENT).items()
-            if any(self._rows[record]["agency"] in agencies for record in pair if record in self._rows)
-        }
+        denied = set()
+        for pair, agencies in self._links(OTHER_EVENT).items():
+            if any(self._rows[record]["agency"] in agencies for record in pair if record in self._rows):
+                denied.add(pair)
+        return denied
 
     def _is_across(self, pair: _Pair) -> bool:
         return len(self._own_ids.intersection(pair)) == 1

@@ -46,11 +46,13 @@ class LoneSteps:
             return []
         request = FindRequest.parse({**question, "limit": 1})
         query = parse_search(self.sources, request)[0]
-        after = question.get("steps_after")
+        matching = self._find_matching(query, -1 if request.after is None else request.after)
+        steps_after = question.get("steps_after")
+        last_seen = steps_after if isinstance(steps_after, int) else -1
         return [
             [self.records.record_of(step), step, arrival, int(kind), query.exact]
-            for step, kind in self._find_matching(query, -1 if request.after is None else request.after).items()
-            if (arrival := self.records.items[step].arrival) > (after if isinstance(after, int) else -1)
+            for step, kind in matching.items()
+            if (arrival := self.records.items[step].arrival) > last_seen
         ]
 
     def _find_matching(self, query: Query, after: int) -> dict[EntryId, MatchKind]:

@@ -189,9 +189,11 @@ def _replaced_alert_ids(arrived: Arrived) -> list[str]:
     except FormatError:
         return []
     links = record.fields.get("links") if record is not None and record.type == "alert" else None
+    if not isinstance(links, list):
+        return []
     return [
         str(link.get("to"))
-        for link in (links if isinstance(links, list) else ())
+        for link in links
         if isinstance(link, dict) and link.get("relation") in ("updates", "cancels")
     ]
 

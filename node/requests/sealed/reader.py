@@ -234,7 +234,8 @@ class SealedReader:
         if catalogue is not None and index is not None and ledger.postings is postings and ledger.cuts == cuts:
             return catalogue, index
         forks = first_forks(ledger)
-        if (trust := (ledger.acts, ledger.postings.fingerprint, forks, ledger.cuts)) != self._trust:
+        trust = (ledger.acts, ledger.postings.fingerprint, forks, ledger.cuts)
+        if trust != self._trust:
             self._trust, self._basis_token = trust, system_entropy(16)
         members = people(ledger.authority, ledger.acts, forks)
         if (
@@ -438,7 +439,8 @@ class SealedReader:
         if self._index is None or self._count_unopened():
             return None
         steps = (arrived.entry for arrived in self._index.records.items.values() if arrived.entry.kind == "step")
-        return [[file, step.id] for step in steps if len(file := file_of(step.body or b"") or b"") == 32]
+        files = ((file_of(step.body or b""), step.id) for step in steps)
+        return [[list_hash, step_id] for list_hash, step_id in files if list_hash and len(list_hash) == 32]
 
     def files_gone(self, texts: Iterable[ErasedText]) -> list[bytes] | None:
         """Return the chunk list hashes of the files that only these erased texts attached; None if not known yet."""

@@ -44,12 +44,8 @@ def agreement(answer: StatusAnswer) -> _Lines:
     """Yield a line that says how many other nodes agree with this one."""
     others = _other_nodes(answer)
     disagreeing_keys = {node["key"] for node in answer.get("disagreements") or ()}
-    agreeing = [
-        node
-        for node in others
-        if node["checkpoint"] is not None and node["key"] not in disagreeing_keys
-        if not any(_node_warnings(answer, node)) and not _is_late(node)
-    ]
+    unopposed = [node for node in others if node["checkpoint"] is not None and node["key"] not in disagreeing_keys]
+    agreeing = [node for node in unopposed if not any(_node_warnings(answer, node)) and not _is_late(node)]
     last_ms = max((checkpoint["time_ms"] for checkpoint in _last_checkpoints(answer)), default=None)
     text = _("{count} of {all} other nodes agree; latest checkpoint: {time}")
     yield _("checkpoints"), Notice(text.format(count=len(agreeing), all=len(others), time=when(last_ms)))
@@ -115,11 +111,11 @@ def is_alarmed(answer: StatusAnswer) -> bool:
     if status is None:
         return False
     last_ids = {checkpoint["id"] for checkpoint in last_checkpoints}
-    return (
-        any(alarm["checkpoint"] in last_ids for alarm in status["alarms"])
-        or any(checkpoint["verdict"] == "differs" for checkpoint in last_checkpoints)
-        or any(node.get("otherwise") for node in status["nodes"])
-    )
+    if any(alarm["checkpoint"] in last_ids for alarm in status["alarms"]):
+        return True
+    if any(checkpoint["verdict"] == "differs" for checkpoint in last_checkpoints):
+        return True
+    return any(node.get("otherwise") for node in status["nodes"])
 
 
 def _all_nodes(answer: StatusAnswer) -> list[NodeCheckpoints]:

@@ -57,6 +57,10 @@ def ledger_status(
     record_counts = dict(counts or (sources.index.counts() if indexed else {}))
     index_facts = index_facts or (read_index_facts(sources) if indexed else IndexFacts())
     malformed = record_counts.pop("", 0)
+    programs = Counter(version.program for version in sources.programs().values())
+    held_logs = held_log_rows(ledger)
+    crowded_agencies = {log["agency"] for log in held_logs}
+    unknown_act_ids = [act_id.hex() for act_id in ledger.authority.unknown]
     return {
         "network": ledger.charter.network,
         "network_id": ledger.network_id.hex(),
@@ -70,20 +74,20 @@ def ledger_status(
         "types": record_counts,
         "malformed": malformed,
         "store_bytes": ledger.storage.size_bytes(),
-        "programs": dict(sorted(Counter(version.program for version in sources.programs().values()).items())),
+        "programs": dict(sorted(programs.items())),
         "teams": teams_view(ledger)["teams"],
         "checkpoints": index_facts.checkpoints,
         "conflicts": index_facts.conflicts,
         "review_due": index_facts.review_due,
         "forks": len(ledger.forks()),
         "open_forks": _open_forks(sources),
-        "acts_unknown": [act_id.hex() for act_id in ledger.authority.unknown],
+        "acts_unknown": unknown_act_ids,
         "acts_not_for_all": [act.id.hex() for act in not_for_all(ledger)],
         "capped_logs": _capped_log_rows(sources),
         "long_logs": _long_logs(sources),
         "void_records": index_facts.void_records,
-        "held_back": (held_logs := held_log_rows(ledger)),
-        "crowded": sorted({log["agency"] for log in held_logs}),
+        "held_back": held_logs,
+        "crowded": sorted(crowded_agencies),
     }
 
 

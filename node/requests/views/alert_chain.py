@@ -113,11 +113,11 @@ def chain_members(ledger: Ledger, index: Index, alert: Document) -> list[ChainMe
     standing = [member for member in chain if member.retracted is None and relation_of(member) == "updates"]
     predecessors = {member.record: list_predecessors(ledger, index, member) for member in chain}
     replaced_ids = {earlier for update in standing for earlier in predecessors[update.record]}
+    latest_updates = [update for update in standing if update.record not in replaced_ids]
     final_ids = {
         update.record
-        for update in standing
-        if update.record not in replaced_ids
-        and any(earlier not in predecessors for earlier, _end in list_earlier_cancellations(ledger, index, update))
+        for update in latest_updates
+        if any(earlier not in predecessors for earlier, _end in list_earlier_cancellations(ledger, index, update))
     }
     return [
         {

@@ -12,7 +12,7 @@ from ledger.records.causes import cause_of_end
 from ledger.records.view import describe_author
 from ledger.search.index import Index
 from ledger.search.marked_records import has_late_marks
-from ledger.search.open_work import NewRecord, NewsKind
+from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
 from node.api.calls.rows import Author
 from node.requests.views.boards import clamp_rows
@@ -41,9 +41,7 @@ def select_news(
     reader = request.by or b""
     places = list_limits.NEWS_ROWS if request.limit is None else clamp_rows(request.limit)
     latest = _load_latest(partial(index.new_records, start, reader, unit, now_ms), places)
-    steps = index.new_steps(start, reader)
-    persons = {author for author in {step.author for step in steps} if is_other_person(author)}
-    steps = sorted(step for step in steps if step.author in persons)
+    steps = _select_steps_of_others(index.new_steps(start, reader), is_other_person)
     arrivals = {record.id: record.arrival for record in latest} | {step.record: step.record_arrival for step in steps}
     last_arrivals = arrivals | {step.record: step.arrival for step in steps}
     remarked_ids = {step.record for step in steps if step.type != "retract"}
@@ -51,9 +49,7 @@ def select_news(
     listed = index.new_to_read(start, reader, {*request.also})
     if request.author is None:
         listed |= index.concerning(start, reader, unit, now_ms)
-    # Only its text tells whether an acknowledgement is news. With `author`, the caller picks among the older records.
-    older_steps = (step for step in steps if step.record_arrival <= start)
-    must_list = {*listed, *request.also, *(step.record for step in older_steps if step.type == "ack" or request.author)}
+    must_list = {*listed, *request.also, *_list_older_records_to_read(steps, start, request)}
     quota, kinds = _Quota(places), {record.id: record.kind for record in latest}
     for record in sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True):
         kind = kinds.get(record)
@@ -64,13 +60,30 @@ def select_news(
 
     stepped = {step.record_arrival: step.record in remarked_ids for step in steps}
     counts = index.count_news(start, reader, unit, now_ms, stepped=stepped, listed=listed.values())
+    owed_ids = {record for record in listed if record in kinds and kinds[record].is_owed}
+    return BriefNews(listed, owed_ids, _build_groups(ledger, index, counts, request))
+
+
+def _select_steps_of_others(steps: list[NewStep], is_other_person: Callable[[PublicKey], bool]) -> list[NewStep]:
+    """Return the steps that other people wrote, in the order of arrival. Each author is looked up once."""
+    persons = {author for author in {step.author for step in steps} if is_other_person(author)}
+    return sorted(step for step in steps if step.author in persons)
+
+
+def _list_older_records_to_read(steps: list[NewStep], start: int, request: NewsRequest) -> list[EntryId]:
+    """Return the records from before `start` whose new steps cannot be counted without reading them."""
+    # Only its text tells whether an acknowledgement is news. With `author`, the caller picks among the older records.
+    steps_on_older = (step for step in steps if step.record_arrival <= start)
+    return [step.record for step in steps_on_older if step.type == "ack" or request.author]
+
+
+def _build_groups(ledger: Ledger, index: Index, counts: Counter[NewsKind], request: NewsRequest) -> list[NewsGroup]:
+    """Return a group for each kind that was counted; only those of one author, if the request names one."""
     if has_late_marks(ledger, index):
         counts = Counter(_without_content(kind) for kind in counts.elements())
-    return BriefNews(
-        listed,
-        {record for record in listed if record in kinds and kinds[record].is_owed},
-        [_build_group(ledger, kind, count) for kind, count in counts.items() if request.author in (None, kind.author)],
-    )
+    return [
+        _build_group(ledger, kind, count) for kind, count in counts.items() if request.author in (None, kind.author)
+    ]
 
 
 def _load_latest(load: Callable[[int], list[NewRecord]], places: int) -> list[NewRecord]:

@@ -35,11 +35,12 @@ def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:
     for exhibit in stored.entries_of(_list_tagged_texts(stored, index)):
         if holding := reader.find(exhibit):
             holdings[exhibit.id] = holding
-    return [
-        _make_row(stored, exhibit, gone["state"], holdings[exhibit.id])
-        for exhibit in sorted(stored.entries_of(holdings), key=lambda exhibit: (exhibit.time_ms, exhibit.id))
-        if holdings[exhibit.id].custodies and (gone := gone_view(stored, exhibit))
-    ]
+    rows = []
+    for exhibit in sorted(stored.entries_of(holdings), key=lambda exhibit: (exhibit.time_ms, exhibit.id)):
+        gone = gone_view(stored, exhibit) if holdings[exhibit.id].custodies else None
+        if gone:
+            rows.append(_make_row(stored, exhibit, gone["state"], holdings[exhibit.id]))
+    return rows
 
 
 def _list_tagged_texts(stored: Ledger, index: "Index") -> set[EntryId]:
@@ -59,8 +60,8 @@ def _read_remaining_steps(
 
     Other agencies' sealed steps outlast an order. They serve if it has no tags, or if this reader lacks its secret.
     """
-    entries = (arrived.entry for arrived in ledger.found())
-    takes = [entry for entry in entries if entry.kind == "step" and may_have_word(entry.body or b"", "take")]
+    step_entries = (arrived.entry for arrived in ledger.found() if arrived.entry.kind == "step")
+    takes = [entry for entry in step_entries if may_have_word(entry.body or b"", "take")]
     for record in dict.fromkeys(ref for take in takes for ref in take.refs):
         if ledger.opened(record) is None:
             steps = sorted(step_operations(ledger, index.steps_of(record)), key=lambda step: (step.time_ms, step.seq))

@@ -184,13 +184,15 @@ def void_view(ledger: Ledger, name: str, key: bytes | None) -> VoidAnswer:
     agencies = agencies_of(ledger.authority, log.key, ledger.acts) if log is not None else frozenset()
     with ledger.storage.read() as view:
         texts = list(void_texts(view, log)) if log is not None else []
+    counts_by_kind = Counter(kind for _, kind, _ in texts)
+    may_order = key is not None and may_erase(ledger.authority, PublicKey(key), agencies)
     return {
         "author": author_row(ledger.authority, log.key) if log is not None else None,
-        "kinds": dict(sorted(Counter(kind for _, kind, _ in texts).items())),
+        "kinds": dict(sorted(counts_by_kind.items())),
         "ids": [entry_id for entry_id, _, _ in texts],
         "closed": sum(is_closed for _, _, is_closed in texts),
         "agencies": sorted(agencies),
-        "may": key is not None and may_erase(ledger.authority, PublicKey(key), agencies),
+        "may": may_order,
     }
 
 
@@ -215,6 +217,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
     for key, seq, order_id in text.orders:
         entry, log = ledger.entry(order_id), ledger.log(key)
         erasure = read_erasure(entry)
+        counts = may_erase(ledger.authority, key, text.agencies) and log is not None and seq < log.size
         rows.append(
             {
                 "id": order_id.hex(),
@@ -223,7 +226,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
                 "time_ms": entry.time_ms if entry is not None else 0,
                 "ground": erasure.ground if erasure is not None else None,
                 "reason": erasure.reason if erasure is not None else "",
-                "counts": may_erase(ledger.authority, key, text.agencies) and log is not None and seq < log.size,
+                "counts": counts,
             }
         )
     return rows

@@ -16,13 +16,12 @@ _KEY_DIGITS_MIN: Final = 6  # fewer may begin a key by chance
 def standings_named(authority: Authority, name: str) -> list[Standing]:
     """Return the standings that `name` matches: as the key's first digits, part of a name, an agency or a unit."""
     folded = name.casefold()
-    return [
-        standing
-        for key, standing in sorted(authority.standings.items())
-        if key.hex().startswith(folded)
-        or folded in standing.name.casefold()
-        or folded in (standing.agency, standing.unit)
-    ]
+    matching = []
+    for key, standing in sorted(authority.standings.items()):
+        matches_owner = folded in standing.name.casefold() or folded in (standing.agency, standing.unit)
+        if matches_owner or key.hex().startswith(folded):
+            matching.append(standing)
+    return matching
 
 
 def one_standing(authority: Authority, name: str, *, prefer_open: bool = False, is_whole: bool = False) -> Standing:
