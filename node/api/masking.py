@@ -2,7 +2,7 @@
 
 In a row of an answer, "marked" is the record's handling mark, or "" if it has none. A masked row also has "masked":
 true. Which rows an answer has must not depend on hidden content, so searches and statistics leave marked records out
-and say how many there are (`node/requests/audit_log/marked_search.py`). `table.py` says where each answer has its rows.
+and say how many there are (`node/requests/readings/marked_search.py`). `table.py` says where each answer has its rows.
 """
 
 from collections.abc import Iterable, Mapping

@@ -19,7 +19,7 @@ from node.app.reading.store import open_reader
 from node.app.records.erase import _group_into_orders
 from node.app.sealing.share import share_records
 from node.client.sealed_access import fetch
-from node.requests.audit_log.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import JournalLine, ReadingJournal
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from protocol.body import Consultation, encode_step, parse_step

@@ -30,7 +30,7 @@ from node.client.sealed_access import fetch_keys
 from node.home import Home
 from node.home.addresses import dialable
 from node.home.layout import is_alive, refuse_copy
-from node.requests.audit_log.journal import ReadingJournal
+from node.requests.readings.journal import ReadingJournal
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import current_prompter

@@ -19,8 +19,8 @@ from node.api.calls.readings import (
     SignedAnswer,
     SignedRequest,
 )
-from node.requests.audit_log.journal import SEARCH, JournalLine
 from node.requests.handlers.record import entry_at, record_of_row
+from node.requests.readings.journal import SEARCH, JournalLine
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.periods import period_ms
 from node.requests.views.rows import entry_row, reader_row, writer_row

@@ -23,8 +23,8 @@ from node.api.calls.seizures import (
     SeizureQuestionsAnswer,
     SeizureQuestionsRequest,
 )
-from node.requests.audit_log.marked_search import list_seized_items
 from node.requests.handlers.search import agency_of
+from node.requests.readings.marked_search import list_seized_items
 from node.requests.views.rows import writer_row
 from node.requests.views.same_event import list_same_seizures
 from node.requests.views.sources import Sources

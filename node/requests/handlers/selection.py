@@ -6,8 +6,8 @@ from ledger.entries.in_memory import InMemory
 from ledger.search.marked_records import record_marks
 from ledger.search.query import Query, parse_query, wanted_authors
 from node.api.calls.selection import SelectAnswer, SelectRequest
-from node.requests.audit_log.marked_search import Authors, Searched
 from node.requests.elsewhere import Elsewhere
+from node.requests.readings.marked_search import Authors, Searched
 from node.requests.views.sources import Sources
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX

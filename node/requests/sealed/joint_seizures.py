@@ -28,8 +28,8 @@ from node.api.calls.seizures import (
 )
 from node.api.request import Purpose
 from node.api.table import Joins, spec_of
-from node.requests.audit_log.marked_search import compare_amounts
 from node.requests.handlers import seizures
+from node.requests.readings.marked_search import compare_amounts
 from node.requests.views.same_event import InPlain, read_same
 from node.requests.views.sources import Sources
 from protocol.codec import Value

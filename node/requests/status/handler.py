@@ -16,7 +16,7 @@ from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.scrub import why_stopped_node_is_unwiped
 from node.home.write_check import why_unwritable
-from node.requests.audit_log.journal import ReadingJournal
+from node.requests.readings.journal import ReadingJournal
 from node.requests.status.void_records import find_void_records
 from node.requests.views.clocks import clock_view
 from node.requests.views.rows import author_row, held_log_rows

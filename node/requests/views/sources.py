@@ -9,8 +9,8 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
-from node.requests.audit_log.disclosure import Disclosure, Readings
-from node.requests.audit_log.marked_search import Searched
+from node.requests.readings.disclosure import Disclosure, Readings
+from node.requests.readings.marked_search import Searched
 from node.requests.views.boards import Boards
 from node.requests.views.reviews import Reviews
 from node.system.clock import wall_ms

@@ -15,12 +15,12 @@ from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger, create
 from ledger.records.handling import handling_level
 from node.api.masking import content_rows, hide, record_id_of
-from node.requests.audit_log import journal as consulted
-from node.requests.audit_log import journal_file
-from node.requests.audit_log.journal import JournalLine, ReadingJournal
-from node.requests.audit_log.journal_copy import copied, copy
-from node.requests.audit_log.journal_file import JournalFile, Tally
-from node.requests.audit_log.journal_lines import decode_line, encode_line, note_fields
+from node.requests.readings import journal as consulted
+from node.requests.readings import journal_file
+from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal_copy import copied, copy
+from node.requests.readings.journal_file import JournalFile, Tally
+from node.requests.readings.journal_lines import decode_line, encode_line, note_fields
 from protocol.acts import Certify, encode_act
 from protocol.body import Consultation, encode_consultation, parse_consultation
 from protocol.codec import Value

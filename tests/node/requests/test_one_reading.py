@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from node.client import open_node
-from node.requests.audit_log import journal
+from node.requests.readings import journal
 from tests.support.cluster import until
 from tests.support.office import SECRET, SEIZURE, Office
 from tests.support.page_world import serving_home

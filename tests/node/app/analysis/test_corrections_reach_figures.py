@@ -8,7 +8,7 @@ from node.app.forms import normalize, value_readers
 from node.app.reading.store import open_reader
 from node.client import find, open_node
 from node.home import Home
-from node.requests.audit_log.journal import ReadingJournal
+from node.requests.readings.journal import ReadingJournal
 from tests.support.sealed_town import Town, answering, town
 
 __all__ = ["town"]

@@ -9,7 +9,7 @@ from keys.files import sync_folder
 from ledger.entries.ledger import Ledger
 from node.home import Home
 from node.home.derived import reading_log_path
-from node.requests.audit_log.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import JournalLine, ReadingJournal
 
 
 class AuditorLog(ReadingJournal):

@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from node.requests.audit_log.journal_file import JournalFile, LinePosition
-from node.requests.audit_log.journal_lines import JournalLine, SealedLine, decode_line, parse_line
+from node.requests.readings.journal_file import JournalFile, LinePosition
+from node.requests.readings.journal_lines import JournalLine, SealedLine, decode_line, parse_line
 
 _REPLACES_SOME: Final = re.compile(rb'"replaces": \[\d')  # saves decoding nearly every line
 

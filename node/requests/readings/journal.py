@@ -37,8 +37,8 @@ from keys.files import delete_durably, written_file
 from keys.sealing import seal_text
 from keys.signing import PublicKey, Signature
 from node.api.signed_reading import to_be_signed
-from node.requests.audit_log.journal_copy import copy
-from node.requests.audit_log.journal_file import (
+from node.requests.readings.journal_copy import copy
+from node.requests.readings.journal_file import (
     PAGE_BYTES,
     JournalFile,
     LinePosition,
@@ -48,8 +48,8 @@ from node.requests.audit_log.journal_file import (
     encode_tallied,
     open_journal,
 )
-from node.requests.audit_log.journal_lines import JournalLine as JournalLine  # it was released here
-from node.requests.audit_log.journal_lines import (
+from node.requests.readings.journal_lines import JournalLine as JournalLine  # it was released here
+from node.requests.readings.journal_lines import (
     SealedLine,
     decode_line,
     encode_json,
@@ -58,7 +58,7 @@ from node.requests.audit_log.journal_lines import (
     parse_line,
     parse_note,
 )
-from node.requests.audit_log.journal_walk import JournalWalk
+from node.requests.readings.journal_walk import JournalWalk
 from node.system.clock import mono_ns, wall_ms
 from protocol.body import SALT_BYTES, Consultation
 from protocol.codec import Value

@@ -22,8 +22,8 @@ from keys.errors import LocalError
 from keys.files import give_to_owner, sync_folder, written_file
 from keys.signing import PublicKey
 from ledger.storage import Storage
-from node.requests.audit_log.journal_copy import read_ends, read_rows
-from node.requests.audit_log.journal_lines import decode_line, encode_line, has_valid_checksum, parse_key
+from node.requests.readings.journal_copy import read_ends, read_rows
+from node.requests.readings.journal_lines import decode_line, encode_line, has_valid_checksum, parse_key
 
 PAGE_BYTES: Final = 512 * 1024  # read at once; the longest line, 500 records with a signature, takes a tenth of it
 _CHECKED_BYTES: Final = 16 * 1024  # at the end of the file, whenever it is opened; other lines when they are read
