@@ -122,7 +122,7 @@ class Dossier:
     def ids_behind_protection(self) -> set[str]:
         """The records that only a sealed or marked one leads to. Whoever files them together shows that tie."""
         leads = {event.row["id"]: event.lead for event in self.events}
-        return {id_ for id_, lead in leads.items() if lead and lead.name and lead.name.member.is_protected}
+        return {id_ for id_, lead in leads.items() if _is_protected(lead)}
 
 
 def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
@@ -190,30 +190,43 @@ def _build_dossier(
     followed = followed.without({event.row["id"] for event in own_events if event.likeness >= Likeness.NAME_ONLY})
     events = _add_followed_events(own_events, followed)
     mentions |= {event.row["id"]: [*mentions_in(event.row["fields"])] for event in events if event.lead}
-    named_in = [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and _is_standing(event.row)]
+    named_in = _select_naming_records(events)
     events.sort(key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
     namesakes = _list_namesakes(subject, [*filter(_is_standing, matches)], mentions)
     own_names = [subject, *(name.subject for name in followed.group.undisputed_names)]
     # Without a year, the records of several namesakes would merge into one false person.
     own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(own_names, named_in, mentions)
+    alerts = [event for event in events if event.lead is None and is_alert_in_force(event.row)]
     return Dossier(
         subject=subject,
         search=search_result,
         description=next(_describe(subject, own_records), ""),
-        alerts=[event for event in events if event.lead is None and is_alert_in_force(event.row)],
+        alerts=alerts,
         events=events,
         named_in=named_in,
         own_records=own_records,
         facts=_list_facts(subject, own_records, mentions),
-        associates=[
-            other
-            for other in count_associates(named_in, mentions)
-            if not any(is_same_name(name, other.subject) for name in own_names)
-        ],
+        associates=_list_associates(own_names, named_in, mentions),
         namesakes=[other for other in namesakes if other not in own_names],
         followed=followed,
         led_alerts=connections.alerts,
     )
+
+
+def _select_naming_records(events: Sequence[SubjectEvent]) -> list[SearchMatch]:
+    """Return the standing records that have the subject in a field."""
+    return [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and _is_standing(event.row)]
+
+
+def _list_associates(
+    own_names: Sequence[Subject], records: Sequence[SearchMatch], mentions: _Mentions
+) -> list[Associate]:
+    """Return whom and what the records name besides the subject, under whichever of its names."""
+    return [
+        other
+        for other in count_associates(records, mentions)
+        if not any(is_same_name(name, other.subject) for name in own_names)
+    ]
 
 
 def _add_followed_events(own_events: Sequence[SubjectEvent], followed: FollowedNames) -> list[SubjectEvent]:
@@ -241,6 +254,11 @@ def _is_standing(match: SearchMatch) -> bool:
     return match["status"] == "ok" and not match.get("retracted")
 
 
+def _is_protected(lead: SubjectLead | None) -> bool:
+    """Return whether a sealed or marked record gives the other name that leads to a record."""
+    return bool(lead and lead.name and lead.name.member.is_protected)
+
+
 def _is_recorded_name(words: str, subject: Subject, mentions: _Mentions) -> bool:
     """Return whether a record's field names this person, and the search has no other words than such a name."""
     texts = [mention.text for mention in chain(*mentions.values()) if is_same_name(subject, mention.subject)]
@@ -256,15 +274,14 @@ def _list_namesakes(subject: Subject, matches: Sequence[SearchMatch], mentions: 
 def _select_own_records(
     own_names: Sequence[Subject], matches: Sequence[SearchMatch], mentions: _Mentions
 ) -> list[SearchMatch]:
-    own_records = [
-        match
-        for match in matches
-        if any(
+    def describes_subject(match: SearchMatch) -> bool:
+        return any(
             mention.field in _OWN_FIELDS and name.compare(mention.subject) >= Likeness.NAME_ONLY
             for mention in mentions[match["id"]]
             for name in own_names
         )
-    ]
+
+    own_records = filter(describes_subject, matches)
     return sorted(own_records, key=lambda match: match["time_ms"], reverse=True)
 
 

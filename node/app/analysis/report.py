@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from heapq import merge, nlargest
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ledger.records.field_values import time_ms
 from ledger.records.merged_field import ITEM_WORDS
@@ -29,7 +29,18 @@ from node.app.records.find import read_search
 from node.app.records.stats import fetch_stats
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.client import Node
-from node.reports.content import EarlierTotals, ReportConflict, ReportContent, ReportRecord, ReportRfi, ReportTotals
+from node.reports.content import (
+    AgencyTotals,
+    DoubleCounts,
+    EarlierTotals,
+    MonthTotals,
+    ReportConflict,
+    ReportContent,
+    ReportRecord,
+    ReportRfi,
+    ReportTotals,
+    SubstanceTotals,
+)
 from node.system.clock import wall_ms
 from node.text.coverage import explain_doubts
 from node.text.cut_list import CutList
@@ -58,6 +69,31 @@ class _Scope(Purpose, total=False):
     plain: bool
 
 
+class _Findings(NamedTuple):
+    """What the node has answered to a report's query."""
+
+    search: FindAnswer
+    stats: StatsAnswer
+    conflicts: list[ConflictRow]
+    rfis: list[RfiRow]
+    match_count: int  # of all types, also those that the paper does not list
+    covered: list[SearchMatch]  # the matches that the paper is about
+    listed: CutList[SearchMatch]  # the latest of those
+    is_preview: bool  # more records match than a preview reads
+
+    @property
+    def not_searched(self) -> int:
+        return max(self.search.get("not_searched") or 0, self.stats.get("not_searched") or 0)
+
+    @property
+    def marked_left_out(self) -> int:
+        return max(self.search.get("marked_left_out") or 0, self.stats.get("marked_left_out") or 0)
+
+    @property
+    def masked(self) -> list[SearchMatch]:
+        return [match for match in self.search["hits"] if match.get("masked")]
+
+
 def gather_report(
     session: Session,
     words: str,
@@ -83,96 +119,154 @@ def gather_report(
         query = parse_query(words, wall_ms())
         status, titles = status or send(node, StatusRequest()), agency_titles(node)
         lists_seizures = not full and not query.types
-        is_narrowed = lists_seizures and bool(words) and not counts_all_types
-        find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
-        search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
-        is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
-        stats = fetch_stats(
-            node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
+        findings = _load_findings(
+            session,
+            node,
+            scope,
+            typed,
+            words,
+            full=full,
+            lists_seizures=lists_seizures,
+            counts_all_types=counts_all_types,
+            preview_rows=preview_rows,
         )
-        if not lists_seizures:  # only a seizure has drugs; any other record mentions them
-            text_query = read_search(session, node, typed, with_phrases=True, may_have_handles=True)
-            others = find(text_query)["hits"] if text_query != words else []
-            search = _with_matches(search, [match for match in others if match["type"] != "seizure"])
-        conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
-        repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
-        match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
-        match_count += max(0, search.get("total", 0) - MATCHES_MAX)
-        if lists_seizures and not _is_cut(search):
-            search = _only_seizures(search)
-        elif lists_seizures and not is_narrowed:  # other records may have crowded seizures out of the list
-            search = find(f"type:seizure {words}")
-        matches = search["hits"]
-        covered = matches if full else _counted_matches(matches, repeated_ids)
-        total = len(covered) + max(0, search.get("total", 0) - MATCHES_MAX)
-        listed = CutList(_select_latest(covered, preview_rows or list_limits.REPORT_ROWS), total)
-        # The paper names the drugs of these second reports, so their marks apply to it, too.
-        second_reports = tuple(row["report"] for row in (*stats.get("uncounted", ()), *stats.get("differing", ())))
-        quoted = [*listed.rows] + [match for match in matches if match["id"].startswith(second_reports)]
+        quoted = _list_quoted(findings)
         earlier, earlier_words = None, "" if full else words_for_period_before(words, wall_ms())
         if earlier_words:
             earlier = _load_earlier(node, scope, earlier_words, titles)
             if sealed or session.why:  # the marks and readers of its records apply to the paper, too
                 request = FindRequest(words=f"type:seizure {earlier_words}", **scope)
                 quoted += _counted_matches(find_all(node, request)["hits"], set())
-        readers = {match["id"]: _readers_text(node, match["id"], titles) for match in quoted if match.get("sealed")}
+        readers = _load_readers(node, quoted, titles)
         name_notices = warn_of_unfollowed_names(session, node, words)
     session.coverage.claims(Claim.ALL)
     doubts = [*explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES), *name_notices]
-    doubtful_pairs = [*stats["possibly"], *stats.get("alike", ())]
-    doubtful_ids = tuple(short for pair in doubtful_pairs for short in pair)
-    disclosed: list[SearchMatch | ConflictRow | RfiRow] = [*covered, *quoted, *conflicts, *rfis]
-    disclosed = [row for row in disclosed if not row.get("masked")]
-    answers: list[FindAnswer | StatsAnswer] = [search, stats]
-    cut = "" if is_preview else _cut_sentence(listed)
-    officer = officer_of(session)
+    stats, listed = findings.stats, findings.listed
+    records = _record_rows(findings, titles, readers)
+    cut = "" if findings.is_preview else _cut_sentence(listed)
+    own_node = status.get("node")
+    node_name = own_node["name"] if own_node else ""
+
+    disclosed = _list_disclosed(findings, quoted)
+    marks = [row["marked"] for row in disclosed if row["marked"]]
+    may_count_unseen_sealed = sealed and _is_cut(findings.search)
+    is_sealed = any(row.get("sealed") for row in disclosed) or may_count_unseen_sealed
     return {
         "query": words,
         "selection": _describe_selection(words, titles),
         "since_ms": query.since_ms,
         "until_ms": query.until_ms,
         "made_ms": wall_ms(),
-        "maker": f"{officer[1].name}, {titles.get(officer[1].agency, officer[1].agency)}" if officer else "",
+        "maker": _describe_maker(session, titles),
         "network": status["network"],
-        "node": own_node["name"] if (own_node := status.get("node")) else "",
+        "node": node_name,
         "entries": status["entries"],
-        "records": [_record_row(match, titles, readers, doubtful_ids) for match in listed.rows],
-        "records_total": total,
-        "match_count": match_count,
+        "records": records,
+        "records_total": listed.total,
+        "match_count": findings.match_count,
         "cut": cut,
-        "is_preview": is_preview,
+        "is_preview": findings.is_preview,
         "regions": _region_totals(stats["rows"]),
-        "substances": [
-            {**row, "substance": row["key"], "name": substance_name(row["key"], language())}
-            for row in stats["tables"]["substance"]
-        ],
-        "months": [{**row, "month": row["key"], "name": row["key"]} for row in stats["tables"]["month"]],
-        "agencies": [
-            {**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])}
-            for row in stats["tables"]["agency"]
-        ],
-        "units": [{**row, "name": name_of("unit", row["key"], titles)} for row in stats["tables"]["unit"]],
+        "substances": _substance_totals(stats["tables"]["substance"]),
+        "months": _month_totals(stats["tables"]["month"]),
+        "agencies": _agency_totals(stats["tables"]["agency"], titles),
+        "units": _named_totals("unit", stats["tables"]["unit"], titles),
         "earlier": earlier,
-        "double": {
-            "same": len(repeated_ids),
-            "possibly": len(doubtful_pairs),
-            "compared": stats.get("compared", 0),
-            "uncounted": stats.get("uncounted", []),
-            "differing": stats.get("differing", []),
-            "uncompared": stats.get("uncompared", 0),
-        },
+        "double": _count_double_reports(stats),
         "credited": [_with_titles(row, titles) for row in stats.get("credited", ())],
-        "conflicts": [_conflict_row(row, field) for row in conflicts for field in row["conflicts"]],
-        "requests": [_rfi_row(row) for row in rfis],
+        "conflicts": _conflict_rows(findings.conflicts),
+        "requests": [*map(_rfi_row, findings.rfis)],
         "not_heard": status.get("not_heard") or session.coverage.not_heard,
-        "not_searched": max(answer.get("not_searched") or 0 for answer in answers),
+        "not_searched": findings.not_searched,
         "doubts": [notice.text for notice in doubts],
-        "marked_left_out": max(answer.get("marked_left_out") or 0 for answer in answers),
-        "masked": [match for match in matches if match.get("masked")],
-        "marked": _strictest_mark([row["marked"] for row in disclosed if row["marked"]]),
+        "marked_left_out": findings.marked_left_out,
+        "masked": findings.masked,
+        "marked": _strictest_mark(marks),
         "with_sealed": sealed,
-        "sealed": any(row.get("sealed") for row in disclosed) or (sealed and _is_cut(search)),
+        "sealed": is_sealed,
         "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
+    }
+
+
+def _load_findings(
+    session: Session,
+    node: Node,
+    scope: _Scope,
+    typed: str,
+    words: str,
+    *,
+    full: bool,
+    lists_seizures: bool,
+    counts_all_types: bool,
+    preview_rows: int | None,
+) -> _Findings:
+    """Ask for the records and figures of the query `words`, which was read from the text `typed`.
+
+    With `lists_seizures`, the paper lists no record of another type. The other options are those of `gather_report`.
+    """
+    is_narrowed = lists_seizures and bool(words) and not counts_all_types
+    find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
+    search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
+    is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
+    stats = fetch_stats(
+        node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
+    )
+    if not lists_seizures:  # only a seizure has drugs; any other record mentions them
+        text_query = read_search(session, node, typed, with_phrases=True, may_have_handles=True)
+        others = find(text_query)["hits"] if text_query != words else []
+        search = _with_matches(search, [match for match in others if match["type"] != "seizure"])
+    conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
+
+    repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
+    match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
+    match_count += max(0, search.get("total", 0) - MATCHES_MAX)
+
+    if lists_seizures and not _is_cut(search):
+        search = _only_seizures(search)
+    elif lists_seizures and not is_narrowed:  # other records may have crowded seizures out of the list
+        search = find(f"type:seizure {words}")
+    covered = search["hits"] if full else _counted_matches(search["hits"], repeated_ids)
+    total = len(covered) + max(0, search.get("total", 0) - MATCHES_MAX)
+    listed = CutList(_select_latest(covered, preview_rows or list_limits.REPORT_ROWS), total)
+    return _Findings(search, stats, conflicts, rfis, match_count, covered, listed, is_preview)
+
+
+def _list_quoted(findings: _Findings) -> list[SearchMatch]:
+    """Return the listed records, and the second reports whose drugs the paper names: their marks apply to it, too."""
+    stats = findings.stats
+    second_reports = tuple(row["report"] for row in (*stats.get("uncounted", ()), *stats.get("differing", ())))
+    second_matches = [match for match in findings.search["hits"] if match["id"].startswith(second_reports)]
+    return [*findings.listed.rows, *second_matches]
+
+
+def _list_disclosed(findings: _Findings, quoted: Sequence[SearchMatch]) -> list[SearchMatch | ConflictRow | RfiRow]:
+    """Return every record of which the paper tells something. It must be as protected as they are."""
+    rows: list[SearchMatch | ConflictRow | RfiRow] = [*findings.covered, *quoted, *findings.conflicts, *findings.rfis]
+    return [row for row in rows if not row.get("masked")]
+
+
+def _describe_maker(session: Session, titles: Mapping[str, str]) -> str:
+    """Return the officer's name and agency, or "" if the session has no officer."""
+    officer = officer_of(session)
+    if not officer:
+        return ""
+    owner = officer[1]
+    return f"{owner.name}, {titles.get(owner.agency, owner.agency)}"
+
+
+def _list_doubtful_pairs(stats: StatsAnswer) -> list[list[str]]:
+    """Return the pairs of short ids that may be two reports of one seizure."""
+    return [*stats["possibly"], *stats.get("alike", ())]
+
+
+def _count_double_reports(stats: StatsAnswer) -> DoubleCounts:
+    return {
+        "same": len(set(stats.get("repeated", ()))),
+        "possibly": len(_list_doubtful_pairs(stats)),
+        "compared": stats.get("compared", 0),
+        "uncounted": stats.get("uncounted", []),
+        "differing": stats.get("differing", []),
+        "uncompared": stats.get("uncompared", 0),
     }
 
 
@@ -182,9 +276,7 @@ def _load_earlier(node: Node, scope: _Scope, words: str, titles: Mapping[str, st
     return {
         "since_ms": query.since_ms or 0,
         "until_ms": query.until_ms or 0,
-        "tables": {
-            by: [{**row, "name": name_of(by, row["key"], titles)} for row in rows] for by, rows in tables.items()
-        },
+        "tables": {by: _named_totals(by, rows, titles) for by, rows in tables.items()},
     }
 
 
@@ -245,13 +337,11 @@ def _only_seizures(search: FindAnswer) -> FindAnswer:
 
 def _counted_matches(matches: Iterable[SearchMatch], repeated_ids: set[str]) -> list[SearchMatch]:
     """Return the matches that the figures count: no second report, and none that only sounds like the query."""
-    return [
-        match
-        for match in matches
-        if match["status"] == "ok"
-        and match["id"] not in repeated_ids
-        and not (match.get("retracted") or match.get("masked") or match.get("alike"))
-    ]
+    return [match for match in matches if match["id"] not in repeated_ids and _is_countable(match)]
+
+
+def _is_countable(match: SearchMatch) -> bool:
+    return match["status"] == "ok" and not (match.get("retracted") or match.get("masked") or match.get("alike"))
 
 
 def _select_latest(matches: Sequence[SearchMatch], count: int) -> list[SearchMatch]:
@@ -268,6 +358,11 @@ def _cut_sentence(listed: CutList[SearchMatch]) -> str:
     """Return what to say of a list that is incomplete, or "" if it is complete."""
     rest = _("These are the latest records. The figures include all of them, and an export lists them all.")
     return f"{listed.sentence}. {rest}" if listed.is_cut else ""
+
+
+def _load_readers(node: Node, matches: Iterable[SearchMatch], titles: Mapping[str, str]) -> dict[str, str]:
+    """Return the readers of each sealed one of these records, by its id."""
+    return {match["id"]: _readers_text(node, match["id"], titles) for match in matches if match.get("sealed")}
 
 
 def _readers_text(node: Node, record_id: str, titles: Mapping[str, str]) -> str:
@@ -310,12 +405,36 @@ def _region_totals(rows: Sequence[StatsRow]) -> dict[str, ReportTotals]:
     return totals
 
 
+def _substance_totals(rows: Sequence[StatsRow]) -> list[SubstanceTotals]:
+    return [{**row, "substance": row["key"], "name": substance_name(row["key"], language())} for row in rows]
+
+
+def _month_totals(rows: Sequence[StatsRow]) -> list[MonthTotals]:
+    return [{**row, "month": row["key"], "name": row["key"]} for row in rows]
+
+
+def _agency_totals(rows: Sequence[StatsRow], titles: Mapping[str, str]) -> list[AgencyTotals]:
+    return [{**row, "agency": row["key"], "name": titles.get(row["key"], row["key"])} for row in rows]
+
+
+def _named_totals(by: str, rows: Sequence[StatsRow], titles: Mapping[str, str]) -> list[ReportTotals]:
+    """Return the totals of the grouping `by`, each with the name of its key."""
+    return [{**row, "name": name_of(by, row["key"], titles)} for row in rows]
+
+
+def _record_rows(findings: _Findings, titles: Mapping[str, str], readers: Mapping[str, str]) -> list[ReportRecord]:
+    doubtful_ids = tuple(short for pair in _list_doubtful_pairs(findings.stats) for short in pair)
+    return [_record_row(match, titles, readers, doubtful_ids) for match in findings.listed.rows]
+
+
 def _record_row(
     match: SearchMatch, titles: Mapping[str, str], readers: Mapping[str, str], doubtful_ids: tuple[str, ...]
 ) -> ReportRecord:
     """Return a record's row. `readers` is by record id; `doubtful_ids` are short ids of possible double reports."""
     fields = match.get("fields") or {}
     text = message_text(match) or gist(fields | {"place": ""}) or _narrative_summary(fields)
+    summary = masked_text(match) or text or match.get("summary", "")
+    region_code = str(fields.get("region") or "")
     author = match["author"]
     return {
         "id": match["id"],
@@ -323,13 +442,13 @@ def _record_row(
         "type": match["type"],
         "time_ms": match["time_ms"],
         "time": happened(fields) or "",
-        "region": region_name(str(fields.get("region") or ""), language()),
+        "region": region_name(region_code, language()),
         "place": fields.get("place", ""),
         "agency": author["agency"],
         "agency_name": titles.get(author["agency"], author["agency"]),
         "unit": author["unit"],
         "author": author["name"],
-        "summary": masked_text(match) or text or match.get("summary", ""),
+        "summary": summary,
         "conflicts": len(match.get("conflicts") or {}),
         "state": state_word(match),
         "status": match["status"],
@@ -344,6 +463,11 @@ def _narrative_summary(fields: Fields) -> str:
     """Return the number, synopsis and narrative of a record, shortened to fit the page."""
     parts = [str(fields[name]) for name in ("report_no", "synopsis", "narrative") if fields.get(name)]
     return fit(", ".join(parts), _SUMMARY_CHARS_MAX)
+
+
+def _conflict_rows(records: Sequence[ConflictRow]) -> list[ReportConflict]:
+    """Return a row for each field that is in conflict."""
+    return [_conflict_row(record, field) for record in records for field in record["conflicts"]]
 
 
 def _conflict_row(record: ConflictRow, field: str) -> ReportConflict:

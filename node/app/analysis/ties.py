@@ -101,16 +101,17 @@ class TieChart:
         """Return the ids of the records that the start leads to without passing through a name alone."""
         certain, size = set(self.chosen), -1
         starts = {self.point_of(subject) for subject in choice.followed[: choice.start_count]}
-        firm_ids = {
-            point: {id_ for id_, is_firm in records.items() if is_firm or point.kind != "Person"}
-            for point, records in self.points.items()
-        }
+        firm_ids = {point: self._list_firm_ids(point) for point in self.points}
         while len(certain) > size:
             size = len(certain)
             for point, ids in firm_ids.items():
                 if point in starts or not certain.isdisjoint(ids):
                     certain |= ids
         return certain - (self.guarded - self.chosen)
+
+    def _list_firm_ids(self, point: Subject) -> set[str]:
+        """Return the records of a point that cannot be a namesake's. A plate or a phone has no namesakes."""
+        return {id_ for id_, is_firm in self.points[point].items() if is_firm or point.kind != "Person"}
 
     def list_ties(self, choice: ChartChoice) -> list[ChartTie]:
         """Return the ties between the points that are not hidden, with the records of the chosen period."""
@@ -124,12 +125,11 @@ class TieChart:
             if choice.since <= self.days[record] <= (choice.until or self.days[record]):
                 for ends in combinations(named[record], 2):
                     pairs.setdefault(ends, []).append(record)
-        return [
-            ChartTie(
-                ends, [self.records[id_] for id_ in ids], any(all(self.points[end][id_] for end in ends) for id_ in ids)
-            )
-            for ends, ids in pairs.items()
-        ]
+        return [self._build_tie(ends, ids) for ends, ids in pairs.items()]
+
+    def _build_tie(self, ends: tuple[Subject, Subject], ids: Sequence[str]) -> ChartTie:
+        is_firm = any(all(self.points[end][id_] for end in ends) for id_ in ids)
+        return ChartTie(ends, [self.records[id_] for id_ in ids], is_firm)
 
 
 def subject_named(kind: str, text: str) -> Subject | None:
@@ -152,10 +152,7 @@ def _load_records(search: DiscreetSearch, choice: ChartChoice) -> TieChart:
     loader = _ChartLoader(choice.followed[:1])
     loader.add(load_linked(session, node, choice.records))
     chosen = {*choice.records}
-    searches: list[tuple[Subject | None, str]] = (
-        [(None, read_search(session, node, choice.query))] if choice.query else []
-    )
-    searches += [(subject, subject.safe_query) for subject in choice.followed[: list_limits.CHART_FOLLOWED]]
+    searches = _list_searches(session, node, choice)
     complete: list[Subject] = []
     used_ids: set[str] = set()
     cut_searches: list[FindRequest] = []
@@ -177,12 +174,7 @@ def _load_records(search: DiscreetSearch, choice: ChartChoice) -> TieChart:
             break
     loader.is_full |= len(choice.followed) > list_limits.CHART_FOLLOWED
     groups = load_groups(search, choice.followed[: list_limits.CHART_FOLLOWED], with_similar=False)
-    further = {
-        subject: follow_group(search, group) for subject, group in groups.items() if _is_one_person(subject, group)
-    }
-    for subject, followed in further.items():
-        if not loader.add_other_names(followed, list_limits.CHART_MATCHES) and subject in complete:
-            complete.remove(subject)
+    _add_records_of_other_names(search, loader, groups, complete)
     loader.is_full |= bool(search.list_gaps())
     chart = loader.build(complete)
     _join_other_names(search, chart, groups)
@@ -191,6 +183,28 @@ def _load_records(search: DiscreetSearch, choice: ChartChoice) -> TieChart:
         total = total if len(searches) == 1 else _count_matches(session, node, used_ids, cut_searches)
         chart.excerpt = CutList(sorted(used_ids), total) if total > len(used_ids) else None
     return chart
+
+
+def _list_searches(session: Session, node: Node, choice: ChartChoice) -> list[tuple[Subject | None, str]]:
+    """Return the subject and the words of each search that fills the chart. The analyst's query has no subject."""
+    searches: list[tuple[Subject | None, str]] = []
+    if choice.query:
+        searches.append((None, read_search(session, node, choice.query)))
+    searches += [(subject, subject.safe_query) for subject in choice.followed[: list_limits.CHART_FOLLOWED]]
+    return searches
+
+
+def _add_records_of_other_names(
+    search: DiscreetSearch, loader: "_ChartLoader", groups: Mapping[Subject, PersonGroup], complete: list[Subject]
+) -> None:
+    """Load the records under each person's other names. Whoever has more than fit is removed from `complete`."""
+    followed_names = {
+        subject: follow_group(search, group) for subject, group in groups.items() if _is_one_person(subject, group)
+    }
+    for subject, followed in followed_names.items():
+        has_all = loader.add_other_names(followed, list_limits.CHART_MATCHES)
+        if not has_all and subject in complete:
+            complete.remove(subject)
 
 
 def _is_one_person(subject: Subject, group: PersonGroup) -> bool:

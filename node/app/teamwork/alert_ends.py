@@ -3,6 +3,7 @@
 An alert and its updates and cancellations form a chain. Its members may be plain, or sealed for different readers.
 """
 
+from collections.abc import Collection
 from dataclasses import dataclass, replace
 
 from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, UsageError
@@ -15,6 +16,7 @@ from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
+from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
@@ -112,19 +114,29 @@ def restore_alert(session: Session, id_: str) -> WriteResult:
         )
     if latest_ids != [named.record.hex()]:
         notify(Notice(_("{id} was replaced by {later}, which will be in force again").format(id=short, later=names)))
+    retracted = replace(_retract_cancellations(session, chain), notices=())  # those say that the alert stays ended
+    written = retracted + write_changes(session, _list_undoing_steps(session, chain, latest_ids))
+    return written.with_notices(Notice(_("{id} is no longer cancelled or replaced").format(id=names)))
+
+
+def _retract_cancellations(session: Session, chain: AlertChain) -> WriteResult:
+    """Retract the cancellations of a chain that still stand, and say so."""
     cancellations = [row for row in chain.members.values() if row["relation"] == "cancels"]
     reason = {"reason": _("The alert is in force again.")}
     standing = [chain.load(session, row) for row in cancellations if not row["is_retracted"]]
     for alert in standing:
         notify(Notice(_("This retracts the cancellation {id}.").format(id=alert.short)))
-    retracted = write_changes(session, [read_step(session, alert, "retract", reason) for alert in standing])
+    return write_changes(session, [read_step(session, alert, "retract", reason) for alert in standing])
+
+
+def _list_undoing_steps(session: Session, chain: AlertChain, latest_ids: Collection[str]) -> list[RecordChange]:
+    """Return the steps that undo the ends in a chain. An alert that is not among the latest stays replaced."""
     steps = []
-    for member in (row for row in chain.members.values() if row not in cancellations):
+    for member in chain.members.values():
+        if member["relation"] == "cancels":
+            continue
         alert = _load_alert(session, member["id"])  # anew, since retracting a cancellation may have written its end
         slots = [ENDED + cause for cause in END_CAUSES if cause == "cancelled" or member["id"] in latest_ids]
         if len(refs := alert.refs(slots)) > 1:
             steps.append(read_step(session, alert, "end", {"undo": True}, refs))
-    written = replace(retracted, notices=()) + write_changes(
-        session, steps
-    )  # those notices say that the alert stays ended
-    return written.with_notices(Notice(_("{id} is no longer cancelled or replaced").format(id=names)))
+    return steps

@@ -55,8 +55,7 @@ def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:
     if any(version.get("status") == "actual" for version in versions):
         fields["status"] = "actual"
     fields["tags"] = [*sorted({tag for alert in alerts for tag in alert.tags})]
-    links = {(link["relation"], link["to"]) for alert in alerts for link in alert.links if alert.agency in link["by"]}
-    fields["links"] = [{"to": to, "relation": how} for how, to in sorted(links) if how not in ("updates", "cancels")]
+    fields["links"] = _list_kept_links(alerts)
     return {name: value for name, value in fields.items() if value not in (None, [])}
 
 
@@ -80,6 +79,12 @@ def _list_versions(alert: Target) -> Iterator[dict[str, Value]]:
     for name, sides in alert.conflicting.items():
         if name != "retracted":
             yield from (alert.values | {name: value} for _step, value in sides)
+
+
+def _list_kept_links(alerts: Sequence[Target]) -> list[Value]:
+    """Return the links that the alerts' own agency has made, except those that join them to their chain."""
+    links = {(link["relation"], link["to"]) for alert in alerts for link in alert.links if alert.agency in link["by"]}
+    return [{"to": to, "relation": how} for how, to in sorted(links) if how not in ("updates", "cancels")]
 
 
 def _rank_precedence(precedence: Value) -> int:

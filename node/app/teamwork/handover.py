@@ -1,5 +1,6 @@
 """Collect the summary for the next shift."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
@@ -103,26 +104,43 @@ def load_shift_summary(
         cut_list(waiting["rows"], None, unlisted=uncounted_count).sentence if uncounted_count else "",
         CutList(operations["rows"], operations.get("total", 0)).sentence,
     ]
+    alerts = [row for row in waiting["rows"] if "instruction" in row and units_owing(row)]
+    questions = [row for row in waiting["rows"] if "question" in row and units_owing(row)]
+    held_exhibits = [row for row in exhibits if is_held_by(row, unit)]
     return ShiftSummary(
         unit=unit,
-        alerts=[row for row in waiting["rows"] if "instruction" in row and units_owing(row)],
-        questions=[row for row in waiting["rows"] if "question" in row and units_owing(row)],
+        alerts=alerts,
+        questions=questions,
         operations=overlapping_first(operations["rows"]),
-        exhibits=[row for row in exhibits if is_held_by(row, unit)],
-        to_take=[
-            inbox_row(row, gives=pending_gives_to(row, receivers))
-            for row in exhibits
-            if pending_gives_to(row, receivers) and not is_held_by(row, unit)
-        ],
+        exhibits=held_exhibits,
+        to_take=_list_exhibits_to_take(exhibits, unit, receivers),
         cases=load_case_handovers(session, node, status),
-        changed=[row for row in news["rows"] if row["ours"] or row["for_us"] or row["new"]],
-        groups=[group for group in news.get("groups", ()) if group.get("new", True) or group["author"]["unit"] == unit],
+        changed=[*filter(_is_new_or_concerns_unit, news["rows"])],
+        groups=_select_groups(news.get("groups", ()), unit),
         unlisted=count_older_news(news),
         unlisted_work=unlisted_work(waiting),
         cuts=[sentence for sentence in cuts if sentence],
         now_ms=news["now_ms"],
         since_ms=period_start_ms(since, news["now_ms"]),
     )
+
+
+def _list_exhibits_to_take(exhibits: Sequence[ExhibitRow], unit: str, receivers: list[str]) -> list[InboxRow]:
+    """Return the exhibits that were given to one of `receivers`, and that the unit does not hold already."""
+    return [
+        inbox_row(row, gives=pending_gives_to(row, receivers))
+        for row in exhibits
+        if pending_gives_to(row, receivers) and not is_held_by(row, unit)
+    ]
+
+
+def _is_new_or_concerns_unit(row: NewsRow) -> bool:
+    return row["ours"] or row["for_us"] or row["new"]
+
+
+def _select_groups(groups: Sequence[NewsGroup], unit: str) -> list[NewsGroup]:
+    """Return the groups that count new records, or changes to the unit's own."""
+    return [group for group in groups if group.get("new", True) or group["author"]["unit"] == unit]
 
 
 def standing_alerts(session: Session, node: Node, unit: str, limit: int | None) -> CutList[AlertRow]:

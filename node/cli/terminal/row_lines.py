@@ -106,6 +106,11 @@ def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
     if not is_terminal:
         return
     say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))
+    _print_remarks(hit, now_ms)
+
+
+def _print_remarks(hit: SearchMatch, now_ms: int) -> None:
+    """Print the latest remarks on a search match, and how to see the others."""
     for step in hit.get("remarks") or ():
         say_lines(step_lines(step, hit, now_ms, 4))
     remarks = cut_list(

@@ -58,6 +58,22 @@ class _Progress:
     values: list[Value] = field(default_factory=list)
     rejected_text: str = ""  # the last reply, from its first part that was not understood
 
+    @property
+    def is_first_answer(self) -> bool:
+        """Whether the question has no line yet, neither a new nor an earlier one."""
+        return not self.lines and not self.old_lines
+
+    @property
+    def is_answered(self) -> bool:
+        """Whether there is a line, and all of the last reply was understood."""
+        return bool(self.lines) and not self.rejected_text
+
+    def take_initial_text(self) -> str:
+        """Return the text to offer for editing: what was not understood, or else the next earlier line."""
+        if self.rejected_text:
+            return self.rejected_text
+        return self.pending_lines.pop(0) if self.pending_lines else ""
+
     def reopen_last_line(self, offered_line: str) -> None:
         """Offer the last accepted line again, and after it `offered_line`, which the officer has left unanswered."""
         last_line = self.lines.pop()
@@ -185,43 +201,70 @@ def _ask_question(
     progress = _Progress([*old_lines], [*old_values], _lines_to_review(question, answers))
     picks = answer_menu(session, question, answers)
     has_menu = _show_menu(question, picks)
+    takes_one_line = once or not question.many
     while True:
-        lines, rejected_text = progress.lines, progress.rejected_text
-        initial_text = rejected_text or (progress.pending_lines.pop(0) if progress.pending_lines else "")
-        hint = _format_hint(question, offer) if not lines and not progress.old_lines else ""
-        title = "" if has_menu else _format_title(question) + hint
-        prompt_text = _format_repeat_question(question) if lines and initial_text == rejected_text else title
-        is_code = bool(question.allowed) and not rejected_text
-        reply = _read_line(prompt_text, code_label(question.name, initial_text) if is_code else initial_text)
+        is_retry = bool(progress.rejected_text)
+        initial_text = progress.take_initial_text()
+        offered_line = "" if is_retry else initial_text
+        hint = _format_hint(question, offer) if progress.is_first_answer else ""
+        reply = _read_reply(question, progress, initial_text, hint, has_menu=has_menu)
         progress.rejected_text = ""
-        if reply == BACK and not lines:
-            return False
+
         if reply == BACK:
-            progress.reopen_last_line("" if rejected_text else initial_text)
+            if not progress.lines:
+                return False
+            progress.reopen_last_line(offered_line)
             answers.typed = ""
             note("  " + _("Edit the line, then press Enter. Ctrl-U clears it."))
             continue
-        reply = offer if (not reply and hint and question.needed) or (reply == _TAKE_OFFER and offer) else reply
-        meaning = yes_or_no(reply) if question.many and reply not in progress.old_lines else None
-        if meaning:  # "Another person? yes"
+        if _takes_offer(question, reply, offer, has_hint=bool(hint)):
+            reply = offer
+        says_yes = yes_or_no(reply) if question.many and reply not in progress.old_lines else None
+        if says_yes:  # "Another person? yes"
             note("  " + _("Type the answer itself, or press Enter if there is none."))
-            progress.pending_lines[:0] = [initial_text] if initial_text and not rejected_text else []
+            progress.pending_lines[:0] = filter(None, [offered_line])
             continue
-        reply = "" if meaning is False else reply  # "Photos? no"
-        more_may_follow = question.many and (progress.pending_lines or not (rejected_text or once))
-        if not reply and initial_text and more_may_follow:
+        if says_yes is False:  # "Photos? no"
+            reply = ""
+
+        if reply:
+            _take_reply(session, question, answers, progress, reply, picks=picks, readers=readers)
+            if takes_one_line and progress.is_answered:
+                break
+        elif initial_text and _may_more_follow(question, progress, is_retry=is_retry, once=once):
             continue  # this line was deleted; the others stay
-        if not reply and (lines or not question.needed):
+        elif progress.lines or not question.needed:
             break
-        if not reply:
+        else:
             alarm("  " + _("this is required"))
-            continue
-        _take_reply(session, question, answers, progress, reply, picks=picks, readers=readers)
-        if (once or not question.many) and lines and not progress.rejected_text:
-            break
     answers.lines[question.name], answers.values[question.name] = progress.lines, progress.values
     answers.close_question(question.name)
     return True
+
+
+def _read_reply(question: Question, progress: _Progress, initial_text: str, hint: str, *, has_menu: bool) -> str:
+    """Prompt for the next line of a question, with `initial_text` ready for editing, and return what was typed."""
+    is_further_line = bool(progress.lines) and initial_text == progress.rejected_text  # no earlier line is offered
+    if is_further_line:
+        prompt_text = _format_repeat_question(question)
+    else:
+        prompt_text = "" if has_menu else _format_title(question) + hint
+    is_code = bool(question.allowed) and not progress.rejected_text
+    return _read_line(prompt_text, code_label(question.name, initial_text) if is_code else initial_text)
+
+
+def _takes_offer(question: Question, reply: str, offer: str, *, has_hint: bool) -> bool:
+    """Return whether a reply takes the default: "=" does, and so does Enter where a required question shows it."""
+    if not reply:
+        return has_hint and question.needed
+    return reply == _TAKE_OFFER and bool(offer)
+
+
+def _may_more_follow(question: Question, progress: _Progress, *, is_retry: bool, once: bool) -> bool:
+    """Return whether the question goes on after the officer has cleared the text that was offered."""
+    if not question.many:
+        return False
+    return bool(progress.pending_lines) or not (is_retry or once)
 
 
 def _take_reply(

@@ -2,6 +2,7 @@
 
 import re
 from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from textwrap import wrap
 from typing import Final
@@ -9,7 +10,16 @@ from typing import Final
 from starlette.responses import Response
 
 from node.api.calls.search import SearchMatch
-from node.app.analysis.ties import KINDS, ChartChoice, TieChart, load_chart, select_drawn, shortest_path, subject_named
+from node.app.analysis.ties import (
+    KINDS,
+    ChartChoice,
+    ChartTie,
+    TieChart,
+    load_chart,
+    select_drawn,
+    shortest_path,
+    subject_named,
+)
 from node.app.reading.near_alerts import find_near_alerts
 from node.app.subjects.associates import count_associates
 from node.app.subjects.events import describe_event
@@ -43,12 +53,7 @@ def chart(call: PageCall) -> Response:
     choice = call.shift.charts.get(call.part("token"))
     if choice is None or not (choice.followed or choice.query or choice.records):
         return call.go("/")
-    if call.part("all"):  # it is remembered, so that later changes and the export apply to the same records
-        choice = replace(choice, is_brief=False)
-        call.shift.charts.add(choice, call.part("token"))
-    if call.part("points"):
-        choice = replace(choice, is_folded=call.part("points") != "all")
-        call.shift.charts.add(choice, call.part("token"))
+    choice = _remember_view(call, choice)
     graph = _load(call, choice)
     ties, start = graph.list_ties(choice), graph.point_of(next(iter(choice.followed), None))
     selected, path_from = graph.point_of(choice.selected) or start, graph.point_of(choice.path_from)
@@ -59,6 +64,8 @@ def chart(call: PageCall) -> Response:
         select_drawn(graph, all_ties, points, filter(None, (start, selected, *path))) if choice.is_folded else points
     )
     numbers = {point: number for number, point in enumerate(drawn)}
+    drawn_ties, folded_counts = _split_ties(all_ties, numbers)
+    alerted = {point for point in points if graph.alerts & graph.points[point].keys()}
     return call.screen(
         "chart",
         renews=False,
@@ -72,18 +79,50 @@ def chart(call: PageCall) -> Response:
         route=path,
         points=CutList(drawn, len(points)),
         numbers=numbers,
-        all_ties=[tie for tie in all_ties if numbers.keys() >= {*tie.ends}],
-        folded_counts=Counter(end for tie in all_ties if not numbers.keys() >= {*tie.ends} for end in tie.ends),
+        all_ties=drawn_ties,
+        folded_counts=folded_counts,
         ties={tie.ends: tie for tie in ties},
-        days=sorted({day for day in graph.days.values() if _DAY.fullmatch(day)}),
-        alerted={point for point in points if graph.alerts & graph.points[point].keys()},
-        roles={
-            associate.subject: associate.role for associate in count_associates(graph.records.values(), graph.mentions)
-        },
+        days=_list_event_days(graph),
+        alerted=alerted,
+        roles=_list_roles(graph),
         label_lines=lambda point: wrap(point.name, _LABEL_CHARS, max_lines=2, placeholder="…"),
         describe_event=describe_event,
         state_word=state_word,
     )
+
+
+def _remember_view(call: PageCall, choice: ChartChoice) -> ChartChoice:
+    """Return the choice with as many records and points as the address asks for.
+
+    It is remembered, so that later changes and the export apply to the same records.
+    """
+    if call.part("all"):
+        choice = replace(choice, is_brief=False)
+        call.shift.charts.add(choice, call.part("token"))
+    if call.part("points"):
+        choice = replace(choice, is_folded=call.part("points") != "all")
+        call.shift.charts.add(choice, call.part("token"))
+    return choice
+
+
+def _split_ties(ties: Sequence[ChartTie], drawn: Mapping[Subject, int]) -> tuple[list[ChartTie], Counter[Subject]]:
+    """Return the ties between drawn points, and how many other ties each point has."""
+    drawn_ties, folded_counts = list[ChartTie](), Counter[Subject]()
+    for tie in ties:
+        if drawn.keys() >= {*tie.ends}:
+            drawn_ties.append(tie)
+        else:
+            folded_counts.update(tie.ends)
+    return drawn_ties, folded_counts
+
+
+def _list_event_days(graph: TieChart) -> list[str]:
+    return sorted({day for day in graph.days.values() if _DAY.fullmatch(day)})
+
+
+def _list_roles(graph: TieChart) -> dict[Subject, str]:
+    associates = count_associates(graph.records.values(), graph.mentions)
+    return {associate.subject: associate.role for associate in associates}
 
 
 def change(call: PageCall) -> Response:

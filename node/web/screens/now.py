@@ -15,7 +15,7 @@ from node.app.forms.points import describe_vicinity
 from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.teamwork.decisions import load_decisions
-from node.app.teamwork.inbox import InboxRow, load_inbox, mark_read
+from node.app.teamwork.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.signal_cards import reveal_marked
 from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties, own_unit
@@ -64,12 +64,9 @@ def now(call: PageCall) -> Response:
     call.shift.waiting = [inject["short"] for inject in inbox.happens] + [row["short"] for row in inbox.duties()]
     call.shift.waiting += decisions.short_ids()
     call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
-    others = [row for row in settled if not row["steps"]]
-    others += [*(row for _name, row in inbox.watched), *inbox.others]
-    shown_others = others[: None if call.part("all") else len(others) - len(inbox.others) + list_limits.PAGE_NEWS]
-    work, news = inbox.unlisted_work, _list_news(shown_others, inbox.groups, is_brief=limits is not None)
-    unlisted_count = len(others) - len(shown_others) + inbox.unlisted
-    unlisted_count += sum(group["count"] for group in inbox.groups if not _is_imported(group))
+    others = _list_other_news(inbox, settled, is_brief=limits is not None)
+    answered_alerts = [row for row in settled if row["steps"]]
+    work = inbox.unlisted_work
     return call.screen(
         "now",
         alert_cards=cards,
@@ -85,11 +82,11 @@ def now(call: PageCall) -> Response:
         hits=hits,
         list_changes=[notice.text for notice in list_notices if notice.text],
         review_due=status.get("review_due"),
-        answers=[*(row for row in settled if row["steps"]), *inbox.answers, *inbox.mine],
+        answers=[*answered_alerts, *inbox.answers, *inbox.mine],
         awaited=cut_list(
             inbox.awaited, limits.own if limits else None, unlisted=work["awaited_alerts"] + work["awaited_questions"]
         ),
-        others=CutList(news, len(news) + unlisted_count),
+        others=others,
     )
 
 
@@ -115,6 +112,19 @@ def mark_seen(call: PageCall) -> Response:
     return call.go("/")
 
 
+def _list_other_news(
+    inbox: OfficerInbox, settled_alerts: Sequence[InboxRow], *, is_brief: bool
+) -> CutList[InboxRow | ImportLine]:
+    """Return the news that needs no action. `is_brief` cuts it, but never an alert or a match of a watch."""
+    rows = [row for row in settled_alerts if not row["steps"]]
+    rows += [*(row for _name, row in inbox.watched), *inbox.others]
+    shown_rows = rows[: len(rows) - len(inbox.others) + list_limits.PAGE_NEWS] if is_brief else rows
+    lines = _list_news(shown_rows, inbox.groups, is_brief=is_brief)
+    unlisted_count = len(rows) - len(shown_rows) + inbox.unlisted
+    unlisted_count += sum(group["count"] for group in inbox.groups if not _is_imported(group))
+    return CutList(lines, len(lines) + unlisted_count)
+
+
 def _list_news(rows: Sequence[InboxRow], groups: Sequence[NewsGroup], *, is_brief: bool) -> list[InboxRow | ImportLine]:
     """Return the lines under "New", the latest first. With `is_brief`, the new records of an import are one line."""
     lines: list[tuple[int, InboxRow | ImportLine]] = []
@@ -123,7 +133,8 @@ def _list_news(rows: Sequence[InboxRow], groups: Sequence[NewsGroup], *, is_brie
     for group in filter(_is_imported, groups):
         counts[sender_name(group), group["import_file"]] += group["count"]
     for row in rows:
-        if is_brief and (file_name := row.get("import_file")) and not (row["steps"] or has_ended(row)):
+        file_name = row.get("import_file") if is_brief else None
+        if file_name and not (row["steps"] or has_ended(row)):
             imported.setdefault((sender_name(row), str(file_name)), []).append(row)
         else:
             lines.append((listed_time_ms(row), row))

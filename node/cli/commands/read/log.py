@@ -67,11 +67,7 @@ def log(
 ) -> int:
     """Print the newest entries, those from a cursor on, or those of a period. Exit with 1 if there are none."""
     if isinstance(since, str) or until is not None:
-        if isinstance(since, int) and cursor is None:
-            raise UsageError("--since {number} is a cursor; for a year, write {number}-01", number=since)
-        if follow:
-            raise UsageError("--follow shows what is new, and takes no period")
-        period = TimeLimits(since if isinstance(since, str) else None, until)
+        period = _read_period(since, until, cursor, follow=follow)
         return _print_period(session, key or "", period, limit, cursor or 0)
     since = since if cursor is None else cursor
     # The node refuses both ends of this range, and a request could not hold a much larger number.
@@ -88,15 +84,30 @@ def log(
                 _print_entry(session, entry)
             count_masked(entries)
             _print_gaps(answer)
-            if len(entries) == limit and not follow and newest:
-                print_cut_notice(cut_by_option(entries, answer["cursor"], LIMIT_MAX))
-            elif len(entries) == limit and not follow and _has_entries(node, key, answer["cursor"]):
-                note(_("there may be more; continue with: --since {cursor}").format(cursor=answer["cursor"]))
+            if len(entries) == limit and not follow:
+                _print_how_to_continue(node, answer, key, newest=newest)
         if follow:
             stream = FollowLogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose)
             for entry in request.follow(node, stream):
                 _print_entry(session, entry)
     return 0 if entries else 1
+
+
+def _read_period(since: int | str | None, until: str | None, cursor: int | None, *, follow: bool) -> TimeLimits:
+    """Return the period that --since and --until name. Raises UsageError if the options do not fit one."""
+    if isinstance(since, int) and cursor is None:  # --since 2025 --until 2026
+        raise UsageError("--since {number} is a cursor; for a year, write {number}-01", number=since)
+    if follow:
+        raise UsageError("--follow shows what is new, and takes no period")
+    return TimeLimits(since if isinstance(since, str) else None, until)
+
+
+def _print_how_to_continue(node: Node, answer: LogAnswer, key: str | None, *, newest: bool) -> None:
+    """Say how to list the entries that did not fit a full page. `newest` means that it ends with the last one."""
+    if newest:
+        print_cut_notice(cut_by_option(answer["entries"], answer["cursor"], LIMIT_MAX))
+    elif _has_entries(node, key, answer["cursor"]):
+        note(_("there may be more; continue with: --since {cursor}").format(cursor=answer["cursor"]))
 
 
 def _print_gaps(answer: LogAnswer) -> None:

@@ -134,29 +134,42 @@ def _build_sections(
         CutList(changes, change_count, f"hamkor news --since {quote(since)} --limit {change_count}")
     )
     rows_max = list_limits.HANDOVER_OWN if sys.stdout.isatty() else None
-    to_answer = [row for row in summary.questions if summary.unit in units_owing(row)]
-    awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
-    shown_ids = {row["id"] for row in (*to_answer, *awaited[:rows_max])}
-    questions = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
-    questions = with_remainder(CutList(questions, summary.question_count, "hamkor rfi due --all"))
-    shown_exhibits = [
-        row
-        for number, row in enumerate(summary.exhibits)
-        if rows_max is None or number < rows_max or pending_gives(row)
-    ]
-    exhibits = [exhibit_lines(inbox_row(row), now_ms, summary.unit) for row in shown_exhibits]
-    exhibits = with_remainder(CutList(exhibits, summary.held_count, "hamkor evidence list --all"))
+    questions = _question_blocks(summary, rows_max)
+    exhibits = _held_exhibit_blocks(summary, rows_max)
     return [
         (_("open alerts"), alerts),
-        *([(_("cancellations not acknowledged"), cancellations)] if cancellations else []),
+        *_unless_empty(_("cancellations not acknowledged"), cancellations),
         (_("open questions"), questions),
-        *([(_("exhibits to take"), to_take)] if to_take else []),
-        *([(_("handovers of cases"), cases)] if cases else []),
+        *_unless_empty(_("exhibits to take"), to_take),
+        *_unless_empty(_("handovers of cases"), cases),
         (_("operations now"), [operation_lines(row, now_ms, 2) for row in summary.operations]),
-        *([(_("alerts acknowledged and still in force"), in_force)] if in_force else []),
+        *_unless_empty(_("alerts acknowledged and still in force"), in_force),
         (_("exhibits held"), exhibits),
         (_("what changed since {time}").format(time=when(summary.since_ms)), changes),
     ]
+
+
+def _unless_empty(title: str, blocks: list[list[str]]) -> list[tuple[str, list[list[str]]]]:
+    return [(title, blocks)] if blocks else []
+
+
+def _question_blocks(summary: ShiftSummary, awaited_max: int | None) -> list[list[str]]:
+    """Return the lines of every question that the unit must answer, and of the first that others must."""
+    to_answer = [row for row in summary.questions if summary.unit in units_owing(row)]
+    awaited = [row for row in summary.questions if summary.unit not in units_owing(row)]
+    shown_ids = {row["id"] for row in (*to_answer, *awaited[:awaited_max])}
+    blocks = [_open_row_lines(row, summary) for row in summary.questions if row["id"] in shown_ids]
+    return with_remainder(CutList(blocks, summary.question_count, "hamkor rfi due --all"))
+
+
+def _held_exhibit_blocks(summary: ShiftSummary, rows_max: int | None) -> list[list[str]]:
+    """Return the lines of the first exhibits that the unit holds, and of every further one that it is giving away."""
+    blocks = []
+    for number, row in enumerate(summary.exhibits):
+        is_among_first = rows_max is None or number < rows_max
+        if is_among_first or pending_gives(row):
+            blocks.append(exhibit_lines(inbox_row(row), summary.now_ms, summary.unit))
+    return with_remainder(CutList(blocks, summary.held_count, "hamkor evidence list --all"))
 
 
 def _select_changes(summary: ShiftSummary, standing: CutList[AlertRow]) -> tuple[list[InboxRow], list[NewsGroup]]:
@@ -167,13 +180,14 @@ def _select_changes(summary: ShiftSummary, standing: CutList[AlertRow]) -> tuple
     def is_counted(row: NewsRow) -> bool:
         return bool(unlisted_counts.get(row["type"])) and (row["ours"] or row["for_us"]) and not has_ended(row)
 
+    def is_in_other_section(row: NewsRow) -> bool:
+        return row["id"] in listed_ids or is_counted(row)
+
     def is_open_work(group: NewsGroup) -> bool:
         is_own = group["type"] in unlisted_counts and group["author"]["unit"] == summary.unit
         return group["owed"] or (is_own and not group["cause"])
 
-    rows = [
-        inbox_row(row) for row in summary.changed if row["steps"] or not (row["id"] in listed_ids or is_counted(row))
-    ]
+    rows = [inbox_row(row) for row in summary.changed if row["steps"] or not is_in_other_section(row)]
     return rows, [group for group in summary.groups if not is_open_work(group)]
 
 

@@ -47,22 +47,7 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
         print_json(rows)
         return 0 if rows else session.coverage.empty_status
     for row in rows:
-        say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
-        if rivals := row.get("rivals"):
-            say_row(f"    {rivals_sentence(rivals)}: hamkor alert send --update {row['short']}")
-        for conflict in worded_conflicts(row):
-            for number, (text, version) in enumerate(conflict.choices, 1):
-                origin = f"({who_of(version)}, {when(version['time_ms'])})"
-                print_competing_value(f"    {conflict.name}={number}: ", text, origin)
-        for proposal in row["proposals"]:
-            say(
-                "    "
-                + _("proposal {id} by {who}, {time}").format(
-                    id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])
-                )
-            )
-            for line in _proposed_fields(proposal) if shows_codes() else proposal_lines(proposal):
-                say_row(f"        {line}")
+        _print_record(row)
     count_masked(rows)
     if rows:
         note(
@@ -76,6 +61,22 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
     else:
         note(_("there are no conflicts on this node"))
     return 0 if rows else session.coverage.empty_status
+
+
+def _print_record(row: ConflictRow) -> None:
+    """Print a record's line, and below it its rival updates, its competing values and its proposals."""
+    say_row(f"{row['short']}  {format_type(row)}  {row['agency']}  {masked_text(row) or in_words(row['summary'])}")
+    if rivals := row.get("rivals"):
+        say_row(f"    {rivals_sentence(rivals)}: hamkor alert send --update {row['short']}")
+    for conflict in worded_conflicts(row):
+        for number, (text, version) in enumerate(conflict.choices, 1):
+            origin = f"({who_of(version)}, {when(version['time_ms'])})"
+            print_competing_value(f"    {conflict.name}={number}: ", text, origin)
+    for proposal in row["proposals"]:
+        heading = _("proposal {id} by {who}, {time}")
+        say("    " + heading.format(id=proposal["short"], who=who_of(proposal), time=when(proposal["time_ms"])))
+        for line in _proposed_fields(proposal) if shows_codes() else proposal_lines(proposal):
+            say_row(f"        {line}")
 
 
 def _proposed_fields(proposal: ProposedChange) -> list[str]:
