@@ -182,7 +182,12 @@ def _totals_table(rows: Sequence[ReportTotals], before: Sequence[ReportTotals] |
         rest = [*names][rows_max - 1 :]
         groups[rows_max - 1 :] = [(_("and {count} more").format(count=len(rest)), {*rest})]
     periods = [rows] if before is None else [rows, before]
-    lines = [[[row for row in period if row["key"] in keys] for period in periods] for _name, keys in groups]
+
+    def select_cells(keys: set[str]) -> list[list[ReportTotals]]:
+        """Return, for each period, the totals that one line of the table adds up."""
+        return [[row for row in period if row["key"] in keys] for period in periods]
+
+    lines = [select_cells(keys) for _name, keys in groups]
     format_mass = mass_column(_mass_of(cell) for line in lines for cell in line)
 
     def describe(cell: Sequence[ReportTotals]) -> str:

@@ -26,7 +26,8 @@ def row_text(row: "AnyRecordRow") -> str:
     """
     text = masked_text(row) or message_text(row) or summary_text(row)
     progress = cast("Mapping[str, Any]", row).get("units") or ()
-    if units := [unit["unit"] for unit in progress if isinstance(unit, dict) and unit.get("changed_since")]:
+    units = [unit["unit"] for unit in progress if isinstance(unit, dict) and unit.get("changed_since")]
+    if units:
         warning = (
             _("CHANGED SINCE {units} acknowledged it")
             if row["type"] == "alert"

@@ -23,5 +23,6 @@ def team_lines(rows: Iterable["TeamRow"]) -> list[str]:
 def team_rows(answer: "LedgerStatus") -> list[tuple[str, str]]:
     """Return the label and text of the lines of `status` on the teams that this node's own agency has defined."""
     owner = answer.get("node")
-    own_teams = [team for team in answer.get("teams") or () if owner and team["by"] == owner.get("agency")]
+    teams = answer.get("teams") or ()
+    own_teams = [team for team in teams if owner and team["by"] == owner.get("agency")]
     return [(_("team"), line) for line in team_lines(own_teams)]

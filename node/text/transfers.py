@@ -45,11 +45,8 @@ def describe_download(coming: "IncomingEntries") -> str:
 def describe_file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:
     """Say how long a file takes over each slow link, the slowest first. `peers` are the rows of the request "peers"."""
     linked_peers = [peer for peer in peers if peer["up"]] or peers
-    slow_links = sorted(
-        (rate, peer["name"])
-        for peer in linked_peers
-        if 0 < (rate := peer.get("rate") or 0) * _WORTH_MENTIONING_S < size_bytes
-    )
+    rates = [(peer.get("rate") or 0, peer["name"]) for peer in linked_peers]
+    slow_links = sorted((rate, name) for rate, name in rates if 0 < rate * _WORTH_MENTIONING_S < size_bytes)
     for rate, name in slow_links[: list_limits.SLOW_LINKS]:
         size = max(megabytes(size_bytes, 1), Decimal("0.1"))
         text = _("{size} MB: about {time} to {node}, when it fetches the file")

@@ -38,10 +38,11 @@ def all_handed(path: Path, kind: str) -> Sequence[bytes]:
     if not raw.startswith(b"hamkor "):
         if texts := from_text(raw, kind):
             return texts
-        if others := [other for other in _SIZES if other != kind and from_text(raw, other)]:
+        other_kinds = [other for other in _SIZES if other != kind and from_text(raw, other)]
+        if other_kinds:
             raise FormatError(
                 "this is a hamkor {found}; a hamkor {kind} is expected here",
-                found=translatable(others[0]),
+                found=translatable(other_kinds[0]),
                 kind=translatable(kind),
             )
     if len(raw) > size_max:

@@ -33,8 +33,8 @@ def try_passphrases(
     is_officer = read_owner(path).rank == "officer"
     with current_prompter().hidden_typing():  # people type the next try while one is being checked
         for tries_left in reversed(range(_TRIES)):
-            if unlock_advice and is_officer and _count_prompt(path) == 2 and (advice := unlock_advice(path)):
-                notify(Notice("", advice))
+            if unlock_advice and is_officer:
+                _advise_at_second_prompt(path, unlock_advice)
             try:
                 return load_key_file(path, ask())
             except PassphraseError:
@@ -42,6 +42,12 @@ def try_passphrases(
                     raise
                 notify(Notice(_("Wrong passphrase. Check the keyboard layout and Caps Lock."), is_alarm=True))
     raise AssertionError("the last try returns or raises")
+
+
+def _advise_at_second_prompt(path: Path, unlock_advice: Callable[[Path], str]) -> None:
+    """Count a prompt for this key, and show the advice if it is the second of the shift."""
+    if _count_prompt(path) == 2 and (advice := unlock_advice(path)):
+        notify(Notice("", advice))
 
 
 def goes_on() -> bool:

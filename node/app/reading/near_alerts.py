@@ -17,4 +17,9 @@ def find_near_alerts(node: Node, words: str, session: Session | None = None) -> 
         return []
     request = FindRequest(words=words, partly=True, unexpired_alerts=True)
     matches = find_all(node, request.with_purpose(session.purpose()) if session else request)["hits"]
-    return [match for match in matches if is_alert_in_force(match) and ("fits" not in match or "near_alert" in match)]
+    return [match for match in matches if is_alert_in_force(match) and _lacks_at_most_one_word(match)]
+
+
+def _lacks_at_most_one_word(match: SearchMatch) -> bool:
+    is_partial = "fits" in match
+    return not is_partial or "near_alert" in match

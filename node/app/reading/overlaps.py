@@ -15,11 +15,8 @@ def load_overlaps(node: Node, unit: str, officer_key: bytes | None = None) -> li
 
     They do if the unit leads them, takes part in them or has announced them.
     """
-    return [
-        row
-        for row in send(node, OperationsRequest())["rows"]
-        if row["meets"] and (unit in _units_of(row) or bytes.fromhex(row["author"]["key"]) == officer_key)
-    ]
+    overlapping = (row for row in send(node, OperationsRequest())["rows"] if row["meets"])
+    return [row for row in overlapping if unit in _units_of(row) or bytes.fromhex(row["author"]["key"]) == officer_key]
 
 
 def load_overlaps_of(node: Node, operation_id: str) -> tuple[list[OverlappingOperation], int]:

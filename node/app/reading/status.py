@@ -77,7 +77,9 @@ def _all_nodes_agree(answer: StatusAnswer) -> bool:
     """Return whether every other node's last checkpoint agrees with this node and covers all its entries."""
     checkpoints = answer.get("checkpoints")
     nodes = [row for row in checkpoints["nodes"] if not row["me"]] if checkpoints else []
-    return bool(nodes) and all(
+    if not nodes:
+        return False
+    return all(
         row["checkpoint"] and row["checkpoint"]["verdict"] == "agrees" and not row["behind"]["entries"] for row in nodes
     )
 

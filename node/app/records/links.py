@@ -110,11 +110,8 @@ def _read_withdrawal(
     links = record.get("links", ()) if record is not None else ()
     if record is None or not any(link.items() <= row.items() and agency in row["by"] for row in links):
         return []
-    own_steps = [
-        step["id"]
-        for step in record["steps"]
-        if step["type"] == "link" and step["author"]["agency"] == agency and link.items() <= step["fields"].items()
-    ]
+    link_steps = (step for step in record["steps"] if step["type"] == "link" and step["author"]["agency"] == agency)
+    own_steps = [step["id"] for step in link_steps if link.items() <= step["fields"].items()]
     naming_only = replace(source, saw={})  # as the originator, it would also remove the others' links that it saw
     return [read_step(session, naming_only, "link", link | {"remove": True}, source.refs((), *reversed(own_steps)))]
 

@@ -67,11 +67,10 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
     merged_fields = record.get("element_conflicts") or {}
     agreed = {name: merged["agreed"] for name, merged in merged_fields.items() if merged["agreed"] is not None}
     own_count = ("counting_agency", record["author"]["agency"])
-    return {
-        name: value
-        for name, value in with_qualifiers(record["fields"] | agreed).items()
-        if (with_bookkeeping or not is_bookkeeping(name)) and (name, value) != own_count
-    }
+    fields = with_qualifiers(record["fields"] | agreed)
+    if not with_bookkeeping:
+        fields = {name: value for name, value in fields.items() if not is_bookkeeping(name)}
+    return {name: value for name, value in fields.items() if (name, value) != own_count}
 
 
 def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:

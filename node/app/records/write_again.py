@@ -18,7 +18,8 @@ def copy_void_record(session: Session, id_prefix: str) -> tuple[str, dict[str, V
         raise UsageError("{id} is not a record that you can read on this node", id=id_prefix)
     if record["status"] != "void":
         raise UsageError("{id} is not void, so it need not be written again", id=record["short"])
-    if copies := [link["short"] for link in record.get("linked_from") or () if link["relation"] == WRITTEN_AGAIN]:
+    copies = [link["short"] for link in record.get("linked_from") or () if link["relation"] == WRITTEN_AGAIN]
+    if copies:
         raise UsageError("{id} has already been written again as {copy}", id=record["short"], copy=copies[0])
     fields = cast("dict[str, Value]", dict(record["fields"]))
     if fields.get("counting_agency") == record["author"]["agency"]:

@@ -111,7 +111,7 @@ def read_subject(words: str) -> Subject | None:
         return None
     kind, text = (match[1] or "").lower(), match[2]
     plate = plate_key(text)
-    if plate and kind != "phone" and (plates(text) == [plate] or (kind == "plate" and not _is_fragment(plate))):
+    if plate and kind != "phone" and _is_whole_plate(text, plate, is_declared=kind == "plate"):
         return Subject("Vehicle", plate, name=plate)
     if kind != "plate" and _PHONE_LETTERS.fullmatch(text) and (phone := phone_written(text)):
         return Subject("Phone", phone, name=phone)
@@ -121,13 +121,19 @@ def read_subject(words: str) -> Subject | None:
     return Subject.of_person(person) if person.readings else None
 
 
+def _is_whole_plate(text: str, plate: str, *, is_declared: bool) -> bool:
+    """Return whether a text is one plate. After "plate:" (`is_declared`), it need not have a known pattern."""
+    return plates(text) == [plate] or (is_declared and not _is_fragment(plate))
+
+
 def is_unlikely_name(words: str) -> bool:
     """Return whether `read_subject` takes these words for a name, although they look ordinary or include a drug."""
     subject = read_subject(words)
     if subject is None or subject.kind != "Person":
         return False
     folded = words_of(fold(words))
-    has_name = subject.year or subject.name.istitle() or any(is_surname(word) or is_given_name(word) for word in folded)
+    is_written_as_name = subject.year or subject.name.istitle()
+    has_name = is_written_as_name or any(is_surname(word) or is_given_name(word) for word in folded)
     return not has_name or any(map(substance_of, folded))
 
 

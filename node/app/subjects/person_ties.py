@@ -152,10 +152,9 @@ def _list_linked_ids(record: PersonRow) -> set[str]:
 
 def _list_agencies(first: PersonRow, second: PersonRow, relation: str) -> set[str]:
     """Return the agencies that link two records in this way, in either of them."""
-    return {
-        agency
-        for source, target in ((first, second), (second, first))
-        for link in source.get("links") or ()
-        if (link["relation"], link["to"]) == (relation, target["id"])
-        for agency in link["by"]
-    }
+    agencies: set[str] = set()
+    for source, target in ((first, second), (second, first)):
+        for link in source.get("links") or ():
+            if (link["relation"], link["to"]) == (relation, target["id"]):
+                agencies.update(link["by"])
+    return agencies

@@ -21,15 +21,16 @@ class PendingDecisions:
 
 
 def load_decisions(node: Node, officer: KeyOwner) -> PendingDecisions:
-    """Return what this officer can settle. A procedure does not wait for the officer who published it."""
+    """Return what this officer can settle."""
     key = officer.public.hex()
     unsettled = [row for row in send(node, ConflictsRequest()) if row["agency"] == officer.agency]
-    procedures = [
-        row
-        for row in send(node, ProceduresRequest())["rows"]
-        if row["author"]["key"] != key and any(person["key"] == key for person in row["missing"])
-    ]
+    procedures = [row for row in send(node, ProceduresRequest())["rows"] if _waits_for(row, key)]
     return PendingDecisions(unsettled, procedures)
+
+
+def _waits_for(procedure: ProcedureRow, key: str) -> bool:
+    """Return whether an officer has yet to acknowledge a procedure. It does not wait for whoever published it."""
+    return procedure["author"]["key"] != key and any(person["key"] == key for person in procedure["missing"])
 
 
 def count_reviews_due(node: Node, status: StatusAnswer) -> int:

@@ -208,14 +208,18 @@ def takeable_gives(exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
     return {
         exhibit["id"]: move["give"]
         for exhibit in exhibits
-        for move in exhibit.get("moves") or ()
-        if is_pending(move) and move.get("may_take", True)
+        for move in _list_pending_moves(exhibit)
+        if move.get("may_take", True)
     }
 
 
 def list_gives_to_call_off(exhibit: ExhibitRow, step: str) -> list[CustodyStep]:
     """Return the pending `give` steps that the officer who asked for the row may withdraw, or decline."""
-    return [move["give"] for move in exhibit.get("moves") or () if is_pending(move) and may_call_off(move, step)]
+    return [move["give"] for move in _list_pending_moves(exhibit) if may_call_off(move, step)]
+
+
+def _list_pending_moves(exhibit: ExhibitRow) -> list[CustodyMove]:
+    return [move for move in exhibit.get("moves") or () if is_pending(move)]
 
 
 def describe_corrections(exhibit: ExhibitRow, precedes: str | None = None) -> list[str]:

@@ -76,5 +76,6 @@ def own_unit_news(
         ]
         return row["id"] in shown_ids or any(entry["author"]["key"] != author.hex() for entry in entries)
 
-    rows = [row for row in answer["rows"] if unit and row["author"]["unit"] == unit and not is_in_inbox(row)]
+    unit_rows = [row for row in answer["rows"] if unit and row["author"]["unit"] == unit]
+    rows = [row for row in unit_rows if not is_in_inbox(row)]
     return rows, answer.get("groups", [])

@@ -45,7 +45,8 @@ def expand_every_unit(session: Session, type_name: str, fields: Mapping[str, Val
 
     with session.node() as node:
         unit_names = UnitNames(node, session.officer.unit)
-    units = (
-        unit for name in typed_names for unit in (means_every_unit(name) and unit_names.match_exactly(name)) or [name]
-    )
+    units: list[str] = []
+    for name in typed_names:
+        meant_units = unit_names.match_exactly(name) if means_every_unit(name) else None
+        units += meant_units or [name]
     return {**fields, "to": [*dict.fromkeys(units)]}

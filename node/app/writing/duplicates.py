@@ -128,9 +128,7 @@ class TwinCheck:
         days = {
             index: day_number(time_ms(happened(fields)) or 0)
             for index, fields in enumerate(records)
-            if "seized_at" in fields
-            and len(_get_links(fields)) < _LINKS_MAX
-            and not is_sealed(fields)  # the node must not learn even the day of a sealed seizure
+            if _may_get_twin(fields)
         }
         self._load_days({day + offset for day in set(days.values()) for offset in (-1, 0, 1)})
         twin_ids: dict[int, bytes] = {}
@@ -181,6 +179,11 @@ class TwinCheck:
             text = _("not compared with all seizures of other units: {why}").format(why=reason.text)
             notify(Notice(text, reason.advice))
         self._warned = True
+
+
+def _may_get_twin(fields: Mapping[str, Value]) -> bool:
+    """Return whether to look for another report of a seizure. The node must not learn even the day of a sealed one."""
+    return "seized_at" in fields and len(_get_links(fields)) < _LINKS_MAX and not is_sealed(fields)
 
 
 def _get_links(fields: Mapping[str, Value]) -> list[FieldValue]:

@@ -27,7 +27,7 @@ def last_condition(registered: Mapping[str, object], moves: Sequence[CustodyMove
 
     If it was given twice and has several holders, `unit` says which one is meant.
     """
-    takes = [take for move in moves if (take := move["take"]) is not None and move.get("taker_holds", True)]
+    takes = [move["take"] for move in moves if move["take"] is not None and move.get("taker_holds", True)]
     own_takes = [take for take in takes if unit == (take["author"]["unit"] or take["author"]["agency"])]
     return condition_in((own_takes or takes)[-1] if takes else registered)
 

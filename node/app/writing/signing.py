@@ -110,9 +110,8 @@ def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -
         raise AssertionError("the group is of steps on sealed records")
     changed_records = [
         change.target.record
-        for change in changes
+        for change in filter(_changes_record, changes)
         if change.target is not None and change.target.agency == session.key[1].agency  # another agency only proposes
-        if change.step in _CHANGING_STEPS or (change.step == "end" and "undo" in change.fields)
     ]
     with session.node() as node:
         ids = seal(session, node, target.mine, target.readers, [change.draft for change in changes])
@@ -123,6 +122,11 @@ def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -
         related_alerts = target.mine.opened.records.related_alerts  # they may be in force again
         records = dict.fromkeys(related for record in changed_records for related in related_alerts(record))
         return WriteResult(tuple(ids)).with_notices(*follow_changed_records(session, node, [*records]))
+
+
+def _changes_record(change: RecordChange) -> bool:
+    """Return whether a step changes its record, or puts an alert back in force."""
+    return change.step in _CHANGING_STEPS or (change.step == "end" and "undo" in change.fields)
 
 
 @contextmanager

@@ -60,7 +60,8 @@ def print_json(value: object) -> None:
 
     If there is a reason to doubt the command's answer, a map gains the key "coverage".
     """
-    if isinstance(value, dict) and (coverage := command_coverage.get()) and (reasons := coverage.reasons()):
+    coverage = command_coverage.get()
+    if isinstance(value, dict) and coverage and (reasons := coverage.reasons()):
         value, coverage.is_in_json = {**value, "coverage": reasons}, True
     ascii_only = (getattr(sys.stdout, "encoding", None) or "utf-8").lower().replace("-", "") != "utf8"
     text = json.dumps(value, ensure_ascii=ascii_only, sort_keys=True, default=bytes_as_hex)

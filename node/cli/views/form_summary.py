@@ -29,7 +29,7 @@ def show_summary(
     to_add = [
         (question, len(answers.values.get(question.name, ())))
         for question in questions
-        if not answers.is_given(question) and (question.many or not answers.values.get(question.name))
+        if _takes_another_answer(question, answers)
     ]
     targets = [*dict.fromkeys([*numbered, *answered, *to_add])]
     rows = [
@@ -56,3 +56,7 @@ def show_summary(
     ):
         note(part.replace("\xa0", " "))
     return targets
+
+
+def _takes_another_answer(question: Question, answers: Answers) -> bool:
+    return not answers.is_given(question) and (question.many or not answers.values.get(question.name))

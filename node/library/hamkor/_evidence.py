@@ -49,11 +49,13 @@ def verify(proof: str | PathLike[str], *, charter: str | PathLike[str]) -> Prove
 def to_proven(verdict: "Verdict", view: Mapping[str, Any]) -> Proven:
     """Return what a proven proof says, given its `proof_view`."""
     sides = {field["field"]: [side["value"] for side in field["values"]] for field in view["fields"]}
+    undisputed = {name: values[0] for name, values in sides.items() if len(values) == 1}
+    conflicts = {name: values for name, values in sides.items() if len(values) > 1}
     return Proven(
         id=view["record"],
         type=view["type"],
-        fields={name: values[0] for name, values in sides.items() if len(values) == 1},
-        conflicts={name: values for name, values in sides.items() if len(values) > 1},
+        fields=undisputed,
+        conflicts=conflicts,
         retracted=view["retracted"],
         is_erased=bool(view["erased"]),
         attested_by=tuple(verdict.entries[0].agencies),

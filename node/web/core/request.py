@@ -179,10 +179,11 @@ class PageCall:
         coverage = self.session.coverage
         coverage.claims(Claim.MATCHES)
         hidden = len({row.get("id") for row in rows if row.get("masked")})
+        shown_mark = strictest(*(str(row["marked"]) for row in rows if not row.get("masked")))
         return self.bare(
             name,
             200,
-            strictest(*(str(row["marked"]) for row in rows if not row.get("masked"))),
+            shown_mark,
             masked=hidden,
             marked_left_out=coverage.marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),

@@ -141,14 +141,15 @@ def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
         printed_ids.update(pairs)
         return bool(pairs)
 
+    happens = [match for match in inbox.happens if is_new(inbox_row(match))]
     return replace(
         inbox,
-        happens=[match for match in inbox.happens if is_new(inbox_row(match))],
+        happens=happens,
         alerts=[*filter(is_new, inbox.alerts)],
         answers=[*filter(is_new, inbox.answers)],
         questions=[*filter(is_new, inbox.questions)],
         exhibits=[*filter(is_new, inbox.exhibits)],
-        overlaps=[row for row in inbox.overlaps if is_new_overlap(row)],
+        overlaps=[*filter(is_new_overlap, inbox.overlaps)],
         mine=[*filter(is_new, inbox.mine)],
         others=[*filter(is_new, inbox.others)],
         watched=[(name, row) for name, row in inbox.watched if is_new(row)],

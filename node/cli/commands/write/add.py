@@ -78,7 +78,8 @@ def add(
         from node.cli.commands.write.form import choose_type, new  # imported late: scripts call `add` many times
 
         type_, fields = choose_type(type_, fields)
-        if not (file or edit or fields == ["-"] or session.json) and _lacks_fields(session, type_, fields):
+        has_other_input = file or edit or fields == ["-"]
+        if not (has_other_input or session.json) and _lacks_fields(session, type_, fields):
             return new(session, fields=fields, photo=[], type_=type_, readers=readers)
     type_schema(type_)
     if _is_table(file=file, fields=fields):
