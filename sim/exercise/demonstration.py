@@ -25,6 +25,7 @@ from sim.exercise.conduct import Conductor, play
 from sim.exercise.debrief import Debrief, debrief
 from sim.exercise.debrief_page import judged
 from sim.exercise.file import parse_case
+from sim.exercise.investigation import Investigation
 from sim.exercise.narrator import Narrator, program_name, unbroken
 from sim.exercise.network import Network, found
 
@@ -32,6 +33,10 @@ CASE: Final = "joint-seizure"
 INFORMANT: Final = "Norqobilov"  # a name in the report that is sealed
 _SAME_WAIT_S: Final = 60.0
 _ALERT: Final = "look-out"  # the move of the case that writes the alert, on which both sides of the cut comment
+_QUESTION: Final = "whose"  # the last move of the coordinators before the cut
+_TRUCK_FOUND: Final = "petrol-station"
+_FIRST_SEIZURE: Final = "seizure"
+_SECOND_SEIZURE: Final = "depot"
 _LINKED_OFFICER: Final = "mia@oct"
 _CUT_OFF_OFFICER: Final = "sss@imt-3"
 _GIST_FIELDS: Final = ("headline", "question", "answer", "text", "instruction", "place")
@@ -60,6 +65,7 @@ def show(keep: Path | None, data: Path | None, *, json: bool) -> int:
         _spread_seizures(network, case, reports, narrator)
         narrator.detail(case.about.in_(language_code))
         play(conductor, lambda _now_ms, _line: None)  # The conductor prints its own lines.
+        conductor.hand_case_over()
         is_secret_kept = _seal(network, narrator)
         narrator.phase(_("The audit: every signature is checked, trusting only the founding charter."))
         roots = _wait_for_equal_roots(network)
@@ -134,6 +140,7 @@ class _NarratedConductor(Conductor):
         super().__init__(network, case, language(), played=True)
         self._narrator = narrator
         self._written_apart: list[str] = []
+        self._investigation = Investigation(network, self._print_event)
 
     def carry_out(self, event: Inject | Move) -> str:
         if isinstance(event, Inject) and event.back:
@@ -145,7 +152,16 @@ class _NarratedConductor(Conductor):
             self._write_on_both_sides(event.cut)
         elif event.back:
             self._merge(event.back)
+        if event.name == _QUESTION:
+            self._investigation.open_case()
+        elif event.name == _TRUCK_FOUND:
+            self._written_apart += self._investigation.stop_truck(self.ids[_ALERT])
         return line
+
+    def hand_case_over(self) -> None:
+        """Play what follows the exercise's last move."""
+        self._narrator.phase(_("The case goes on: to a laboratory, and to another agency's investigator."))
+        self._investigation.hand_over(self.ids[_FIRST_SEIZURE], self.ids[_SECOND_SEIZURE])
 
     def _print_move(self, move: Move, line: str) -> None:
         if move.do == "read":

@@ -27,6 +27,7 @@ GUIDES = (
     "tables",
     "export",
     "api",
+    "case",
     "hits",
     "keys",
     "recovery",

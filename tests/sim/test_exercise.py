@@ -52,7 +52,7 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     assert "node.cli page" in done.stderr
     story, _heading, next_steps = done.stderr.partition("The network is left running")
     assert max(map(len, story.splitlines())) <= 80
-    assert re.findall(r"^(\d)\. ", story, re.MULTILINE) == list("1234567")
+    assert re.findall(r"^(\d)\. ", story, re.MULTILINE) == list("12345678")
     assert ("27 of 27" in story, "docs/setup.md" in next_steps) == (True, True)
     apart = re.findall(r"^   \S+ +([0-9a-f]{32})$", story.partition("\n5. ")[0], re.MULTILINE)
     assert len(set(apart)) == 2, "the two sides of the cut have different roots"
@@ -61,6 +61,13 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     subprocess.run(["sh", "-ec", f"{seat}\n{search}"], cwd=ROOT, capture_output=True, check=True)
     alerts = subprocess.check_output([*command[:3], "--home", kept / "oct", "alert", "list", "--json"], cwd=ROOT)
     assert not any(map(is_in_force, json.loads(alerts)["rows"])), "the story says that the search is over"
+    investigator = [*command[:3], "--lang", "en", "--home", kept / "imt-2"]
+    search = ["find", "type:case", "agency:sss", "--format", "ids"]
+    (own_case,) = subprocess.check_output([*investigator, *search], cwd=ROOT, text=True).split()
+    case_file = " ".join(subprocess.check_output([*investigator, "show", own_case], cwd=ROOT, text=True).split())
+    for told in ("continues case", "petrol stations", "Done", "opium 7.2 kg", "X-204"):
+        assert told in case_file, case_file
+    assert "reports that the truck is stopped" in story
     shown = json.loads(done.stdout)
     assert set(shown) == {
         "nodes", "entries", "records", "conflicts", "same", "roots", "converged", "audit", "seconds",
