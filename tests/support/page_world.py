@@ -47,22 +47,26 @@ PLATE = "01B204CA"
 
 
 class Units:
-    """Tosheva serves at the first node, Karimov at the last."""
+    """Tosheva serves at the first node, Karimov at the second if there is one. A third node is the unit tergov."""
 
     def __init__(self, folder: Path, nodes: int) -> None:
         self.folder = folder
-        self.cluster = Cluster.found(folder, nodes, 0, units=("imt-4", "oct"))
-        self.nodes = {"tosheva": self.cluster.nodes[0], "karimov": self.cluster.nodes[-1]}
+        self.cluster = Cluster.found(folder, nodes, 0, units=("imt-4", "oct", "tergov"))
+        self.nodes = {"tosheva": self.cluster.nodes[0], "karimov": self.cluster.nodes[min(1, nodes - 1)]}
         for short, owner in OFFICERS.items():
-            self.key(short).parent.mkdir()
-            create_key_file(self.key(short), seeded(short), PASSPHRASE.encode(), owner, cost=CHEAP)
-            root = seeded("test", owner.agency)
-            act = Certify(owner.public, "officer", owner.name, owner.agency, owner.unit, ("coordinator", "officer"))
-            for node in self.cluster.nodes:
-                with closing(open_lmdb(node.home.store_path)) as storage:
-                    ledger = load(storage)
-                    run = sign_run(ledger.network_id, root, Cluster.place(ledger, root), [("act", encode_act(act))], 1)
-                    ledger.apply(ledger.commit([(run,)]))
+            self.certify(short, owner)
+
+    def certify(self, short: str, owner: KeyOwner) -> None:
+        """Make an officer's key, and put its certificate into every node. None may be running yet."""
+        self.key(short).parent.mkdir()
+        create_key_file(self.key(short), seeded(short), PASSPHRASE.encode(), owner, cost=CHEAP)
+        root = seeded("test", owner.agency)
+        act = Certify(owner.public, "officer", owner.name, owner.agency, owner.unit, ("coordinator", "officer"))
+        for node in self.cluster.nodes:
+            with closing(open_lmdb(node.home.store_path)) as storage:
+                ledger = load(storage)
+                run = sign_run(ledger.network_id, root, Cluster.place(ledger, root), [("act", encode_act(act))], 1)
+                ledger.apply(ledger.commit([(run,)]))
 
     def key(self, officer: str) -> Path:
         return self.folder / officer / f"{officer}.key"
