@@ -220,7 +220,7 @@ def _with_commands(meaning: str, commands: Sequence[str]) -> str:
 def _examples(parser: argparse.ArgumentParser) -> Iterator[Block]:
     label, _colon, examples = (parser.epilog or "").partition(": ")
     is_subcommand = parser.prog.count(" ") > 1
-    if is_subcommand and examples in (parser.prog, f"{parser.prog} FIELD=VALUE"):  # it only repeats the usage line
+    if is_subcommand and examples == parser.prog:  # it only repeats the usage line
         return
     if label in ("example", "examples"):
         yield Examples(re.split("; (?=hamkor )", examples))

@@ -285,6 +285,16 @@ class SearchSuite:
         assert index.sealed(0, 9) == []
         assert index.voices(office.ledger).agencies == office.ledger.authority.agencies
 
+    def test_lists_the_cases_of_a_handover(self, index: IndexWriter, office: Office) -> None:
+        assert office.follow(index).transferred_cases() == []
+        transfer = office.step(office.scc, office.case, "transfer", to="mia", reason="for investigation")
+        link = {"to": office.case.hex(), "relation": "continues_case"}
+        second = office.add(office.mia, "case", title="Denov", links=[link])
+        office.follow(index)
+        assert sorted(index.transferred_cases()) == sorted([office.case, second])
+        assert index.steps_named(office.case, ["transfer", "recall"]) == [transfer]
+        assert index.steps_named(second, ["transfer"]) == []
+
     def test_lists_what_has_changed(self, index: IndexWriter, office: Office) -> None:
         ledger, end_ms = office.ledger, START_WALL_MS + DAY_MS
         alert = office.add(office.mia, "alert", valid_until=local(end_ms).isoformat())

@@ -26,6 +26,8 @@ PEOPLE = {
 SCC_OFFICERS = {"Dilnoza Tosheva", "Rahimov", "Saidov"}
 OFFICERS_OUTSIDE_HQ = {*SCC_OFFICERS, "Umarov", "Yusupov", "Ergashev", "Qodirov"}
 
+ONLY_HQ = frozenset({"hq"})
+
 
 @pytest.fixture(scope="module")
 def world():
@@ -143,7 +145,8 @@ def test_exhibit_that_goes_back_and_forth_and_then_on_has_one_holder_and_no_doub
     exhibit.hand_over("Nazarov", "Rahimov")
     exhibit.hand_over("Rahimov", "Saidov")
     exhibit.step("Saidov", "give", to="hq")
-    assert exhibit.possession() == Possession(frozenset({"scc"}), {}, {}, {}, {})
+    past_holders = frozenset({"hq", "scc", "post", "scc-lab"})
+    assert exhibit.possession() == Possession(frozenset({"scc"}), {}, {}, {}, {}, past_holders)
 
 
 def test_exhibit_that_was_given_twice_is_followed_along_both_ways(exhibit):
@@ -153,7 +156,8 @@ def test_exhibit_that_was_given_twice_is_followed_along_both_ways(exhibit):
     twice += [exhibit.step("Saidov", "give", to="hq"), exhibit.step("Saidov", "give", to="post")]
     never_held = exhibit.hand_over("Dilnoza Tosheva", "Karimov")
     doubts = {give.id: "given_twice" for give in twice} | {never_held.id: "not_held"}
-    assert exhibit.possession() == Possession(frozenset({"mia", "scc"}), doubts, {}, {}, {})
+    past_holders = frozenset({"hq", "mia", "scc", "post", "scc-lab"})
+    assert exhibit.possession() == Possession(frozenset({"mia", "scc"}), doubts, {}, {}, {}, past_holders)
 
 
 def test_retracted_exhibit_stays_listed_while_it_is_on_its_way_or_with_another_unit(world, exhibit):
@@ -236,7 +240,7 @@ def test_coordinator_cannot_hand_on_for_a_serving_custodian_whose_certificate_wa
         world.key("mia"), [("correction", encode_correction(world.key("Karimov").public), sorted([wrong, right]))]
     )
     give = exhibit.hand_over("Umarov", "Saidov", for_unit="hq")
-    assert exhibit.possession() == Possession(frozenset({"hq"}), {give.id: "not_held"}, {}, {}, {})
+    assert exhibit.possession() == Possession(ONLY_HQ, {give.id: "not_held"}, {}, {}, {}, ONLY_HQ)
 
 
 def test_only_an_officer_of_the_unit_undoes_a_handover_for_it_and_other_doubts_stay():
@@ -248,9 +252,7 @@ def test_only_an_officer_of_the_unit_undoes_a_handover_for_it_and_other_doubts_s
     exhibit.answer("Rahimov", "reclaim", stray)
     exhibit.answer("Umarov", "reclaim", give)
     custodians = {give.id: custodian}
-    assert exhibit.possession() == Possession(
-        frozenset({"hq"}), {stray.id: "not_held"}, {give.id: "hq"}, custodians, {}
-    )
+    assert exhibit.possession() == Possession(ONLY_HQ, {stray.id: "not_held"}, {give.id: "hq"}, custodians, {}, ONLY_HQ)
 
     exhibit.world.hire("Nazarov", "mia", "hq")
     reclaim = exhibit.answer("Nazarov", "reclaim", give)
@@ -260,4 +262,4 @@ def test_only_an_officer_of_the_unit_undoes_a_handover_for_it_and_other_doubts_s
     exhibit.answer("Saidov", "take", give)
     onward = exhibit.step("Saidov", "give", to="post")
     doubts = {give.id: "reclaimed", onward.id: "not_held"}
-    assert exhibit.possession() == Possession(frozenset({"hq"}), doubts, {}, custodians, {give.id: reclaim})
+    assert exhibit.possession() == Possession(ONLY_HQ, doubts, {}, custodians, {give.id: reclaim}, ONLY_HQ)

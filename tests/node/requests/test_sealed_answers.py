@@ -402,6 +402,7 @@ def test_what_cannot_be_read_for_a_moment_is_opened_afterwards(
     for fails_at in range(4):
         sealed.append(office.seal(writer, "record", encode_record("intel", {"narrative": f"{WORD} {fails_at}"})))
         office.seal(writer, "step", encode_step(sealed[-1], "comment", {"text": "ikkinchi"}), sealed[-1])
+        office.seal(writer, "step", encode_step(sealed[-1], "amend", {"set": {"report_no": "7"}}), sealed[-1])
         while office.projection.catch_up(office.ledger):
             continue
         calls = iter(range(100))

@@ -136,7 +136,8 @@ def test_namesakes_records_are_only_offered_and_keep_their_label(units: Units, w
     for start in (address, chart):
         assert {*re.findall('value="([0-9a-f]{64})"', window.post(f"{start}/case").json["dialog"])} == {picked, other}
     fields = {":picked": "1", ":by-name": picked}
-    option = [*buttons(window.post(f"{address}/case", fields).json["dialog"])]
+    *option, new_case = buttons(window.post(f"{address}/case", fields).json["dialog"])
+    assert new_case == "Open a new case"
     story = text_of(window.get(window.send(f"{address}/case", fields, option)), "story")
     assert re.search("matched by name only: heroin 2 kg .*Boysun.* name only .*person", story)
     assert (story.count("name only"), "Denov" in story) == (2, False)

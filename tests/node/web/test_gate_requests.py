@@ -25,7 +25,7 @@ def ask(gate, path="/", cookie="", client=None):
         messages.append(message)
 
     headers = Headers({"host": ADDRESS, "cookie": cookie}).raw
-    scope = {"type": "http", "method": "GET", "path": path, "headers": headers, "client": client}
+    scope = {"type": "http", "method": "GET", "path": path, "query_string": b"", "headers": headers, "client": client}
     asyncio.run(gate(scope, None, note))
     return messages[0]["status"], Headers(raw=messages[0]["headers"])
 

@@ -8,6 +8,7 @@ from node.app.core.officer_files import own_file, write_own
 from node.app.reading.reader import open_reading
 from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_cards, read_alert_memory
+from node.app.teamwork.cards import in_order_of_precedence
 from node.system import clock
 from tests.support.sealed_town import town
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV
@@ -31,7 +32,8 @@ def cancel(*alerts, **fields):
 def list_cards(officer=SAIDOV):
     session = officer.start_session()
     with open_reading(session) as node:
-        return {card.row["id"]: card for card in load_alert_cards(session, node, "mia-hq").cards}
+        cards = in_order_of_precedence(load_alert_cards(session, node, "mia-hq").cards)
+    return {card.row["id"]: card for card in cards}
 
 
 def list_cards_without_key():

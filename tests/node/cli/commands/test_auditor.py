@@ -245,6 +245,7 @@ def test_marked_records_need_a_purpose_which_is_logged_beside_the_cache(ids):
     assert [(line["why"], line["records"]) for line in readings] == [
         ("audit 7", [ids.vehicle]),
         ("audit 8", [ids.sealed]),
+        ("audit 8", []),  # a case searches for its alerts, and a line in this file cannot be extended
     ]
     assert not any(b"arafshon" in content for content in content_of("cache").values())
 
