@@ -1,4 +1,4 @@
-"""Builds the key "handover" of a case's rows, and lists the cases that have one.
+"""Builds the key "handover" of a case's rows.
 
 That key has no text: only units, writers, times and ids. So a masked row keeps it, as it keeps its addressees.
 """
@@ -6,14 +6,9 @@ That key has no text: only units, writers, times and ids. So a masked row keeps 
 from ledger.authority.units import Voices
 from ledger.entries.ledger import Ledger
 from ledger.records.case_handover import CaseTransfer, TransferAnswer, find_continued_case, list_takers
-from ledger.records.case_words import HANDOVER_STEPS
 from ledger.records.document import Document
-from ledger.records.handling import document_mark
-from ledger.records.view import short_id, summary
 from ledger.search.case_state import find_absence, load_handover
 from ledger.search.index import Index
-from ledger.search.operations import step_operations
-from node.api.calls.cases import TransferredCaseRow, TransfersAnswer, TransfersRequest
 from node.api.calls.rows import HandoverRow, TransferAnswerRow, TransferRow
 from node.requests.views.addressees import find_obstacle
 from node.requests.views.rows import writer_row
@@ -32,40 +27,6 @@ def describe_handover(ledger: Ledger, index: Index, case: Document) -> HandoverR
     if earlier_id is not None:
         row["continues"] = {"id": earlier_id.hex(), "cause": find_absence(ledger, earlier_id)}
     return row
-
-
-def list_transferred(ledger: Ledger, index: Index, request: TransfersRequest) -> TransfersAnswer:
-    """Answer a `TransfersRequest`. Cost: O(cases that were ever transferred)."""
-    rows = []
-    for type_name, _entry, case in [*index.documents(ledger, request.only or index.transferred_cases())]:
-        handover = describe_handover(ledger, index, case) if type_name == "case" else None
-        if handover is not None and (request.only or _concerns(request.agency, case, handover)):
-            rows.append(_case_row(ledger, index, case, handover))
-    return {"rows": sorted(rows, key=lambda row: (-row["time_ms"], row["id"]))}
-
-
-def _concerns(agency: str, case: Document, handover: HandoverRow) -> bool:
-    if case.agency != agency:
-        takers = (taker for transfer in handover["transfers"] for taker in transfer["takers"])
-        return any(taker_agency == agency for taker_agency, _unit in takers)
-    has_lost_source = "continues" in handover and bool(handover["continues"]["cause"])
-    return has_lost_source or bool(handover["transfers"])
-
-
-def _case_row(ledger: Ledger, index: Index, case: Document, handover: HandoverRow) -> TransferredCaseRow:
-    steps, fields = step_operations(ledger, index.steps_named(case.record, HANDOVER_STEPS)), case.fields()
-    reasons = {step.id.hex(): reason for step in steps if isinstance(reason := step.fields.get("reason"), str)}
-    return {
-        "id": case.record.hex(),
-        "short": short_id(ledger, case.record),
-        "type": "case",
-        "author": writer_row(ledger, case.author, case.record),
-        "time_ms": case.time_ms,
-        "marked": document_mark(case),
-        "summary": summary({"title": fields["title"]} if "title" in fields else fields),
-        "handover": handover,
-        "reasons": reasons,
-    }
 
 
 def _transfer_row(ledger: Ledger, case: Document, transfer: CaseTransfer, voices: Voices) -> TransferRow:
