@@ -97,7 +97,7 @@ def test_alert_goes_by_usb_drive_to_a_unit_without_a_link(units: Units, officer:
     officer.fill("[name=folder]", str(tmp_path))
     officer.inspect("network")
     officer.follow("#exchange button")
-    officer.see("[role=status]", "Written to the drive")
+    officer.see("#outcome", "Written to the drive")
     assert units.run("karimov", "stick", str(tmp_path))["took"]["alerts"] == 1
 
 

@@ -18,7 +18,7 @@ TYPED = {
     "region": ("Buxoro", "Andijon"), "country": ("Tajikistan", "Kazakhstan"), "amount": ("250", "260"),
     "phone": ("90 123 45 67", "91 765 43 21"), "plate": ("01 A 777 BC", "30 K 923 EN"), "count": ("0", "50"),
     "position": ("39.77, 64.42", "Asaka"), "radius_m": ("2000", "3000"), "counts": ("cars 40", "cars 41"),
-    "valid_until": ("+5h", "+6h"),
+    "valid_until": ("+5h", "+6h"), "due_at": ("+5h", "+6h"), "officer": ("Karimov", "Tosheva"),
     "window.to": ("+3h", "+4h"), "window.from": ("+1h", "+2h"), "period.to": ("16.03.2025 08:00", "17.03.2025 08:00"),
     "imei": ("490154203237518", "356938035643809"), "imsi": ("434051234567890", "434071234567890"),
     "vin": ("XWB3L32EDCA123456", "XWB3L32EDCA654321"), "hs_code": ("1302", "2939"), "tags": ("north", ""),

@@ -223,7 +223,7 @@ class TestStation:
         ring_files = len([*station_folder().glob("*.ring")])
         with app.listening():
             page_json("--unpair", "lost")
-            assert b'"message"' not in app.stream.read()
+            assert [line for line in app.stream.read().splitlines() if b'"message"' in line] == []
         assert app.client.request("GET", f"/{app.topic}/json").status == 403
         assert len([*station_folder().glob("*.ring")]) == ring_files - 1
 
@@ -252,5 +252,5 @@ class TestStation:
         app = set_up(units, "revoked", "karimov")
         with app.listening():
             revoke(units, "karimov")
-            assert b'"message"' not in app.stream.read()
+            assert [line for line in app.stream.read().splitlines() if b'"message"' in line] == []
         assert app.client.request("GET", f"/{app.topic}/json").status == 403

@@ -97,6 +97,7 @@ def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     english = phrases()
     window.send("/language", {"language": code})
     names = {"English", "O‘zbekcha", "Z. Tosheva", "Ctrl+Enter", "imt-4", "oct", "model", "operator", "radius, m"}
+    names |= {"mia/oct A. Karimov", "scc/imt-4 Z. Tosheva"}  # on the cards of urgent requests
     names |= {region_name(region, code).split()[0] for region in region_codes()}
     names |= {name for export in EXPORTS.values() for name in export}
     assert {text for text in english & phrases() if text.rpartition("· ")[2].strip("◆ 12") not in names} == set()
