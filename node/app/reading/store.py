@@ -1,8 +1,10 @@
 """Reads a home's ledger, even while its node runs, and writes parts of it as bundles."""
 
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
+from threading import RLock
+from typing import Final
 
 from keys.errors import LocalError, StorageError
 from keys.files import written_file
@@ -16,13 +18,15 @@ from node.home.bundle_export import write_bundle
 from node.text.i18n import _, translate
 from node.text.notices import Notice
 
+# LMDB opens a store only once in a process, so the officers of a station take turns.
+_TURNS: Final[dict[Path, RLock]] = {}
+
 
 @contextmanager
 def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
     """Open a home's ledger read-only; its node may be running. For `settled`, see `settled_view`."""
     check_own(home)
-    storage = home.open_store(readonly=True)
-    try:
+    with _TURNS.setdefault(home.store_path, RLock()), closing(home.open_store(readonly=True)) as storage:
         if settled:
             with settled_view(home, storage) as (view, _settled):
                 ledger = load(storage, view)
@@ -30,8 +34,6 @@ def open_reader(home: Home, *, settled: bool = False) -> Iterator[Ledger]:
             ledger = load(storage)
         check_network(ledger, home)
         yield ledger
-    finally:
-        storage.close()
 
 
 def damage_notices(damage: str, file: Path | None) -> list[Notice]:
