@@ -320,7 +320,7 @@ def check_signals(outputs):
     """Only standing seizures are new, and whatever else is selected for a card is a step that counts."""
     retracted_ids = {record.id for record in outputs.view.present if record.is_retracted and not record.is_marked}
     new_ids = {row["id"] for row in outputs.ask("new_seizures")["rows"]}
-    assert new_ids <= {record.id for record in outputs.view.of_type("seizure")} - retracted_ids
+    assert new_ids <= {record.id for record in outputs.view.present if record.type == "seizure"} - retracted_ids
     steps = [row for unit in HOME.values() for row in outputs.ask("signals", unit=unit)["rows"]]
     assert {(row["kind"], row["status"]) for row in steps + outputs.ask("sightings")["rows"]} <= {("step", "ok")}
 
