@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from keys.errors import BusyError, HomeInUseError
+from keys.errors import BusyError
 from keys.mark import Mark
 from ledger.entries.ledger import load
 from ledger.search.sqlite.projection import Projection
@@ -109,7 +109,7 @@ def test_check_fails_for_a_node_that_is_stopped_cut_off_or_hangs(
             if waiting.connect_ex(address):
                 break
             waiting.close()
-        assert typed(node, "status", "--check")[0] == HomeInUseError.exit_code
+        assert typed(node, "status", "--check")[0] == BusyError.exit_code
 
 
 def test_check_of_a_stopped_node_builds_no_index(three: Cluster, typed: Typed, monkeypatch: pytest.MonkeyPatch) -> None:
