@@ -12,7 +12,9 @@ WITHDRAWABLE_STEPS: Final = (*STATEMENT_STEPS, "attach")
 
 def list_withdrawing_agencies(step: str, writer: str, originator: str) -> set[str]:
     """Return who may withdraw a step: its writer's agency, and for a file also that of the record."""
-    return {writer} if step in STATEMENT_STEPS else {writer, originator} if step == "attach" else set()
+    if step == "attach":
+        return {writer, originator}
+    return {writer} if step in STATEMENT_STEPS else set()
 
 
 def is_withdrawn(document: Document, step_id: EntryId, agency: str) -> bool:

@@ -36,8 +36,10 @@ class ExhibitState:
         before: dict[EntryId | None, list[Operation]] = {}
         after: dict[EntryId | None, list[Operation]] = {}
         for correction in self.corrections:
-            give = self.find_next_give(correction)
-            (before if give else after).setdefault(give.id if give else None, []).append(correction.step)
+            if give := self.find_next_give(correction):
+                before.setdefault(give.id, []).append(correction.step)
+            else:
+                after.setdefault(None, []).append(correction.step)
         for result in self.results:
             side = before if result.timing == BEFORE else after
             side.setdefault(result.give.id if result.give else None, []).append(result.step)
