@@ -25,6 +25,15 @@ AREAS = {
         ),
     ),
     "alert cards": ("node/app/teamwork/alert*.py",),
+    "rings": (
+        "node/app/station/rings.py",
+        *(f"node/app/teamwork/{name}.py" for name in ("cards", "signals", "seizure_matches")),
+    ),
+    "fetching": ("node/engine/sync.py",),
+    "the copy during an erasure": ("ledger/storage/fresh_copy.py",),
+    "joined persons": ("node/app/subjects/person_groups.py", "node/app/subjects/person_ties.py"),
+    "the library's writes": ("node/library/hamkor/_client.py",),
+    "the journal of readings": ("node/requests/readings/journal*.py",),
 }
 _GROWING_METHODS = ("add", "append", "extend", "update")
 _CALLS_OF_MEMBERS = ("any", "all", "max", "min", "sum", "set", "frozenset", "sorted")
