@@ -22,7 +22,7 @@ from node.api.request import ARGUMENT_DEFAULTS, ARGUMENT_NAMES
 from protocol.codec import Value
 
 _NEEDING: Final = "needing"
-_ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "follow", "user", "unread_for", "elsewhere"})
+_ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "public_why", "follow", "user", "unread_for", "elsewhere"})
 
 
 class UnknownArgumentWarning(UserWarning):

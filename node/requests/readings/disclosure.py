@@ -1,7 +1,8 @@
 """The last step of every answer: log who reads marked records, or hide their content (SPEC.md 12).
 
 A request gives its purpose in "why", and may name "officer" (a key) and "command". "user" is the caller's account.
-Requests with the same "reading" are logged together.
+Requests with the same "reading" are logged together. "public_why" stands in for a purpose that is a secret, if a
+search shows no marked record.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -110,7 +111,12 @@ class Disclosure:
             return answer
         if not read_records and (follows or not plain_searched + sealed_searched):
             return answer
-        return self.note(request, answer, self._add_to_reading(request, read_records, own=not plain_searched))
+        lines = self._add_to_reading(request, read_records, own=not plain_searched)
+        if lines and not read_records and request.get("public_why"):
+            # The officer would sign the secret purpose, so this search is logged without a name.
+            request = {**request, "why": request["public_why"], "sign": False}
+            lines = self._add_to_reading(request, read_records, own=not plain_searched)
+        return self.note(request, answer, lines)
 
     def _add_to_reading(self, request: Request, records: set[EntryId], *, own: bool = False) -> list[JournalLine]:
         """Return the lines that make a command's reading include these records, or this search; none if it does.
