@@ -10,6 +10,7 @@ from ledger.search.language.folding import fold
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
+from node.api.row_state import is_standing
 from node.app.analysis.connections import Connections
 from node.app.analysis.lookup import MatchList, look_up
 from node.app.core.session import Session
@@ -192,7 +193,7 @@ def _build_dossier(
     mentions |= {event.row["id"]: [*mentions_in(event.row["fields"])] for event in events if event.lead}
     named_in = _select_naming_records(events)
     events.sort(key=lambda event: (event_time_ms(event.row), event.row["id"]), reverse=True)
-    namesakes = _list_namesakes(subject, [*filter(_is_standing, matches)], mentions)
+    namesakes = _list_namesakes(subject, [*filter(is_standing, matches)], mentions)
     own_names = [subject, *(name.subject for name in followed.group.undisputed_names)]
     # Without a year, the records of several namesakes would merge into one false person.
     own_records = [] if not subject.year and len(namesakes) > 1 else _select_own_records(own_names, named_in, mentions)
@@ -215,7 +216,7 @@ def _build_dossier(
 
 def _select_naming_records(events: Sequence[SubjectEvent]) -> list[SearchMatch]:
     """Return the standing records that have the subject in a field."""
-    return [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and _is_standing(event.row)]
+    return [event.row for event in events if event.likeness >= Likeness.NAME_ONLY and is_standing(event.row)]
 
 
 def _list_associates(
@@ -248,10 +249,6 @@ def _list_facts(
         name: _list_values(name, of_name if name == "names" else own_records) for name in _FACT_FIELDS[subject.kind]
     }
     return {name: values for name, values in facts.items() if values}
-
-
-def _is_standing(match: SearchMatch) -> bool:
-    return match["status"] == "ok" and not match.get("retracted")
 
 
 def _is_protected(lead: SubjectLead | None) -> bool:

@@ -12,6 +12,7 @@ from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView, Fields
 from node.api.calls.search import FindRequest
 from node.api.request import send
+from node.api.row_state import is_standing
 from node.app.analysis.taught_places import TaughtPlace, TaughtPlaces
 from node.app.core.session import Session
 from node.app.forms.place_names import NameKey, key_of_name, list_name_keys, read_place_names
@@ -95,8 +96,7 @@ def list_map_lines(rows: Iterable[EntryView], taught: TaughtPlaces, *, joins_imp
     """Return a line for each record, the oldest first. A retracted or void record gets no place."""
 
     def places_of(row: EntryView) -> list[MapPlace]:
-        is_standing = row["status"] == "ok" and not row.get("retracted")
-        return find_places(row["fields"], taught) if is_standing else []
+        return find_places(row["fields"], taught) if is_standing(row) else []
 
     lines, imports = [], dict[tuple[str, str], list[EntryView]]()
     for row in sorted(rows, key=lambda row: (event_time_ms(row), row["id"])):

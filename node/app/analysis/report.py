@@ -19,6 +19,7 @@ from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, Stat
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.incomplete import REASONS, Claim
 from node.api.request import Purpose, send
+from node.api.row_state import is_standing
 from node.app.analysis.figures import name_of
 from node.app.analysis.periods import words_for_period_before
 from node.app.core.officer_files import officer_of
@@ -341,7 +342,7 @@ def _counted_matches(matches: Iterable[SearchMatch], repeated_ids: set[str]) -> 
 
 
 def _is_countable(match: SearchMatch) -> bool:
-    return match["status"] == "ok" and not (match.get("retracted") or match.get("masked") or match.get("alike"))
+    return is_standing(match) and not (match.get("masked") or match.get("alike"))
 
 
 def _select_latest(matches: Sequence[SearchMatch], count: int) -> list[SearchMatch]:

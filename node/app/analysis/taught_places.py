@@ -12,6 +12,7 @@ from typing import Final
 from ledger.records.workflow import distance_m, position
 from ledger.search.language.gazetteer import region_of
 from node.api.calls.search import FindRequest, SearchMatch
+from node.api.row_state import is_standing
 from node.app.core.session import Session
 from node.app.forms.place_names import NameKey, key_of_name, list_name_keys
 from node.app.forms.points import list_towns
@@ -53,7 +54,7 @@ class TaughtPlaces:
     def __init__(self, rows: Iterable[SearchMatch] = ()) -> None:
         self.places: list[TaughtPlace] = []
         self._places_by_key: dict[NameKey, list[TaughtPlace]] = {}
-        for row in sorted(filter(_is_standing, rows), key=lambda row: (row["time_ms"], row["id"])):
+        for row in sorted(filter(_is_readable_location, rows), key=lambda row: (row["time_ms"], row["id"])):
             if names := _list_names(row):
                 for point in _list_positions(row):
                     self._learn(row, names, point)
@@ -85,9 +86,8 @@ def load_taught_places(session: Session, node: Node) -> TaughtPlaces:
     return TaughtPlaces(find_all(node, request)["hits"])
 
 
-def _is_standing(row: SearchMatch) -> bool:
-    is_readable_record = row["type"] == "location" and not row.get("masked")
-    return is_readable_record and row["status"] == "ok" and not row.get("retracted")
+def _is_readable_location(row: SearchMatch) -> bool:
+    return row["type"] == "location" and is_standing(row) and not row.get("masked")
 
 
 def _list_names(row: SearchMatch) -> dict[NameKey, str]:

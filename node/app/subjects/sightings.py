@@ -6,6 +6,7 @@ from node.api.calls.rows import EntryView
 from node.api.calls.signals import SightingsRequest
 from node.api.errors import UnknownRequestError
 from node.api.request import send
+from node.api.row_state import is_standing
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.subjects.alert_targets import find_target_of
@@ -16,7 +17,7 @@ from node.client import Node
 
 def load_sightings(session: Session, node: Node, records: Iterable[EntryView]) -> list[EntryView]:
     """Return the readable sightings on the alerts among these records, unless an alert is retracted or void."""
-    alerts = [row for row in records if row["type"] == "alert" and _is_standing(row)]
+    alerts = [row for row in records if _is_readable_alert(row)]
     return _ask(session, node, [bytes.fromhex(alert["id"]) for alert in alerts]) if alerts else []
 
 
@@ -24,7 +25,7 @@ def load_sightings_since(session: Session, node: Node, since_ms: int) -> list[En
     """Return what `load_sightings` does for all alerts, but only the latest sightings from a time on."""
     sightings = [row for row in _ask(session, node, []) if event_time_ms(row) >= since_ms]
     alerts = load_linked(session, node, (row["record"] for row in sightings))
-    standing_ids = {alert["id"] for alert in alerts if alert["type"] == "alert" and _is_standing(alert)}
+    standing_ids = {alert["id"] for alert in alerts if _is_readable_alert(alert)}
     return [row for row in sightings if row["record"] in standing_ids]
 
 
@@ -35,8 +36,8 @@ def judge_sightings(names: Sequence[Subject], sightings: Iterable[EntryView]) ->
     return [(row, match.likeness) for row, target in targets if (match := matches.get(target))]
 
 
-def _is_standing(alert: EntryView) -> bool:
-    return alert["status"] == "ok" and not alert.get("retracted") and not alert.get("masked")
+def _is_readable_alert(row: EntryView) -> bool:
+    return row["type"] == "alert" and is_standing(row) and not row.get("masked")
 
 
 def _ask(session: Session, node: Node, records: Sequence[bytes]) -> list[EntryView]:
