@@ -7,7 +7,7 @@ from typing import Protocol
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.incomplete import Coverage
-from node.api.request import RequestTarget, send
+from node.api.request import Purpose, RequestTarget, send
 from node.app.core.session import Session
 
 
@@ -19,9 +19,21 @@ class RecordLookup(RequestTarget, Protocol):
 
 def load_linked(session: Session, node: RecordLookup, ids: Iterable[str]) -> list[StateRow]:
     """Return the readable records with these ids. An id that is malformed is skipped."""
-    records = [bytes.fromhex(id_) for id_ in dict.fromkeys(ids) if re.fullmatch("[0-9a-f]{64}", id_)]
-    batches = (records[start : start + LIMIT_MAX] for start in range(0, len(records), LIMIT_MAX))
-    answers = (send(node, StatesRequest(records=batch, **session.purpose())) for batch in batches)
-    rows = [row for answer in answers for row in answer["rows"]]
+    well_formed_ids = [id_ for id_ in ids if re.fullmatch("[0-9a-f]{64}", id_)]
+    rows = [*load_states_by_id(node, well_formed_ids, session.purpose()).values()]
     node.coverage.unreviewed = max(node.coverage.unreviewed, sum(row["cause"] == "unreviewed" for row in rows))
     return [row for row in rows if row["state"] != "gone"]
+
+
+def load_states_by_id(
+    node: RequestTarget, ids: Iterable[str], purpose: Purpose, *, is_shown: bool = True
+) -> dict[str, StateRow]:
+    """Return the states of records, also of those that are gone. One that cannot be read here has none.
+
+    Without `is_shown`, an exercise does not count them as read.
+    """
+    records, states = [*map(bytes.fromhex, dict.fromkeys(ids))], dict[str, StateRow]()
+    for start in range(0, len(records), LIMIT_MAX):
+        request = StatesRequest(records=records[start : start + LIMIT_MAX], is_unshown=not is_shown, **purpose)
+        states |= {row["id"]: row for row in send(node, request)["rows"]}
+    return states

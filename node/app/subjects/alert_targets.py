@@ -10,6 +10,7 @@ from ledger.search.record_persons import find_person
 from node.api.calls.search import SearchMatch
 from node.api.calls.states import StateRow
 from node.app.subjects.identity import Likeness, Subject, grade_verdict, read_subject
+from protocol.codec import Value
 
 
 class TargetMatch(NamedTuple):
@@ -20,8 +21,12 @@ class TargetMatch(NamedTuple):
 def list_alert_targets(alert: StateRow | SearchMatch) -> list[str]:
     """Return an alert's targets, those of all sides if officers disagree."""
     sides = alert.get("conflicts", {}).get("targets", ())
-    lists = [alert["fields"].get("targets"), *(side.get("value") for side in sides)]
-    return [*dict.fromkeys(target for targets in lists for target in names(targets))]
+    return join_targets([alert["fields"].get("targets"), *(side.get("value") for side in sides)])
+
+
+def join_targets(versions: Iterable[Value]) -> list[str]:
+    """Return each target that any of these values of the field "targets" has, once."""
+    return [*dict.fromkeys(target for targets in versions for target in names(targets))]
 
 
 def compare_with_target(subject: Subject, target: str) -> Likeness:

@@ -5,7 +5,7 @@ from typing import NamedTuple, TypeAlias, TypeVar
 
 from ledger.records.signals import rank_precedence
 from node.app.core.session import Session
-from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards
+from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards, reveal_marked_alerts
 from node.app.teamwork.alert_memory import dismiss_cards
 from node.app.teamwork.card_changes import CardChange, load_card_change
 from node.app.teamwork.signal_cards import CardEntry, CardView, SignalCard, load_signal_cards, reveal_marked
@@ -43,6 +43,13 @@ def load_officer_cards(
     return OfficerCards(in_order_of_precedence(cards), alerts)
 
 
+def with_marked_alerts(session: Session, node: Node, officer_cards: OfficerCards) -> OfficerCards:
+    """Add the content of marked alerts, if the session has a purpose."""
+    signal_cards = [card for card in officer_cards.cards if isinstance(card, SignalCard)]
+    cards: list[OfficerCard] = [*reveal_marked_alerts(session, node, officer_cards.alerts), *signal_cards]
+    return officer_cards._replace(cards=in_order_of_precedence(cards))
+
+
 def with_changes(node: Node, officer_cards: OfficerCards) -> OfficerCards:
     """Add what has happened to each alert whose card a screen has room for. A ring needs none of it."""
     shown = officer_cards.cards[: list_limits.PAGE_ALARMS]
@@ -53,7 +60,8 @@ def with_changes(node: Node, officer_cards: OfficerCards) -> OfficerCards:
 def load_revealed_cards(session: Session, node: Node, unit: str) -> list[OfficerCard]:
     """Return the cards for a reader who may have a purpose, and whom nothing rings."""
     signal_cards = reveal_marked(session, node, unit, load_signal_cards(session, node, unit))
-    cards: list[OfficerCard] = [*load_alert_cards(session, node, unit).cards, *signal_cards]
+    alert_cards = reveal_marked_alerts(session, node, load_alert_cards(session, node, unit))
+    cards: list[OfficerCard] = [*alert_cards, *signal_cards]
     return in_order_of_precedence(cards)
 
 

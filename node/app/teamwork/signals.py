@@ -19,15 +19,15 @@ from dataclasses import dataclass
 from typing import Final, Literal, TypeAlias
 
 from ledger.records.field_values import names, time_ms
-from node.api.arguments import LIMIT_MAX
 from node.api.calls.news import ANSWER_STEPS
 from node.api.calls.rows import EntryView, RecordRow
 from node.api.calls.signals import SignalRow, SignalsAnswer, SignalsRequest
-from node.api.calls.states import StateRow, StatesRequest
+from node.api.calls.states import StateRow
 from node.api.calls.teamwork import RfiRow, RfisRequest
 from node.api.errors import UnknownRequestError
 from node.api.request import Purpose, send
 from node.api.row_state import binding_successor, is_in_force
+from node.app.reading.linked import load_states_by_id
 from node.client import Node
 from node.text.changes import describe_step
 from node.text.formatting import masked_text
@@ -60,12 +60,7 @@ class Listener:
 
     def load_states(self, ids: Iterable[str], *, is_shown: bool = True) -> dict[str, StateRow]:
         """Return the states of records by id. One that cannot be read here has none."""
-        records, is_unshown = [*map(bytes.fromhex, sorted({*ids}))], not (is_shown and self.is_shown)
-        states: dict[str, StateRow] = {}
-        for start in range(0, len(records), LIMIT_MAX):
-            request = StatesRequest(records=records[start : start + LIMIT_MAX], is_unshown=is_unshown, **self.purpose)
-            states |= {row["id"]: row for row in send(self.node, request)["rows"]}
-        return states
+        return load_states_by_id(self.node, sorted(ids), self.purpose, is_shown=is_shown and self.is_shown)
 
     def load_alerts_in_force(self, alerts: Iterable[StateRow]) -> dict[str, StateRow]:
         """Return, by the id of each alert, itself or the update that has replaced it. Ended chains are left out."""

@@ -40,7 +40,7 @@ def load_cards(call: PageCall, node: Node) -> cards.OfficerCards:
     if shift.cards_arrived != call.status["arrived"]:
         forget_erased_forms(node, shift.typed)
     shift.cards, shift.cards_arrived = officer_cards.rings, call.status["arrived"]
-    return cards.with_changes(unrecorded, officer_cards)
+    return cards.with_changes(unrecorded, cards.with_marked_alerts(call.session, node, officer_cards))
 
 
 def dismiss(call: PageCall) -> Response:

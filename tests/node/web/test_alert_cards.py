@@ -141,6 +141,17 @@ def test_marked_alert_leads_to_a_purpose_and_returns_when_it_is_retracted(units:
     assert 'action="/purpose"' in phone.get(f"/r/{alert[:20]}")
 
 
+def test_purpose_for_the_first_screen_shows_a_marked_alert_there_and_nowhere_else(units: Units, phone: Device) -> None:
+    fields = "kind=alert", "status=actual", "to[]=imt-4", "instruction=Stop", "targets[]=01A556BC", "handling.tlp=AMBER"
+    alert = units.write("karimov", "add", "alert", *fields)
+    assert "01A556BC" not in phone.get("/")
+    phone.send("/purpose", {"why": "night shift", ":back": "/"})
+    assert "01A556BC" in cards(phone, "/")
+    assert f"/r/{alert}/step/ack" in cards(phone, "/")
+    assert "01A556BC" not in cards(phone)
+    units.write("tosheva", "alert", "ack", alert)
+
+
 def test_what_the_last_release_dismissed_stays_dismissed(units: Units, phone: Device) -> None:
     standing, retracted = (send(units, "Stop it", f"--target=01A{number}BC") for number in (301, 302))
     units.run("karimov", "retract", retracted, "A wrong plate")

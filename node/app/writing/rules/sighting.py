@@ -6,10 +6,10 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.field_values import names, time_ms
+from ledger.records.field_values import time_ms
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
-from node.app.subjects.alert_targets import list_meant_targets
+from node.app.subjects.alert_targets import join_targets, list_meant_targets
 from node.app.subjects.identity import read_subject
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
@@ -81,9 +81,7 @@ def _choose_target(session: Session, alert: Target) -> str:
 
 
 def _list_targets(alert: Target) -> list[str]:
-    """Return an alert's targets, those of all sides if officers disagree."""
-    lists = [alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))]
-    return [*dict.fromkeys(target for targets in lists for target in names(targets))]
+    return join_targets([alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))])
 
 
 def _warn_if_ended(alert: Target) -> Iterator[RuleFinding]:

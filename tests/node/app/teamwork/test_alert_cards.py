@@ -8,9 +8,10 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_cards
+from node.app.teamwork.cards import load_revealed_cards
 from node.client.connection import borrow_node
 from node.system import clock
-from tests.support.writing_officers import KARIMOV, SAIDOV, TOSHEVA, town
+from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, town
 
 __all__ = ["town"]
 
@@ -106,6 +107,22 @@ def test_marked_cancellation_does_not_hide_which_alert_has_ended(town, is_acknow
     link = f"links[0].to={alert} links[0].relation=cancels"
     town.ok(f"add alert kind=cancel status=actual to=mia-hq instruction=Over handling.tlp=AMBER {link}", "Tosheva")
     assert list_cards(SAIDOV)[alert].cause == "cancelled"
+
+
+@pytest.mark.parametrize("is_acknowledged", [False, True])
+def test_purpose_shows_the_card_of_a_marked_alert_and_does_not_make_it_a_new_one(town, is_acknowledged):
+    fields = {"kind": "alert", "status": "actual", "to": ["mia-hq"], "instruction": "Stop", "precedence": "flash"}
+    alert = TOSHEVA.add("alert", **fields, targets=["01A888BC"], handling=MARKED)
+    if is_acknowledged:
+        KARIMOV.step(alert, "ack")
+    masked = list_cards(SAIDOV)[alert]
+    assert (masked.targets, masked.precedence) == ([], "")
+    session = SAIDOV.with_options(why="night shift", command="news").start_session()
+    with open_reading(session) as node:
+        (card,) = (card for card in load_revealed_cards(session, node, "mia-hq") if card.row["id"] == alert)
+    assert (card.targets, card.precedence, card.names) == (["01A888BC"], "flash", masked.names)
+    assert ("message" in card.row) == card.is_owed == (not is_acknowledged)
+    assert "night shift" in town.ok(f"consultations {alert}")
 
 
 def test_retracted_cancellation_gets_no_card_of_its_own(town):
