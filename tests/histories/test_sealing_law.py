@@ -101,6 +101,7 @@ UNREAD_REQUESTS = {"consultations", "erasure", "sealed_records", "progress"}
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz", re.IGNORECASE)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
 _TWIN_HINT = re.compile(r'id="twin-.*?</form>', re.DOTALL)  # an exception: see the manual
+_NAME_FOR_ID = re.compile(r'(?<= data-id=")(\w+)">[^<]*<bdi>.*?</bdi>»')  # another one, for a marked record
 _HEX = re.compile(r"\b[0-9a-f]{7,64}\b")
 _AMOUNT = re.compile(r"(?<!NOT SENT YET: )(?<![\w#:.,-])(?:\d{3,5}|\d+[.,]\d{1,3})(?![\w:.-]| entries)")
 # Labels, and what differs between any two networks: times and positions in logs.
@@ -230,8 +231,15 @@ class World:
                 assert reply.status < 500 or "is sealed" in reply.text, (address, reply.text)
                 text = re.sub(r"<(script|style).*?</\1>", "", reply.text, flags=re.DOTALL)
                 text = _TWIN_HINT.sub("", text) if name.startswith("/r/") else text
+                text = _NAME_FOR_ID.sub(self.restore_marked_id, text) if purpose else text
                 text = re.sub(r'<(?!a href="/r/)(?:[^>]*\bvalue="([^"]*)")?[^>]*>', r" \1 ", text)
                 yield name, unescape(text)
+
+    def restore_marked_id(self, named):
+        """Put the id back in place of a record's name, if the history marks that record."""
+        prefix = named[1]
+        number = next(number for number, id_ in enumerate(self.ids) if id_.startswith(prefix))
+        return f'{prefix}">{prefix}' if "handling" in self.history.actions[number].protection else named[0]
 
     def list_addresses(self, window, screens):
         plates = [word for word in self.history.words if word[0].isdigit()][:6]
