@@ -63,7 +63,7 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
     alerts = listener.load_states(sent_ids, is_shown=False)
     seizure_ids = set[str]()
     if any(alert["marked"] for alert in alerts.values()):
-        seizure_ids.update(row["id"] for row in recent if not row["marked"])
+        seizure_ids = {row["id"] for row in recent if not row["marked"]}
     if marked_ids := {row["id"] for row in recent if row["marked"]}:  # a search logs only those that it finds
         subjects = {subject for alert in alerts.values() for subject in _list_wanted_subjects(alert)}
         seizure_ids |= marked_ids & _search(listener, "seizure", subjects)
@@ -129,7 +129,7 @@ def _search(listener: Listener, type_name: str, subjects: Iterable[Subject]) -> 
 
 
 def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[StateRow]) -> Iterator[_Pair]:
-    for seizure in filter(_is_new, seizures):
+    for seizure in seizures:
         earlier_alerts = [alert for alert in alerts if _wants_before(session, alert, seizure)]
         subjects = _list_subjects(seizure) if earlier_alerts else []
         for alert in earlier_alerts:
