@@ -1,0 +1,26 @@
+"""A phone, the page and a program get an officer's alerts and signals in one list."""
+
+import pytest
+
+from node.app.reading.reader import open_reading
+from node.app.teamwork.cards import load_officer_cards, load_revealed_cards, view_card, with_marked_alerts
+from tests.support.writing_officers import KARIMOV, TOSHEVA, town
+
+__all__ = ["town"]
+
+
+@pytest.mark.usefixtures("town")
+def test_neither_an_alert_nor_a_seizure_of_ones_own_target_is_missing_from_the_cards():
+    alert = {"kind": "alert", "status": "actual", "instruction": "Stop"}
+    sent = KARIMOV.add("alert", to=["scc-hq"], targets=["01A777BC"], **alert)
+    received = TOSHEVA.add("alert", to=["mia-hq"], targets=["75K123MA"], precedence="flash", **alert)
+    items = [{"substance": "heroin", "amount": "1", "unit": "kg", "form": "powder"}]
+    TOSHEVA.add("seizure", seized_at="2026-03-14 22:40", region="UZ-SU", items=items, vehicles=["01A777BC"])
+    session = KARIMOV.start_session()
+    with open_reading(session) as node:
+        on_phone = load_officer_cards(session, node, "mia-hq")
+        on_page = with_marked_alerts(session, node, on_phone)
+        for_program = load_revealed_cards(session, node, "mia-hq")
+    for cards in (on_phone.cards, on_page.cards, for_program):
+        views = [(view["kind"], view["record"]) for view in map(view_card, cards)]
+        assert views == [("alert", received), ("seizure", sent)]
