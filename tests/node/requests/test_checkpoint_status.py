@@ -378,3 +378,11 @@ def test_alarm_comes_before_what_is_merely_good_to_know() -> None:
     other = {"key": "", "name": "n", "since_ms": 1, "logs": [], "differing": 0, "released": False}
     answer = {"sealed_unread": 3, "arrived": 2, "projected": 0, "checkpoints": None, "disagreements": [other]}
     assert [label for label, _ in lines(answer, "trouble")] == ["ALARM", "", "search index", "sealed"]
+
+
+def test_status_lists_a_node_that_is_certified_while_it_is_computed(
+    three: list[Witness], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    names = seen(three[0]).keys()
+    monkeypatch.setattr(checkpoint_views, "versions", lambda _ledger: {})  # as they were before any certificate
+    assert seen(three[0]).keys() == names
