@@ -65,6 +65,15 @@ def load_revealed_cards(session: Session, node: Node, unit: str) -> list[Officer
     return in_order_of_precedence(cards)
 
 
+def load_cards_to_print(session: Session, node: Node, unit: str, start_ms: int | None = None) -> list[SignalCard]:
+    """Return the cards of the signals from a time on, or else those that `news` has not shown yet."""
+    cards = load_signal_cards(session, node, unit)
+    if start_ms is None:  # so that a marked alert is not read again for a card that was shown
+        cards = [card for card in cards if not card.is_printed]
+    cards = in_order_of_precedence(reveal_marked(session, node, unit, cards))
+    return [card for card in cards if (not card.is_printed if start_ms is None else card.time_ms >= start_ms)]
+
+
 def in_order_of_precedence(cards: Iterable[_Card]) -> list[_Card]:
     """Return the cards with the highest precedence first, and among equals the newest."""
     return sorted(cards, key=lambda card: (-rank_precedence(card.precedence), -card.time_ms))

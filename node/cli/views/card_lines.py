@@ -11,6 +11,16 @@ from node.text.record_state import clock_time, sender_name
 from node.text.summaries import row_text
 
 
+def select_alert_cards(cards: Iterable[SignalCard]) -> list[SignalCard]:
+    """Return the cards that a terminal lays out. Requests have their own sections."""
+    return [card for card in cards if card.row["type"] == "alert"]
+
+
+def urgent_section(cards: Iterable[SignalCard], now_ms: int) -> tuple[str, list[list[str]]]:
+    """Return the title of the first section, and the lines of each card."""
+    return _("urgent for you"), [card_lines(card, now_ms) for card in cards]
+
+
 def card_lines(card: SignalCard, now_ms: int) -> list[str]:
     """Lay out a card: its alert, its latest signals, and the command that cancels the alert if that may be due."""
     precedence = f"[{code_label('precedence', card.precedence).upper()}] " if card.precedence else ""

@@ -2,7 +2,6 @@
 
 import sys
 import time
-from dataclasses import replace
 from typing import Final
 
 from keys.errors import LocalError
@@ -10,7 +9,6 @@ from node.api.calls.news import NewsRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.search import IndexLagItem, SearchMatch
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import OperationRow
 from node.api.incomplete import REASONS, Claim, Coverage
 from node.api.request import send
 from node.app.core.interaction import can_ask
@@ -20,14 +18,17 @@ from node.app.records.find import read_search
 from node.app.subjects.linked_records import LinkedRecord
 from node.app.subjects.name_watch import watch_query
 from node.app.subjects.other_names import describe_hit
-from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row, load_inbox
+from node.app.teamwork.cards import load_cards_to_print
+from node.app.teamwork.inbox import inbox_row, load_inbox
+from node.app.teamwork.waiting import own_unit
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.change_lines import change_lines
 from node.cli.views.gaps import StreamDoubts, doubt_lines
-from node.cli.views.news_lines import describe_unopened, news_line, news_lines, pressing_sections, print_sections
+from node.cli.views.news_lines import describe_unopened, news_line, news_lines, print_sections
+from node.cli.views.printed_news import PrintedNews
 from node.client import Node
 from node.home.command_lines import start_command
 from node.system.clock import wall_ms
@@ -93,7 +94,7 @@ def _watch_inbox(session: TerminalSession) -> int:
     It is not marked as read: nobody may be looking.
     """
     session.memory.asks_to_open = False
-    printed_ids: set[str] = set()
+    printed = PrintedNews()
     cursor: int | None = None
     closed, doubts = 0, StreamDoubts(session.coverage, REASONS.keys() - {"locked"})  # `closed` counts the new ones
     with open_reading(session) as node:
@@ -109,7 +110,8 @@ def _watch_inbox(session: TerminalSession) -> int:
             news = None if cursor is None else send(node, NewsRequest(after=cursor, limit=1))
             if news is None or news["cursor"] != cursor or news["rows"]:  # an alert may be indexed out of turn
                 inbox = load_inbox(session, node, status)
-                sections = pressing_sections(_drop_printed(inbox, printed_ids))
+                cards = load_cards_to_print(session, node, own_unit(session, status))
+                sections = printed.lay_out_new(inbox, cards)
                 print_sections(sections, screen_height())
                 if inbox.closed > closed:
                     alarm(f"{describe_unopened(inbox)} → hamkor news")
@@ -120,43 +122,6 @@ def _watch_inbox(session: TerminalSession) -> int:
                 cursor, closed = inbox.answer["cursor"], inbox.closed
             doubts.print_new()
             time.sleep(_POLL_S)
-
-
-def _drop_printed(inbox: OfficerInbox, printed_ids: set[str]) -> OfficerInbox:
-    """Return the inbox without the rows that were printed before, and add the other rows' ids to `printed_ids`."""
-
-    def is_new(row: InboxRow) -> bool:
-        ids = {
-            row["id"],
-            *(step["id"] for step in row.get("steps") or ()),
-            *(give["id"] for give in row.get("gives", ())),
-            *row.get("amendments", ()),
-        }
-        was_printed = ids <= printed_ids
-        printed_ids.update(ids)
-        return not was_printed
-
-    def is_new_overlap(row: OperationRow) -> bool:
-        pairs = {row["id"] + other["id"] for other in row["meets"]} - printed_ids
-        printed_ids.update(pairs)
-        return bool(pairs)
-
-    happens = [match for match in inbox.happens if is_new(inbox_row(match))]
-    return replace(
-        inbox,
-        happens=happens,
-        alerts=[*filter(is_new, inbox.alerts)],
-        answers=[*filter(is_new, inbox.answers)],
-        questions=[*filter(is_new, inbox.questions)],
-        exhibits=[*filter(is_new, inbox.exhibits)],
-        overlaps=[*filter(is_new_overlap, inbox.overlaps)],
-        mine=[*filter(is_new, inbox.mine)],
-        others=[*filter(is_new, inbox.others)],
-        watched=[(name, row) for name, row in inbox.watched if is_new(row)],
-        awaited=[],
-        same=[],
-        lost=[],
-    )
 
 
 def _print_match(session: TerminalSession, node: Node, match: SearchMatch) -> None:
