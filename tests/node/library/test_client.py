@@ -112,6 +112,16 @@ def test_get_says_none_only_if_the_node_has_no_such_entry(net):
     assert (nothing, nothing.doubts["marked"], nothing.doubts["sealed"] > 0) == ([], 1, True)
 
 
+@pytest.mark.parametrize("setting", ["key", "charter"])
+def test_an_empty_path_does_not_quietly_switch_off_the_key_or_the_charter(net, setting):
+    with pytest.raises(hamkor.Error, match=r"directory|folder"):
+        hamkor.Client(net.home("scc"), **{setting: ""}).find("type:case")
+
+
+def forbid_waiting(monkeypatch):
+    monkeypatch.setattr("hamkor._client.sleep", lambda _seconds: pytest.fail("the client waits"))
+
+
 def test_a_total_from_an_index_that_lags_is_an_error(net, monkeypatch):
     def fail(*_arguments, **_options):
         raise StorageError("the disk has failed")
@@ -119,9 +129,19 @@ def test_a_total_from_an_index_that_lags_is_an_error(net, monkeypatch):
     client = hamkor.Client(net.home("scc"), key=net.key("scc"), wait_s=0)
     client.add("seizure", SEIZURE)
     monkeypatch.setattr(Projection, "catch_up", fail)
+    forbid_waiting(monkeypatch)
     with pytest.raises(hamkor.IncompleteError) as caught:
         client.stats()
     assert "behind" in caught.value.doubts
+
+
+def test_a_program_is_told_at_once_of_a_gap_that_waiting_cannot_close(net, monkeypatch):
+    net.client("scc").add("vehicle", {"plate": "01A777BC"}, to="scc")
+    monkeypatch.setattr("node.client.offline.read_cost", lambda _path: None)  # as if the node's key had a passphrase
+    forbid_waiting(monkeypatch)
+    with pytest.raises(hamkor.IncompleteError) as caught:
+        hamkor.Client(net.home("scc")).find("01A777BC")
+    assert "must_run" in caught.value.doubts
 
 
 def test_a_failure_says_whether_the_entry_is_signed(net, monkeypatch):
@@ -173,6 +193,12 @@ def test_feed_shares_its_records_with_an_import_of_the_same_source(net):
     assert run_json(net, "scc", *importing)["known"] == 1
     with pytest.raises(hamkor.RefusedError, match="two rows"):
         client.feed("vehicle", {1: {}, "1": {}}, source="register")
+
+
+def test_rows_that_are_fed_for_named_readers_are_sealed(net):
+    net.client("scc").feed("vehicle", {1: {"plate": "01A777BC"}}, source="register", to="scc")
+    carry(net, "scc", "mia")
+    assert [len(net.client(agency).find("01A777BC")) for agency in ("scc", "mia")] == [1, 0]
 
 
 def test_feed_refuses_bad_rows_and_a_register_that_is_cut_off(net):

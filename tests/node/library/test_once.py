@@ -10,7 +10,7 @@ import pytest
 import hamkor
 from node.app.writing import once
 from tests.support.crashing_writes import STAGES, WRITES, crash_at, write_and_die
-from tests.support.library_network import carry, run_json
+from tests.support.library_network import SEIZURE, carry, run_json
 from tests.support.library_network import net as net
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
@@ -88,6 +88,7 @@ def test_a_name_stands_for_one_content_of_one_key_at_every_node(net):
     for other_write in (
         lambda: client.add("case", {**fields, "title": "Qora"}, once="1"),
         lambda: client.add("case", fields, to=["mia"], once="1"),
+        lambda: client.add("intel", fields, once="1"),
         lambda: client.step(first.id, "comment", {"text": "Seen"}, once="1"),
     ):
         with pytest.raises(hamkor.RefusedError, match=first.id):
@@ -112,14 +113,20 @@ def test_a_refused_write_does_not_use_its_name_up(net):
     assert client.add("case", {"title": "Burgut"}, once="1").is_new
 
 
-def test_an_erased_record_is_not_written_again(town):
+def test_an_empty_name_is_refused_since_a_repeated_write_would_be_doubled(net):
+    with pytest.raises(hamkor.RefusedError, match="the name is empty"):
+        net.client("scc").add("case", {"title": "Burgut"}, once="")
+
+
+def test_an_erased_record_is_not_written_again_and_a_total_says_that_it_is_gone(town):
     client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
-    record = client.add("case", {"title": "Burgut"}, once="1").id
+    record = client.add("seizure", SEIZURE, once="1").id
     for officer in ("Karimov", "mia"):
         town.ok(f"erase {record} --reason unfounded --yes", officer)
-    assert client.add("case", {"title": "Burgut"}, once="1").id == record
-    assert client.find("Burgut") == []
+    assert client.add("seizure", SEIZURE, once="1").id == record
+    assert client.find("75K482MA") == []
     assert client.get(record)["status"] == "gone"
+    assert [notice for notice in client.stats().notices if "records since erased" in notice]
 
 
 def test_a_node_that_was_restored_from_an_older_copy_gets_no_second_record(net):

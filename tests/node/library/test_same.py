@@ -35,6 +35,8 @@ def test_two_reports_that_a_program_has_joined_count_once(net):
     client = net.client("mia")
     reports = [client.add("seizure", SEIZURE).id for _report in range(2)]
     client.same(*reports)
-    assert [total["count"] for total in client.stats()] == [1]
+    totals = client.stats()
+    assert [total["count"] for total in totals] == [1]
+    assert [notice for notice in totals.notices if "the same event is counted once" in notice]
     client.same(*reports, no=True)
     assert [total["count"] for total in client.stats()] == [2]
