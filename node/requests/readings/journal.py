@@ -267,7 +267,7 @@ class ReadingJournal:
     def _is_open(self, line: JournalLine | SealedLine) -> bool:
         """Return whether a line may still be replaced. Once it may not, it never may again."""
         closed_ns = max(self._started_ns, self._ended_ns.get(line.reading, 0), mono_ns() - OPEN_NS)
-        return bool(line.reading) and closed_ns < line.added_ns <= mono_ns()
+        return closed_ns < line.added_ns <= mono_ns()  # a line without a `reading` has 0, so it is never open
 
     def _find_open_lines(self, file: JournalFile, reading: str) -> list[JournalLine | SealedLine]:
         """Return the open lines of a reading, searching back from the end of the file.

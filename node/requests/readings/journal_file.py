@@ -133,7 +133,7 @@ class JournalFile:
         if self._descriptor is None:
             return True
         copy, first_line = _Copy(self._storage), self._read_first_line()
-        if copy.first_line and first_line == copy.first_line:
+        if first_line == copy.first_line:
             if self._read_bytes(copy.end.offset - len(copy.last_line), len(copy.last_line)) != copy.last_line:
                 return False
             self.copied = copy.end

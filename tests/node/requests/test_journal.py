@@ -12,7 +12,7 @@ import pytest
 
 from keys.errors import LocalError
 from keys.signing import SigningKey
-from ledger.entries.ledger import Ledger, create
+from ledger.entries.ledger import Ledger
 from ledger.records.handling import handling_level
 from node.api.masking import content_rows, hide, record_id_of
 from node.requests.readings import journal as consulted
@@ -21,32 +21,12 @@ from node.requests.readings.journal import JournalLine, ReadingJournal
 from node.requests.readings.journal_copy import copied, copy
 from node.requests.readings.journal_file import JournalFile, Tally
 from node.requests.readings.journal_lines import decode_line, encode_line, note_fields
-from protocol.acts import Certify, encode_act
 from protocol.body import Consultation, encode_consultation, parse_consultation
 from protocol.codec import Value
 from protocol.entry import EntryId, Place
 from protocol.frame import Draft, Run, sign_run
 from protocol.limits import CONSULTED_MAX
-from sim.machines.disk import MemoryStorage
-from sim.machines.founding import found, key_of
-
-NAME = "consulted"
-CHARTER = found(NAME)
-NODE, NEXT = key_of(NAME, "node"), key_of(NAME, "next node")
-
-
-def a_ledger() -> Ledger:
-    ledger = create(MemoryStorage(), CHARTER)
-    root = key_of(NAME, "scc")
-    acts = [Certify(key.public, "node", "n", "scc", "", ()) for key in (NODE, NEXT)]
-    drafts = [("act", encode_act(act), ()) for act in acts]
-    run, _ = sign_run(root, ledger.network_id, Place(root.public, 0, None), drafts, 1)
-    ledger.apply(ledger.commit([(run,)]))
-    return ledger
-
-
-def noted(number: int) -> JournalLine:
-    return JournalLine(number, Consultation((EntryId(bytes([number]) * 32),), "show", None, "account", f"why {number}"))
+from tests.support.journals import NEXT, NODE, ROOT, a_ledger, noted
 
 
 class Node:
@@ -386,7 +366,7 @@ def test_rows_of_every_answer_that_has_content_are_found() -> None:
 
 def test_what_waits_of_a_sealed_record_tells_nothing_without_the_key(tmp_path: Path) -> None:
     ledger = a_ledger()
-    officer, path = key_of(NAME, "scc"), tmp_path / "journal"
+    officer, path = ROOT, tmp_path / "journal"
     log = ledger.log(officer.public)
     assert log is not None
     run, (known,) = sign_run(officer, ledger.network_id, log.next, [("sealed", bytes(300), ())], 2, [bytes(32)])
