@@ -139,6 +139,8 @@ def both(title: str) -> list[Any]:
 # -- the claims -----------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_committed_files_are_what_the_generator_makes(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(SigningKey, "from_seed", cache(SigningKey.from_seed))  # it derives a few keys again and again
     assert make_vectors.main(["--check"]) == 0
@@ -337,6 +339,8 @@ def test_every_changed_bit_is_refused(family: str, case: Case) -> None:
         assert refused_or(READ[family], raw, case) is REFUSED, position
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_changed_bit_is_refused_or_says_something_else() -> None:
     for param in small(OPEN):
         check_changed_bits(*param.values)

@@ -89,6 +89,8 @@ def test_process_that_hangs_is_ended_and_the_others_go_on() -> None:
     assert "not done after 2 s" in done[2].failure
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_leaving_early_ends_the_processes() -> None:
     running = many([draw(seed, 2, 1) for seed in range(3, 40)], 2, 100, hangs_at_2)
     assert next(running).violations == []

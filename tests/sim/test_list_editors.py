@@ -35,6 +35,8 @@ def test_nodes_agree_on_lists_although_keys_are_revoked() -> None:
     assert play(3, 5, 0, weather=replace(EDITED, revoke_every_s=40), minutes=5).violations == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_that_takes_one_side_of_a_list_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Document, "merge", lambda _self, *_readers: None)
     monkeypatch.setattr(Document, "conflicts", lambda _self: {})

@@ -130,6 +130,8 @@ def test_void_removals_that_count_are_found(monkeypatch: pytest.MonkeyPatch) -> 
     assert "invariant 9" in violations(range(14, 50))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_keys_that_are_passed_on_by_who_has_not_heard_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(goods, "is_known", lambda held, made: True)
     monkeypatch.setattr(key_repair, "is_known", lambda held, made: True)

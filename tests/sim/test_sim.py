@@ -52,6 +52,8 @@ def test_nothing_that_must_hold_is_broken(seed: int) -> None:
     assert outcome.entries > 20
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_roughest_weather_is_survived() -> None:
     outcome = play(1, 5, 0, weather=ROUGH, minutes=30)
     assert outcome.violations == []

@@ -76,7 +76,10 @@ def attest(world: World, officers: list[str], nodes: list[str], rng: random.Rand
         before[name] = {head.key: (head.size, head.id) for head in heads if head.id is not None}
 
 
-@pytest.mark.parametrize("entries", [4000, pytest.param(100_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "entries",
+    [pytest.param(4000, marks=(pytest.mark.slow, pytest.mark.ci)), pytest.param(100_000, marks=pytest.mark.slow)],
+)
 def test_large_sound_ledger_has_no_fault(entries: int) -> None:
     world = large_world(entries, seed=7)
     report = audit_bundle(BytesIO(bundle(world)), CHARTER, Options(spread=on_all_cores))

@@ -82,12 +82,13 @@ def units(tmp_path, monkeypatch):
     return made
 
 
-@pytest.mark.parametrize("shapes", [["x"], pytest.param(SHAPES, marks=(pytest.mark.slow, pytest.mark.ci))])
-def test_no_screen_stops_at_an_odd_entry(units, shapes):
-    records = fill(units, shapes)
+@pytest.mark.slow
+@pytest.mark.ci
+def test_no_screen_stops_at_an_odd_entry(units):
+    records = fill(units, SHAPES)
     screens = (("en", io.StringIO), ("ru", Terminal))
     for words in (*LISTS, *(f"{command} {record}" for record in records for command in ("show", "history"))):
-        for language, open_screen in screens if words in LISTS or shapes is SHAPES else screens[1:]:
+        for language, open_screen in screens:
             status, told = typed(units, f"--lang {language} {words}", open_screen())
             assert status in (0, 1), (words, told[-200:])
     with serving(units) as served:
