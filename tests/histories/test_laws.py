@@ -12,9 +12,9 @@ FAULTS = {
         "for version in versions for text in names(version.get(name))",
         'for version in versions for text in names(version.get(name)) if name == "to"',
     ),
-    "an update drops the mark": (
+    "an update drops the precedence": (
         "node/app/teamwork/alert_updates.py",
-        '_join_handlings([version.get("handling") for version in versions])',
+        'max((version.get("precedence") for version in versions), key=_rank_precedence)',
         "None",
     ),
     "a sealed cancellation leaves the plate wanted": (
@@ -70,7 +70,6 @@ FAULTS = {
     ),
 }
 FINDING_SEEDS = {  # for the faults that seed 1 does not find
-    "an update drops the mark": 2,
     "a sealed cancellation leaves the plate wanted": 2,
     "erasing a cancellation revives its alert": 3,
     "retracting an update revives its alert": 3,
