@@ -44,8 +44,12 @@ def load_officer_cards(
 
 
 def with_marked_alerts(session: Session, node: Node, officer_cards: OfficerCards) -> OfficerCards:
-    """Add the content of marked alerts, if the session has a purpose."""
+    """Add the content of marked alerts and of their signals, if the session has a purpose."""
     signal_cards = [card for card in officer_cards.cards if isinstance(card, SignalCard)]
+    if any(card.is_masked for card in signal_cards):
+        revealed = reveal_marked(session, node, officer_cards.alerts.request.unit, signal_cards)
+        # A marked seizure's match has no card without a purpose, so the first screen lists it by itself.
+        signal_cards = [card for card in revealed if card.kind != "seizure" or card in signal_cards]
     cards: list[OfficerCard] = [*reveal_marked_alerts(session, node, officer_cards.alerts), *signal_cards]
     return officer_cards._replace(cards=in_order_of_precedence(cards))
 
