@@ -290,8 +290,8 @@ def _normalise(value):
         value = {key: value[key] for key in value.keys() - {"kind", "record", "status", "type"}}
     if "happened" in value:  # a row of news has the narrative of any sealed record
         value = {key: value[key] for key in value.keys() - {"narrative"}}
-    parts = ((key, part) for key, part in sorted(value.items()) if not _IGNORED_KEYS.fullmatch(key))
-    return {key: _normalise(part) for key, part in parts if part not in ([], None, "-")}
+    parts = ((key, _normalise(part)) for key, part in sorted(value.items()) if not _IGNORED_KEYS.fullmatch(key))
+    return {key: part for key, part in parts if part not in ([], None, "-")}  # a list of only receipts is empty now
 
 
 def _is_exception(row):
