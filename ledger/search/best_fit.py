@@ -61,6 +61,7 @@ class PartialMatch(NamedTuple):
     weight: int
     weak: bool
     is_near_alert: bool = False
+    is_fallback: bool = False  # it is listed only because nothing matches better
 
 
 class _Clue(NamedTuple):
@@ -121,8 +122,11 @@ def find_partial_matches(
     for group in sorted(groups, key=_rank_group, reverse=True):
         if len(near_alerts) + len(fits) >= limit:
             break
-        if _is_worth_listing(group, len(words), has_better=has_better or _begins_strong(fits)):
-            fits += _list_new_matches(group, search(group, limit + len(seen_ids)), seen_ids)
+        is_fallback = _is_fallback(group, len(words))
+        would_bury_better = is_fallback and (has_better or _begins_strong(fits))
+        if _is_telling(group, len(words)) and not would_bury_better:
+            new_matches = _list_new_matches(group, search(group, limit + len(seen_ids)), seen_ids)
+            fits += (match._replace(is_fallback=is_fallback) for match in new_matches)
     return [*near_alerts, *fits][:limit]
 
 
@@ -157,12 +161,19 @@ def _begins_strong(matches: Sequence[PartialMatch]) -> bool:
     return bool(matches) and not matches[0].weak
 
 
-def _is_worth_listing(group: Sequence[_Clue], word_count: int, *, has_better: bool) -> bool:
-    """Return whether the records with these clues are listed. A weak group would only bury better matches."""
-    if sum(len(clue.places) for clue in group) >= word_count:
-        return True
+def _is_telling(group: Sequence[_Clue], word_count: int) -> bool:
+    """Return whether these clues are more than places, drugs and short numbers, or are all that was typed."""
+    return group[0].weight > _CONTEXT_WEIGHT or _has_all_words(group, word_count)
+
+
+def _is_fallback(group: Sequence[_Clue], word_count: int) -> bool:
+    """Return whether these clues say no more than one of several words does."""
     is_strong, _weight = _rank_group(group)
-    return (is_strong or not has_better) and group[0].weight > _CONTEXT_WEIGHT
+    return not is_strong and not _has_all_words(group, word_count)
+
+
+def _has_all_words(group: Sequence[_Clue], word_count: int) -> bool:
+    return sum(len(clue.places) for clue in group) >= word_count
 
 
 def _list_new_matches(group: Sequence[_Clue], hits: Sequence[Hit], seen_ids: set[EntryId]) -> list[PartialMatch]:

@@ -47,6 +47,7 @@ class SearchMatch(EntryView):
     fits: NotRequired[list[str]]  # the words of the query that it matches
     fit: NotRequired[int | None]  # their weight
     weak: NotRequired[bool | None]  # it shares a single word
+    fallback: NotRequired[bool]  # it is listed only because nothing matches better
     near_alert: NotRequired[bool]  # an alert in force that may name the person, or lacks one word while none has all
 
 

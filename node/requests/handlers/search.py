@@ -135,6 +135,8 @@ def _add_how_it_matches(row: SearchMatch, hit: Hit, fit: PartialMatch | None, pe
         row.update({"fits": list(fit.words), "fit": fit.weight, "weak": fit.weak})
         if fit.is_near_alert:
             row["near_alert"] = True
+        if fit.is_fallback:
+            row["fallback"] = True
     if person is not None and (hit.alike or fit is not None):
         _add_comparison(row, person)
 

@@ -405,3 +405,16 @@ def test_operations_are_called_free_of_conflict_only_if_all_were_compared(
     plain = {"rows": plain_rows, "total": len(plain_rows) + unlisted_count, "answer": "none"}
     decrypted = {"rows": sealed_rows, "total": len(sealed_rows), "answer": "none"}
     assert merged({"op": "operations"}, plain, decrypted)["answer"] == expected
+
+
+@pytest.mark.parametrize("is_better_sealed", [False, True])
+@pytest.mark.parametrize(
+    ("quality", "expected"),
+    [({}, [FIRST]), ({"fits": ["a", "b"]}, [FIRST]), ({"fits": ["a"], "weak": True, "fit": 1}, [FIRST, SECOND])],
+)
+def test_match_of_one_word_is_left_out_if_the_other_index_has_a_better_one(is_better_sealed, quality, expected):
+    better = {"hits": [match(FIRST, **quality)]}
+    weak = {"hits": [match(SECOND, fits=["a"], weak=True, fallback=True)], "more_partial": True}
+    answer = merged({"op": "find"}, *((weak, better) if is_better_sealed else (better, weak)))
+    assert [hit["id"] for hit in answer["hits"]] == expected
+    assert ("more_partial" in answer) == (SECOND in expected)
