@@ -211,11 +211,11 @@ class DecryptedView:
         return joined_answer
 
     def count_elsewhere(self, ask_node: Below, purpose: Request) -> Mapping[bytes, bytes]:
-        """Return the report that counts for each of these whose seizure has a report that the node reads too."""
+        """Return the report that counts for each sealed one, if the node reads only some reports of its seizure."""
         index = self.opened
         index.below = ask_node
         try:
-            return index.list_counted_as(index.join_seizures(purpose))
+            return index.join_seizures(purpose).counted_as
         finally:
             index.below = None
 

@@ -20,6 +20,8 @@ from node.requests.feed.answers import change_of
 from node.system.clock import wall_ms
 
 _WAIT_S_MAX: Final = 1  # the node does not know when the officer's own records change
+_DIGEST_CHARS: Final = 16
+_CountedAs = dict[bytes, bytes]  # a second report -> the one that counts
 
 
 class OwnChanges:
@@ -41,9 +43,17 @@ class OwnChanges:
         if (own_page := finder.next_page(position, wall_ms(), LIMIT_MAX)) is None:
             return self.read_page(node, "", 0)
         if position is None or own_page.touched or any(row.get("type") == "seizure" for row in page["rows"]):
-            joint_before, joint = joint, self._hash_joint_seizures(node, view)
-            if position is not None and joint != joint_before:  # which of them have changed is not known
+            own_seconds, nodes_seconds = self._find_second_reports(node, view)
+            own_digest, nodes_digest = _digest(own_seconds), _digest(nodes_seconds) if nodes_seconds else ""
+            # Which of the reports have changed is not known, so all come again.
+            if nodes_digest != joint[_DIGEST_CHARS:] and node_cursor and not page["reset"]:
+                return self.read_page(node, "", 0)
+            if own_digest != joint[:_DIGEST_CHARS] and position is not None:
                 own_page = finder.next_page(None, wall_ms(), LIMIT_MAX) or own_page
+            joint = own_digest + nodes_digest
+            for row in page["rows"]:
+                if counted := nodes_seconds.get(bytes.fromhex(row["id"])):
+                    row["counted_as"] = counted.hex()
         return {
             **page,
             "rows": [*page["rows"], *self._read_rows(node, view, own_page)],
@@ -62,11 +72,16 @@ class OwnChanges:
             except OutdatedError:
                 self._cache = None
 
-    def _hash_joint_seizures(self, node: Node, view: DecryptedView) -> str:
-        """Return a digest of the officer's reports that count as another, which the node's entries can change too."""
+    def _find_second_reports(self, node: Node, view: DecryptedView) -> tuple[_CountedAs, _CountedAs]:
+        """Return the reports that count as another: the officer's own, and those of which the node cannot know it."""
         purpose = cast("Request", self._session.purpose())
-        counted_as = view.count_elsewhere(partial(ask_again, self._session, node), purpose)
-        return sha256(repr(sorted(counted_as.items())).encode()).hexdigest()[:16]
+        own_seconds, nodes_seconds = {}, {}
+        for report, counted in view.count_elsewhere(partial(ask_again, self._session, node), purpose).items():
+            if view.opened.ledger.opened(report):
+                own_seconds[report] = counted
+            else:
+                nodes_seconds[report] = counted
+        return own_seconds, nodes_seconds
 
     def _read_rows(self, node: Node, view: DecryptedView, page: ChangePage) -> list[ChangedRecord]:
         """Return the rows of the officer's own page, after logging the reading of marked ones or hiding them."""
@@ -79,3 +94,8 @@ class OwnChanges:
             for start in range(0, len(ids), LIMIT_MAX)
         )
         return [change_of(row) for request in requests for row in send(ReadingNode(session, node), request)["rows"]]
+
+
+def _digest(counted_as: _CountedAs) -> str:
+    """Return what a cursor keeps of the second reports, which the node's entries can change too."""
+    return sha256(repr(sorted(counted_as.items())).encode()).hexdigest()[:_DIGEST_CHARS]

@@ -76,6 +76,21 @@ def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):
     assert not mirror.rows[own].get("counted_as")
 
 
+def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are_joined(town):
+    for_node, own = write(town, f"{SEIZURE} --to mia-hq,scc-hq"), write(town, f"{SEIZURE} --to Tosheva", "Karimov")
+    mirror = Mirror(town)
+    mirror.update()
+    for officer in ("Karimov", "Tosheva"):
+        town.ok(f"same {own} {for_node}", officer)
+    mirror.update()
+    assert [mirror.rows[report].get("counted_as") for report in (for_node, own)] == [own, None]
+    assert mirror.update() == (set(), False)
+    assert town.json(f"show {for_node}", "Karimov")["counted_as"] == own
+    town.ok(f"retract {own} mistaken", "Karimov")
+    mirror.update()
+    assert not mirror.rows[for_node].get("counted_as")
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 def test_marked_record_needs_a_purpose_and_its_reading_is_logged(town):
