@@ -9,7 +9,7 @@ from ledger.search.changes import Position
 
 _POSITION: Final = r"(?:[0-9a-f]{1,15}\.){6}[0-9a-f]{1,16}(?:\.[0-9a-f]{1,15})?"
 _CURSOR: Final = re.compile(rf"c1-({_POSITION})(?:-({_POSITION}))?")
-_OWN_CURSOR: Final = re.compile(rf"({_CURSOR.pattern})\+(?P<joint>[0-9a-f]{{16}})\+(?P<own>c1-{_POSITION})")
+_OWN_CURSOR: Final = re.compile(rf"({_CURSOR.pattern})\+(?P<joint>(?:[0-9a-f]{{16}}){{1,2}})\+(?P<own>c1-{_POSITION})")
 
 
 class Cursor(NamedTuple):
@@ -41,7 +41,7 @@ def format_cursor(cursor: Cursor) -> str:
 def split_own_cursor(text: str) -> tuple[str, str, str]:
     """Return the three parts of a cursor of `changes --own`. Any other text is returned as the first part.
 
-    They are the node's cursor, a digest of the officer's joint seizures, and the cursor in the officer's own index.
+    They are the node's cursor, one or two digests of joint seizures, and the cursor in the officer's own index.
     """
     match = _OWN_CURSOR.fullmatch(text.strip())
     return (match[1], match["joint"], match["own"]) if match else (text, "", "")

@@ -77,7 +77,8 @@ def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):
 
 
 def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are_joined(town):
-    for_node, own = write(town, f"{SEIZURE} --to mia-hq,scc-hq"), write(town, f"{SEIZURE} --to Tosheva", "Karimov")
+    seizure = SEIZURE.replace("counting_agency=mia", "counting_agency=scc")
+    for_node, own = write(town, f"{seizure} --to scc-hq", "Karimov"), write(town, f"{seizure} {OWN}")
     mirror = Mirror(town)
     mirror.update()
     for officer in ("Karimov", "Tosheva"):
@@ -86,7 +87,7 @@ def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are
     assert [mirror.rows[report].get("counted_as") for report in (for_node, own)] == [own, None]
     assert mirror.update() == (set(), False)
     assert town.json(f"show {for_node}", "Karimov")["counted_as"] == own
-    town.ok(f"retract {own} mistaken", "Karimov")
+    town.ok(f"retract {own} mistaken", "Tosheva")
     mirror.update()
     assert not mirror.rows[for_node].get("counted_as")
 
