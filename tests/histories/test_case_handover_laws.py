@@ -60,6 +60,7 @@ def play(town: Town, protection: str, moves: list[tuple[str, str]]) -> tuple[str
 def test_handover_is_the_same_whatever_its_protection_its_node_and_later_events(town: Town, seed: int) -> None:
     draw = random.Random(seed)
     moves = [MOVES[0], *draw.choices(MOVES, k=4), draw.choice(MOVES[:2]), *draw.choices(MOVES[2:8], k=2)]
+    moves.append(("Tosheva", "step {first} reject"))  # in case the first transfer still waits
     played = [play(town, protection, moves) for protection in PROTECTIONS]
     assert all(outcomes == played[0][1] for _first, outcomes in played), "law 5"
     assert any(transfer[2] for transfer in played[0][1][-1][1]), "no transfer was answered, so this shows little"
