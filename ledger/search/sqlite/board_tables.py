@@ -7,6 +7,7 @@ import sqlite3
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
+from ledger.records.exhibits import ANSWER_STEPS
 from ledger.search.open_work import OpenRecord, Shortlist
 from ledger.search.sqlite.news_tables import IS_SUPERSEDED
 from ledger.search.sqlite.signal_tables import SignalTables
@@ -23,6 +24,13 @@ _UNENDED: Final = {
     "evidence": f"work w INDEXED BY work_stage WHERE w.type = 'evidence' AND +w.stage < {RETRACTED}",
 }
 _UNLISTED_EXHIBITS: Final = f"work w INDEXED BY work_stage WHERE w.type = 'evidence' AND w.stage = {RETRACTED}"
+# A stage follows from the steps that count. But a void or disputed signature for an exhibit is a warning too.
+_WITH_UNCOUNTED_STEP: Final = f"""
+work w WHERE +w.type = 'evidence' AND +w.stage BETWEEN {QUIET} AND {SETTLED} AND NOT w.is_marked AND w.doc IN (
+  SELECT s.doc FROM cuts c CROSS JOIN authors a ON a.key = c.key
+  CROSS JOIN steps s INDEXED BY steps_author ON s.author = a.number AND s.seq >= c.size
+  WHERE s.type IN {("give", *ANSWER_STEPS)}
+)"""  # noqa: S608  # the values are constants
 _OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
 _WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
 # A marked alert may have expired. A cancellation may have gone to only some of the units, and it ends the updates too.
@@ -77,6 +85,8 @@ class BoardTables(SignalTables):
                 others += selector.rows(expired, "d.arrival DESC", settled_max - len(others))
             else:
                 urgent = selector.select(f"{unended} AND w.stage <= {NOTABLE}", _URGENT_FIRST, most)
+                if type_name == "evidence":
+                    urgent.records.extend(selector.rows(_WITH_UNCOUNTED_STEP, _NEWEST_FIRST))
                 if has_purpose and type_name == "evidence":
                     urgent.records.extend(selector.marked_exhibits())
                 others = selector.rows(
