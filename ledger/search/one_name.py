@@ -9,6 +9,7 @@ from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final
 
+from ledger.records.document import MEMBER_FIELDS
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import CLAUSE_END, CONJUNCTIONS
 from ledger.search.language.person_comparison import Sameness, describe_person
@@ -77,8 +78,7 @@ class NameCheck:
         in_names = frozenset[str]().union(*in_people)
         if self._is_harmless(in_names, in_people):
             return False
-        other_values = [value for name, value in fields.items() if name not in _NAME_FIELDS]
-        texts = _list_texts([*other_values, *remarks])
+        texts = _list_texts([*_list_other_values(fields), *remarks])
         clauses = (words_of(fold(clause)) for text in texts for clause in CLAUSE_END.split(text))
         return not any(self._has_together(clause, in_names) for clause in clauses)
 
@@ -145,8 +145,13 @@ def pack_names(fields: Mapping[str, Value], *, with_other_texts: bool = True) ->
     ).replace(_BEFORE_OTHER_TEXTS, " ")
     if not with_other_texts or names.count(_BETWEEN_PEOPLE) >= len(people):
         return names
-    other_texts = " ".join(_list_texts([value for name, value in fields.items() if name not in _NAME_FIELDS]))
+    other_texts = " ".join(_list_texts(_list_other_values(fields)))
     return f"{names}{_BEFORE_OTHER_TEXTS} {other_texts}" if len(other_texts) <= _OTHER_CHARS_MAX else names
+
+
+def _list_other_values(fields: Mapping[str, Value]) -> list[Value]:
+    """Return the values that are no names. They are the same for a record as it was written and for its state."""
+    return [value for name, value in fields.items() if name not in _NAME_FIELDS and name not in MEMBER_FIELDS]
 
 
 def _list_people(fields: Mapping[str, Value]) -> list[Value]:

@@ -206,3 +206,9 @@ def test_only_unexpired_alerts_are_listed_on_request_also_by_the_words_of_their_
         world.step(world.scc, alert, "comment", text="Denov")
     for words in ("tekshiring", "Denov", "since:2020"):
         assert found(world, words, unexpired_alerts=True) == [(in_force, "")]
+
+
+def test_index_keeps_the_same_names_for_a_new_record_and_for_its_state() -> None:
+    state = {"suspects": ["Rasulov Botir", "Boboyev Tohir"], "place": "Boysun"}
+    written = {**state, "tags": ["kanal"], "links": [{"relation": "same_event", "to": "ab" * 32}]}
+    assert pack_names(written) == pack_names(state)
