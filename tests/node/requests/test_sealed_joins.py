@@ -104,10 +104,17 @@ def test_plain_alert_is_followed_by_its_plain_and_its_sealed_successors(writers)
 
 
 def test_partial_match_that_the_merged_list_cuts_off_is_announced(writers):
-    for layer, text in (("plain", "qizil furgon"), ("node", "qizil mashina")):
+    for layer, text in (("plain", "katta qizil furgon"), ("node", "katta qizil mashina")):
         writers.add("mia", "intel", layer, narrative=text)
-    answer = writers.ask_node("find", words="qizil furgon", limit=1, partly=True)
+    answer = writers.ask_node("find", words="katta qizil furgon", limit=1, partly=True)
     assert (len(answer["hits"]), answer.get("more_partial")) == (1, True)
+
+
+def test_sealed_match_of_one_word_is_listed_only_while_no_plain_record_matches_better(writers):
+    weak = writers.add("mia", "intel", "node", narrative="sariq mashina")
+    assert [hit["id"] for hit in writers.ask_node("find", words="sariq furgon", partly=True)["hits"]] == [weak.hex()]
+    full = writers.add("mia", "intel", "plain", narrative="sariq furgon")
+    assert [hit["id"] for hit in writers.ask_node("find", words="sariq furgon", partly=True)["hits"]] == [full.hex()]
 
 
 def test_table_says_that_a_plain_match_has_steps_beside_a_sealed_match_without_any(writers):
