@@ -122,11 +122,8 @@ def find_partial_matches(
     for group in sorted(groups, key=_rank_group, reverse=True):
         if len(near_alerts) + len(fits) >= limit:
             break
-        is_fallback = _is_fallback(group, len(words))
-        would_bury_better = is_fallback and (has_better or _begins_strong(fits))
-        if _is_telling(group, len(words)) and not would_bury_better:
-            new_matches = _list_new_matches(group, search(group, limit + len(seen_ids)), seen_ids)
-            fits += (match._replace(is_fallback=is_fallback) for match in new_matches)
+        if _is_worth_listing(group, len(words), has_better=has_better or _begins_strong(fits)):
+            fits += _list_new_matches(group, search(group, limit + len(seen_ids)), seen_ids, len(words))
     return [*near_alerts, *fits][:limit]
 
 
@@ -161,8 +158,10 @@ def _begins_strong(matches: Sequence[PartialMatch]) -> bool:
     return bool(matches) and not matches[0].weak
 
 
-def _is_telling(group: Sequence[_Clue], word_count: int) -> bool:
-    """Return whether these clues are more than places, drugs and short numbers, or are all that was typed."""
+def _is_worth_listing(group: Sequence[_Clue], word_count: int, *, has_better: bool) -> bool:
+    """Return whether the records with these clues are listed. A weak group would only bury better matches."""
+    if has_better and _is_fallback(group, word_count):
+        return False
     return group[0].weight > _CONTEXT_WEIGHT or _has_all_words(group, word_count)
 
 
@@ -176,13 +175,19 @@ def _has_all_words(group: Sequence[_Clue], word_count: int) -> bool:
     return sum(len(clue.places) for clue in group) >= word_count
 
 
-def _list_new_matches(group: Sequence[_Clue], hits: Sequence[Hit], seen_ids: set[EntryId]) -> list[PartialMatch]:
+def _list_new_matches(
+    group: Sequence[_Clue], hits: Sequence[Hit], seen_ids: set[EntryId], word_count: int
+) -> list[PartialMatch]:
     """Return those of a group's hits that are not listed yet, and add their ids to `seen_ids`."""
     is_strong, weight = _rank_group(group)
     matched_words = tuple(clue.text for clue in sorted(group, key=lambda clue: clue.places.start))
     new_hits = [hit for hit in hits if hit.id not in seen_ids]
     seen_ids.update(hit.id for hit in new_hits)
-    return [PartialMatch(replace(hit, alike=False), matched_words, weight, not is_strong) for hit in new_hits]
+    is_fallback = _is_fallback(group, word_count)
+    return [
+        PartialMatch(replace(hit, alike=False), matched_words, weight, not is_strong, is_fallback=is_fallback)
+        for hit in new_hits
+    ]
 
 
 def _select_occurring(clues: Sequence[_Clue], search: Callable[[Sequence[_Clue]], list[Hit]]) -> list[_Clue]:

@@ -27,9 +27,12 @@ class PrintedNews:
     def _drop_printed(self, inbox: OfficerInbox) -> OfficerInbox:
         """Return the inbox without the rows that were printed before, and without those that are no reason to ring."""
         overlaps = [row for row in inbox.overlaps if self._note(row["id"] + other["id"] for other in row["meets"])]
+        happens = [match for match in inbox.happens if self._is_new_row(inbox_row(match))]
+        watched = [(name, row) for name, row in inbox.watched if self._is_new_row(row)]
+        stand_ins = [row for row in inbox.stand_ins if self._note([f"stand-in {row['id']}"])]
         return replace(
             inbox,
-            happens=[match for match in inbox.happens if self._is_new_row(inbox_row(match))],
+            happens=happens,
             alerts=[*filter(self._is_new_row, inbox.alerts)],
             answers=[*filter(self._is_new_row, inbox.answers)],
             questions=[*filter(self._is_new_row, inbox.questions)],
@@ -37,8 +40,8 @@ class PrintedNews:
             overlaps=overlaps,
             mine=[*filter(self._is_new_row, inbox.mine)],
             others=[*filter(self._is_new_row, inbox.others)],
-            watched=[(name, row) for name, row in inbox.watched if self._is_new_row(row)],
-            stand_ins=[row for row in inbox.stand_ins if self._note([f"stand-in {row['id']}"])],
+            watched=watched,
+            stand_ins=stand_ins,
             cases=self._drop_printed_cases(inbox.cases),
             awaited=[],
             same=[],
@@ -46,10 +49,8 @@ class PrintedNews:
         )
 
     def _drop_printed_cases(self, cases: CaseHandovers) -> CaseHandovers:
-        return CaseHandovers(
-            to_take=[waiting for waiting in cases.to_take if self._note([f"transfer {waiting.transfer['id']}"])],
-            outcomes=[outcome for outcome in cases.outcomes if self._is_new_outcome(outcome)],
-        )
+        to_take = [waiting for waiting in cases.to_take if self._note([f"transfer {waiting.transfer['id']}"])]
+        return CaseHandovers(to_take=to_take, outcomes=[*filter(self._is_new_outcome, cases.outcomes)])
 
     def _is_new_row(self, row: InboxRow) -> bool:
         parts = (*(row.get("steps") or ()), *row.get("gives", ()))

@@ -111,11 +111,15 @@ class Disclosure:
             return answer
         if not read_records and (follows or not plain_searched + sealed_searched):
             return answer
-        lines = self._add_to_reading(request, read_records, own=not plain_searched)
-        if lines and not read_records and request.get("public_why"):
+        return self._log_answer(request, answer, read_records, own=not plain_searched)
+
+    def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
+        """Do as `note` does for the marked records that an answer shows, or for a search that shows none."""
+        lines = self._add_to_reading(request, records, own=own)
+        if lines and not records and request.get("public_why"):
             # The officer would sign the secret purpose, so this search is logged without a name.
             request = {**request, "why": request["public_why"], "sign": False}
-            lines = self._add_to_reading(request, read_records, own=not plain_searched)
+            lines = self._add_to_reading(request, records, own=own)
         return self.note(request, answer, lines)
 
     def _add_to_reading(self, request: Request, records: set[EntryId], *, own: bool = False) -> list[JournalLine]:
