@@ -101,7 +101,7 @@ UNREAD_REQUESTS = {"consultations", "erasure", "sealed_records", "progress"}
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz", re.IGNORECASE)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')
 _TWIN_HINT = re.compile(r'id="twin-.*?</form>', re.DOTALL)  # an exception: see the manual
-_NAME_FOR_ID = re.compile(r'(?<= data-id=")(\w+)">[^<]*<bdi>.*?</bdi>»')  # another one, for a marked record
+_NAME_FOR_ID = re.compile(r'(?<= data-id=")(\w+)">[^<]*(<bdi>.*?</bdi>)»')  # another one, for a marked record
 _HEX = re.compile(r"\b[0-9a-f]{7,64}\b")
 _AMOUNT = re.compile(r"(?<!NOT SENT YET: )(?<![\w#:.,-])(?:\d{3,5}|\d+[.,]\d{1,3})(?![\w:.-]| entries)")
 # Labels, and what differs between any two networks: times and positions in logs.
@@ -236,10 +236,11 @@ class World:
                 yield name, unescape(text)
 
     def restore_marked_id(self, named):
-        """Put the id back in place of a record's name, if the history marks that record."""
-        prefix = named[1]
+        """Return a record's id if the history marks it, and else its name, without the digits that may precede that."""
+        prefix, name = named.groups()
         number = next(number for number, id_ in enumerate(self.ids) if id_.startswith(prefix))
-        return f'{prefix}">{prefix}' if "handling" in self.history.actions[number].protection else named[0]
+        is_marked = "handling" in self.history.actions[number].protection
+        return f'{prefix}">{prefix if is_marked else name}'
 
     def list_addresses(self, window, screens):
         plates = [word for word in self.history.words if word[0].isdigit()][:6]

@@ -14,7 +14,7 @@ from node.reports.html import cleaned
 from protocol import list_limits
 
 # An id is shown with 7, 10 or 12 digits. Without a letter, only the first length is told from a phone number.
-_ID: Final = re.compile(r"(?<![\w+./-])((?=[0-9]*[a-f])(?=[a-f]*[0-9])[0-9a-f]{7,12}|[0-9]{7})(?![\w/-]|[.,][0-9])")
+_ID: Final = re.compile(r"(?<![\w+./-])((?=[0-9]*[a-f])[0-9a-f]{7,12}|[0-9]{7})(?![\w/-]|[.,][0-9])")
 _MARKED_ID: Final = re.compile(r' data-id="([0-9a-f]{7,12})">\1<')
 
 
