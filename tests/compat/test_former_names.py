@@ -53,6 +53,8 @@ def test_former_name_is_the_same_module():
         assert import_module(former) is import_module(now)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_former_name_runs_as_a_program():
     """As a service file or a script of 0.1 may have it."""
     for former, answer in (("node.indexer", "--help is not a node folder"), ("protocol.make_vectors", "usage:")):

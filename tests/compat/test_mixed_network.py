@@ -44,6 +44,8 @@ def two(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cl
         cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
     new, old = two.nodes
     released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))

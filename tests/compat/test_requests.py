@@ -174,6 +174,8 @@ def test_every_request_of_the_release_is_still_listed(release: Path) -> None:
         assert set(request_names(release)[table]) <= set(request_names(ROOT)[table])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_request_gets_the_answer_that_the_release_gave(release: Path, homes: Path) -> None:
     then = ask_everything(release, release, homes)
     assert {op for op, answer in then.items() if isinstance(answer, dict) and "refused" in answer} <= NEED_MORE

@@ -22,6 +22,8 @@ def test_page(): pytest.skip("no browser is here")
 """
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_needs_git_or_history_never_skips_in_ci(tmp_path: Path) -> None:
     (tmp_path / "test_it.py").write_text(SKIPPING)
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}

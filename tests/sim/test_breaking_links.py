@@ -9,6 +9,8 @@ from tests.support.breaking_links import BreakingLink
 RATES = (300, 2400, 8000, 20_000, 10_000_000)  # bytes a second; the last one is cut without being slow
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("version", [1, 2])
 @pytest.mark.parametrize("bytes_per_s", RATES)
 def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s: int, version: int) -> None:
@@ -23,6 +25,8 @@ def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s
         assert link.missing <= max(0, missing - 50)  # a record has about 135 bytes that do not compress
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.sim
 def test_connections_make_progress_though_the_heads_of_all_logs_do_not_fit_into_one() -> None:
     link = BreakingLink(1, bytes_per_s=8000, break_after_bytes=18_000)

@@ -26,6 +26,8 @@ def test_no_hit_is_missed_and_none_invented() -> None:
     assert wanted <= {x for run in runs for x in run.counts}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_seed_gives_the_same_world_again() -> None:
     assert play_hits(3) == play_hits(3)
 

@@ -168,6 +168,8 @@ def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     assert "\x1b" not in page
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("more", [[], ["--json"]])
 def test_reader_that_has_enough_ends_a_command_quietly(office: Office, more: list[str]) -> None:
     with office.start("log", "--limit", "1000", "--since", "0", *more) as process:

@@ -37,6 +37,13 @@ STATES = {
 }
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _quick_collections():
+    """Each collection of garbage would walk for two seconds over what earlier tests have left."""
+    gc.collect()
+    gc.freeze()
+
+
 @pytest.fixture
 def home(town, monkeypatch, tmp_path):
     """Its node seems to run, and has not indexed the last record."""

@@ -69,6 +69,8 @@ def test_a_node_without_a_link_attests_when_it_is_called(office: Office) -> None
     until(lambda: attests(record) == {"node-2"}, 60, "its own checkpoint, minutes before it is due")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_file_is_fetched_from_a_node_that_had_no_link_with_the_asker(office: Office, tmp_path: Path) -> None:
     photo, folder = tmp_path / "photo.jpg", tmp_path / "fetched"
     photo.write_bytes(Random(35).randbytes(300_000))

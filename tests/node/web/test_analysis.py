@@ -85,6 +85,8 @@ def test_table_is_sorted_and_paged_over_plain_and_sealed_records(window: Window)
     assert re.search("03-31 hashish sealed 3500 g", text_of(window.get(f"{address}?order=amount"), "hits"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("query", "words"), [("type:seizure since:2023", ""), ("opium since:2023", "opium")])
 def test_filters_are_shown_in_words_and_not_in_the_search_box(window: Window, query: str, words: str) -> None:
     screen = window.get(window.send("/find", {"words": query}))
@@ -177,6 +179,8 @@ def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) ->
         assert window.request("GET", f"/picture?{bad}").status == 422
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Window) -> None:
     saidov, truck, car, phone = "Saidov Rustam 1984", "75A128BB", "01A777BC", "+998901234567"
     for day in ("2021-01-05", "2021-06-05"):

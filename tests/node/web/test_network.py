@@ -43,6 +43,8 @@ def test_row_names_only_those_who_are_on_duty_today(units: Units, window: Window
     assert "Every connected node has answered" in window.get(window.send("/network/check"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unit_that_is_not_heard_is_named_on_every_screen(units: Units, window: Window) -> None:
     units.nodes["karimov"].kill()
     until(lambda: not units.nodes["tosheva"].status()["peers"], 60, "no link")

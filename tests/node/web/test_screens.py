@@ -103,6 +103,8 @@ def test_no_english_is_left_in_any_form(window: Window, code: str) -> None:
     assert {text for text in english & phrases() if text.rpartition("· ")[2].strip("◆ 12") not in names} == set()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_fifty_lines_mean_the_same_as_on_the_terminal(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -114,6 +114,8 @@ def test_every_format_lets_its_reader_count_as_stats_does(
             assert rows[0].keys().isdisjoint(STATE_COLUMNS) == bool(options)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("format_", ["csv", "jsonl", "geojson", "xlsx", "excel"])
 def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
     office: Office, stranger: Office, reports: object, format_: str, tmp_path: Path
@@ -219,6 +221,8 @@ def test_retracted_reports_still_join_plain_and_sealed_ones(
     assert counted["sealed"] == (chain[0] == chain[-1] == "s")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp_path: Path) -> None:
     person = office.write(0, "add", "person", "names[]=Турдиев Олим", "narrative=itwo", by=MIA)
     office.write(0, "add", "vehicle", "plate=01A777BC", "owner=Olim Turdiyev", "make=itwo", by=MIA)

@@ -686,6 +686,8 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     assert row["mass_g"] == str(4000 * 4001 // 2)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

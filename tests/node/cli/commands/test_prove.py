@@ -239,6 +239,8 @@ def test_the_page_is_whole_in_each_language_and_runs_nothing(network: Network, r
         assert paper.read_bytes().startswith(b"%PDF-")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_released_verifiers_name_the_version_that_they_do_not_know(tmp_path_factory: pytest.TempPathFactory) -> None:
     """And what the release proved is proven today."""
     program, folder = released_program(tmp_path_factory.getbasetemp()), tmp_path_factory.mktemp("court")
