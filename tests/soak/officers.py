@@ -160,7 +160,7 @@ class Officer(threading.Thread):
                 self.ended = reason
             case AdmissionError(reason="moved"):
                 self.refusals["moved"] += 1
-            case StorageError() if number == TIGHT and re.search("disk .*full", str(error)):
+            case StorageError() if number == TIGHT and re.search("disk .*(full|no space left)", str(error)):
                 self.refusals["full disk"] += 1
             case _:
                 self.problems.append(f"{self.name} was refused: {type(error).__name__}: {error}")
