@@ -1,6 +1,5 @@
 """Lets the officer choose a case for some records, or a record for a case."""
 
-import re
 from collections.abc import Sequence
 from typing import Final
 
@@ -13,6 +12,7 @@ from node.app.core.interaction import Unranked, choose, offer_first
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
+from node.app.reading.typed_ids import typed_id
 from node.app.subjects.events import describe_event
 from node.app.subjects.likely_pairs import describe_person_record
 from node.app.subjects.person_ties import is_standing_person
@@ -21,7 +21,6 @@ from node.text.i18n import _
 from node.text.record_state import sender_name
 
 _OPTION_CHARS_MAX: Final = 90
-_ID: Final = re.compile("(?=.*[a-f])[0-9a-f]{7,64}|[0-9]{7}")
 
 
 def choose_case(session: Session, question: str) -> str | None:
@@ -51,8 +50,8 @@ def _label_cases(cases: Sequence[SearchMatch]) -> list[str]:
 
 def choose_record(session: Session, words: str, *, with_cases: bool = False) -> str:
     """Return the id that was typed, or ask for one of the records that match the words. Raises UsageError."""
-    if _ID.fullmatch(words):
-        return words
+    if prefix := typed_id(session, words):
+        return prefix
     with open_reading(session) as node:
         matches = find_all(node, FindRequest(words=words, **session.purpose()))["hits"]
     standing = (match for match in matches if not match.get("retracted"))
@@ -66,8 +65,8 @@ def choose_record(session: Session, words: str, *, with_cases: bool = False) -> 
 
 def choose_other_person(session: Session, words: str, own_id: str) -> str:
     """Return the id that was typed, or ask which person that matches the words is meant. Raises UsageError."""
-    if _ID.fullmatch(words):
-        return words
+    if prefix := typed_id(session, words):
+        return prefix
     with open_reading(session) as node:
         matches = find_all(node, FindRequest(words=f"type:person {words}", **session.purpose()))["hits"]
     persons = offer_first([row for row in matches if is_standing_person(row) and not row["id"].startswith(own_id)])

@@ -1,13 +1,11 @@
 """The first screen, with the node, the officer, the news and the usual commands; and words that are not commands."""
 
 import os
-import re
 from itertools import takewhile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
-from node.api.calls.records import ShowRequest
 from node.api.incomplete import REASONS, STATUS
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose
@@ -32,7 +30,6 @@ if TYPE_CHECKING:
 
 _LINES_MAX: Final = 60
 _RARE: Final = ("stolen", "import", "watch")  # left out first if not all commands can be named
-_ID: Final = re.compile(r"(?=.*\d)[0-9a-f]{7,64}")  # it has a digit, so it is not a name
 
 
 def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int:
@@ -185,7 +182,9 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
-    from node.cli.toplevel.command_words import commands_called  # imported late: it loads the search code
+    # Imported late: the first screen needs neither, and the second loads the search code.
+    from node.app.reading.typed_ids import typed_id
+    from node.cli.toplevel.command_words import commands_called
 
     similar = (commands_called(word) if can_ask() else []) or near(word, COMMANDS)
     if similar:
@@ -199,7 +198,7 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
         index = choose(_("Which did you mean?"), [*(f"hamkor {name}" for name in similar), f"hamkor find {word}"])
         if index < len(similar):
             return dispatch(parse([*home, similar[index]]))
-    if _ID.fullmatch(word.lower()) and send(session, ShowRequest(prefix=word.lower())) is not None:
+    if typed_id(session, word):
         return dispatch(parse([*home, "show", word]))
     from ledger.search.language.selectors import plate_key  # imported late: it loads the search code
 
