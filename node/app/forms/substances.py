@@ -299,18 +299,33 @@ def _similar(name: str, similarity_min: float) -> list[str]:
     ]
 
 
-def _one_letter_away(name: str) -> list[str]:
-    """Return the codes of the drugs whose name differs from this one in a single letter, as a slip of the pen does."""
-    folded = fold(name)
+@lru_cache(1 << 10)
+def _one_letter_away(name: str) -> tuple[str, ...]:
+    """Return the codes of the drugs whose name differs from this one in a single letter, as a slip of the pen does.
+
+    Names are compared as written too, since one Cyrillic letter may become two Latin ones: «героен» is geroyen.
+    """
+    folded, written = fold(name), name.casefold()
     if len(folded) < _SLIP_CHARS_MIN or not folded.isalpha():
-        return []
-    codes = []
-    for spelling, code in _codes_by_spelling().items():
-        if abs(len(spelling) - len(folded)) <= 1 and (spelling[:2] == folded[:2] or spelling[-2:] == folded[-2:]):
-            equal_letters = sum(block.size for block in SequenceMatcher(None, folded, spelling).get_matching_blocks())
-            if max(len(spelling), len(folded)) - equal_letters <= 1:
-                codes.append(code)
-    return list(dict.fromkeys(codes))
+        return ()
+    codes = [code for spelling, code in _codes_by_spelling().items() if _is_slip(folded, spelling)]
+    if len(written) >= _SLIP_CHARS_MIN:
+        codes += [code for spelling, code in _codes_by_cyrillic_name().items() if _is_slip(written, spelling)]
+    return tuple(dict.fromkeys(codes))
+
+
+def _is_slip(word: str, spelling: str) -> bool:
+    """Return whether a word is a spelling with at most one letter added, dropped, changed or moved."""
+    shares_an_end = spelling[:2] == word[:2] or spelling[-2:] == word[-2:]
+    if abs(len(spelling) - len(word)) > 1 or not shares_an_end:
+        return False
+    equal_letters = sum(block.size for block in SequenceMatcher(None, word, spelling).get_matching_blocks())
+    return max(len(spelling), len(word)) - equal_letters <= 1
+
+
+@cache
+def _codes_by_cyrillic_name() -> dict[str, str]:
+    return {name.casefold(): code for code in substance_codes() for name in substance_names(code) if not name.isascii()}
 
 
 @cache

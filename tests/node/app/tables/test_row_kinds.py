@@ -2,7 +2,7 @@
 
 import zipfile
 from collections.abc import Callable, Iterator
-from contextlib import chdir
+from contextlib import chdir, suppress
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -137,6 +137,16 @@ def test_listed_drug_with_more_words_is_that_drug_or_a_question(name: str, code:
             substance_written(name, choose, typed=False)
     else:
         assert substance_written(name, choose, typed=False) == code
+
+
+@pytest.mark.parametrize("name", ["героин", "кокаин", "гашиш", "кодеин", "марихуана"])
+def test_a_slip_of_one_russian_letter_is_never_signed_as_a_new_drug(name: str) -> None:
+    """Some of these letters become two Latin ones: «героен» is geroyen."""
+    right_code = substance_written(name, choose, typed=False)
+    slips = {name[:at] + letter + name[at + 1 :] for at in range(len(name)) for letter in "аеёжцчшщюя"}
+    for slip in sorted(slips):
+        with suppress(UsageError):  # the question that a script cannot answer
+            assert substance_written(slip, choose, typed=False) == right_code, slip
 
 
 def write_formatted(path: Path, header: str, cells: list[tuple[float, str]]) -> None:
