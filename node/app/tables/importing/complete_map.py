@@ -115,7 +115,7 @@ def check_markings_read(table: Table) -> None:
     if table.stamps and not mark_of_all_rows(table):
         raise UsageError(
             "nothing was written: line {line} restricts the table ({text}). Write its mark beside that stamp, "
-            "such as TLP:AMBER or TLP:RED.",
+            "such as TLP:AMBER or TLP:RED",
             hint=translatable('or give the mark in a map: "handling.tlp" = {value}', value='{ value = "AMBER" }'),
             line=table.stamps[0].line,
             text=table.stamps[0].text[:40],
