@@ -41,6 +41,8 @@ def test_connections_make_progress_though_the_heads_of_all_logs_do_not_fit_into_
     assert link.breaks < 40
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("bytes_per_s", [1200, 8000])
 def test_an_alert_overtakes_a_long_sync_behind_a_token_bucket(bytes_per_s: int) -> None:
     link = BreakingLink(3000, bytes_per_s=bytes_per_s, break_after_bytes=0)
@@ -50,6 +52,8 @@ def test_an_alert_overtakes_a_long_sync_behind_a_token_bucket(bytes_per_s: int) 
     assert link.missing > 1000
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_token_bucket_is_used_nearly_in_full() -> None:
     link = BreakingLink(3000, bytes_per_s=8000, break_after_bytes=0)
     link.connect()

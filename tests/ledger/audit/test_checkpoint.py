@@ -384,6 +384,8 @@ def counted(world: World) -> bytes:
     return expected_root(world, {"aziza": 141, "bobur": 100})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_eventful_ledger_is_sound() -> None:
     world = eventful()
     report = audit_bundle(BytesIO(bundle(world)), CHARTER)

@@ -165,6 +165,8 @@ def test_a_record_names_what_its_fields_say_and_no_source_or_witness() -> None:
     assert read_record("seizure", {"suspects": ["Aliyev", "Aliyev Bek 1990"]}).unread == ["Aliyev"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_forms_of_version_1_are_never_lost() -> None:
     lines = (ROOT / "tests/support/names_spelled.txt").read_text().splitlines()
     words = [word for line in lines[:120] if line[:1] != "#" for word in line.split() if word[:2].isalpha()]

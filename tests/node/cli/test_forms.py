@@ -93,6 +93,8 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
     assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.usefixtures("store_stays_open")
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
@@ -151,6 +153,8 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
     assert told.index("ведомств") < told.index("пломбы")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.usefixtures("store_stays_open")
 def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "2.45").replace("Buxoro", "Andijon"), "Karimov")["ids"][0]
@@ -166,6 +170,8 @@ def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(to
     assert "seal F2, 2400 g" in " ".join(town.ok("handover", "Tosheva").split())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_form_finds_a_phone_beside_a_name_in_sealed_records_or_says_that_it_did_not_look(town, sit, monkeypatch):
     town.report("'The courier uses +998 90 123 45 67' --to Karimov", "Tosheva")
     typed = ("now", "Termiz", "no", "Norqobilov +998 90 123 45 67", "no", "heroin 1 kg powder", "", "", "no", "")

@@ -241,6 +241,8 @@ def test_export_for_another_nodes_heads_holds_only_what_it_lacks(founded: Shell,
     )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_thousand_damaged_bundles_are_refused_and_change_nothing(founded: Shell, tmp_path: Path) -> None:
     home = tmp_path / "b"
     shutil.copytree(founded.folder / "b", home)
@@ -263,6 +265,8 @@ def test_a_thousand_damaged_bundles_are_refused_and_change_nothing(founded: Shel
     assert named > 500  # most damage lies in an entry, and the message says in which
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_damaged_bundle_is_refused_in_one_sentence_that_names_the_entry(
     founded: Shell, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -398,6 +402,8 @@ def test_what_goes_wrong_is_one_clear_sentence_and_its_exit_status(
     assert "Traceback" not in error
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_full_store_refuses_writes_and_loses_nothing(founded: Shell, tmp_path: Path) -> None:
     home = own_copy(founded, tmp_path)
     shrink_store(home)

@@ -128,6 +128,8 @@ def test_answers_are_those_of_a_command_that_opens_all_itself(office: Office, tm
     assert files_with(tmp_path, WORD) == files_with(office.nodes[1].home.path, "keyingi") == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_reading_of_a_marked_record_is_written_down_and_lock_ends_the_cache_before_it_returns(office: Office) -> None:
     record = write(office, "Sherobodlik", "handling.tlp=AMBER", *OURS)
     assert "Sherobodlik" not in "".join(kept(office, "find", "type:intel", "--json")[1:])

@@ -146,6 +146,8 @@ def test_false_root_raises_one_alarm_on_every_other_node_and_status_shows_it(thr
     assert "ALARM" in typed(one, "status")[1]  # also from the store alone
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_entries_that_nobody_shows_are_held_back(three: Cluster) -> None:
     one, _, liar = three.nodes
     three.start([one], linked=False)

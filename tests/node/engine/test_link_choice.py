@@ -43,6 +43,8 @@ def test_halves_that_each_have_links_enough_find_together_over_the_one_pair_that
     assert all(fleet.reached(number) == others(fleet, number) for number in range(20))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_metered_node_keeps_one_link_takes_another_where_it_fails_and_hears_little() -> None:
     fleet = Fleet(12, {0: 1})
     fleet.run(20)
@@ -98,6 +100,8 @@ def test_the_nodes_in_the_settings_are_dialled_first_and_in_their_order() -> Non
     assert fleet.peers(0) == {3}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("there", [3, 39])
 def test_neither_known_nodes_that_are_gone_nor_many_that_never_answer_keep_a_vehicle_from_a_link(there: int) -> None:
     fleet = Fleet(40, {0: 1})
@@ -138,6 +142,8 @@ def test_a_node_that_vehicles_fill_keeps_its_way_to_the_others() -> None:
     assert (fleet.made, fleet.reached(0)) == (made, others(fleet, 0))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_258th_node_is_let_in_by_a_node_whose_peers_have_no_other_link() -> None:
     fleet = Fleet(258, dict.fromkeys(range(1, 258), 1))
     fleet.run(6, 2)

@@ -118,6 +118,8 @@ def test_run_that_joins_what_cannot_be_read_is_set_aside_and_the_next_is_taken(t
     assert outcome.new == [LogSpan(sound.public, EACH, 1)]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_export_of_a_damaged_store_holds_what_can_be_read_and_replaces_nothing(
     two: Cluster, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

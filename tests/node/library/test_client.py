@@ -20,6 +20,8 @@ def kinds_of(notices):
     return {notice.kind: notice.records for notice in notices if notice.kind}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_library_and_json_get_the_findings_of_the_terminal(net):
     mia, scc = net.client("mia"), net.client("scc")
     report, alert = mia.add("seizure", SEIZURE).id, mia.add("alert", ALERT).id

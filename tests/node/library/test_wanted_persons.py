@@ -11,6 +11,8 @@ def list_warnings(written):
     return {notice.kind: notice.records for notice in written.notices if notice.kind.endswith("wanted")}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам Алиевич, 05.07.1975 г.р.", "01A777BC"]}).id
@@ -27,6 +29,8 @@ def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net
         assert list_warnings(written) == dict.fromkeys(expected, (alert,)), suspect
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_persons_record_is_compared_with_its_date_of_birth_also_when_that_is_corrected(net):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам 1975"]}).id

@@ -96,6 +96,8 @@ def _other(witness: Witness, time_ms: int) -> Run:
     )[0]  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_64th_checkpoint_at_the_latest_is_full(three: list[Witness]) -> None:
     one = three[0]
     full = []

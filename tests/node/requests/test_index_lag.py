@@ -64,6 +64,8 @@ def test_index_that_cannot_follow_is_told_of_until_it_has(cluster: Cluster, caps
     until(lambda: main([*home, "status"]) == 0, 10, "the node is well")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Cluster, tmp_path: Path) -> None:
     for name in ("keys", "node", "ledger", "json", "sqlite3", "runpy"):
         (tmp_path / f"{name}.py").write_text("raise SystemExit('not ours')")
@@ -164,6 +166,8 @@ def test_root_leaves_nothing_of_its_own_in_a_home(cluster: Cluster, tmp_path: Pa
     assert left <= {"output", "control.sock"}  # the test's own; what is gone with the node
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) -> None:
     node = cluster.nodes[0]
     cluster.start()

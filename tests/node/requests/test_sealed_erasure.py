@@ -51,6 +51,8 @@ def save(index, path):
     return path
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("seed", "order_count"), [(0, 6), *(pytest.param(seed, 12, marks=pytest.mark.slow) for seed in range(10))]
 )

@@ -94,6 +94,8 @@ def test_filters_are_shown_in_words_and_not_in_the_search_box(window: Window, qu
     assert "From: 2023" in screen
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
     screen = window.get(window.send("/find", {"words": "type:seizure since:2023 until:2023"}))
     choices = re.findall(r'value="([^"]*)"><span>([^<]*)</span> <small>(\d+)', screen)

@@ -43,6 +43,8 @@ def main_action(window: Window, record: str) -> str:
 # The first test needs a ledger without a case.
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_add_to_a_case_can_start_one(units: Units, window: Window) -> None:
     first, second = (units.write("karimov", "add", "person", f"names={name}") for name in ("Olim Bek", "Anvar Xon"))
     form = window.get(window.send(f"/r/{first[:20]}/case"))

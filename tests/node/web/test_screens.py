@@ -186,6 +186,8 @@ def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None
     assert "The same seizure?" in window.post("/new/seizure", fields).json["dialog"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units: Units, window: Window) -> None:
     def progress(record: str) -> Any:
         return units.nodes["tosheva"].ask("progress", records=[bytes.fromhex(record)])["rows"][0]["units"][0]
@@ -203,6 +205,8 @@ def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units
         assert re.search("(?s)CANCELLED[^<]*Child found.*Stop 60C414DA", re.sub("</?a[^>]*>", "", window.get(address)))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_seen_covers_only_what_the_screen_showed(units: Units, window: Window) -> None:
     units.write("karimov", "add", "case", "title=before the look")
     cursor = re.search(r'name="cursor" value="(\d+)"', window.get("/"))[1]
@@ -217,6 +221,8 @@ def readings(units: Units, officer: str, record: str) -> list[Any]:
     return ask()["rows"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "case", "title=Qizil furgon", "handling.tlp=AMBER")
     address = f"/r/{record}"
@@ -241,6 +247,8 @@ def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_ask
     assert "--why" not in refusal.text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_readers_are_shown_before_the_signature(units: Units, window: Window) -> None:
     form = {"to": "oct", "question": "Who is Lochin?", "urgency": "normal", ":sealed": "on"}
     dialog = window.post("/new/rfi", form).json["dialog"]
@@ -253,6 +261,8 @@ def test_readers_are_shown_before_the_signature(units: Units, window: Window) ->
     assert "A. Karimov" in window.post("/new/rfi", form).json["dialog"], "and the next time, too"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_is_taken_with_its_differences_and_handed_on(units: Units, window: Window) -> None:
     record = units.write("karimov", "add", "evidence", "exhibit_no=9", "object=bag")
     give = units.write("karimov", "evidence", "give", record, "--to=imt-4", "--seal=B 1", "--mass=100")
@@ -265,6 +275,8 @@ def test_exhibit_is_taken_with_its_differences_and_handed_on(units: Units, windo
     assert "not taken yet" in window.get("/custody")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, window: Window) -> None:
     kept, erased = (
         units.write("tosheva", "add", "case", f"title=old {n}", "handling.review_at=2020-01-01") for n in "ab"
@@ -293,6 +305,8 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
     assert form_inputs(window.get(f"{address}/correct"))[":seen"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
     address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=["Yes"])
     assert "Burgut" not in window.get(address)
@@ -326,6 +340,8 @@ def test_records_that_fit_no_schema_break_no_screen(units: Units, window: Window
     assert [address for address in addresses if window.request("GET", address).status != 200] == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_garbage_gets_a_sentence(window: Window) -> None:
     for address in ("/r/zz", "/r/abcdef0", "/new/x", "/x", "/picture?since=x", "/new/case?draft=x", "/r/abc/file/x"):
         assert window.request("GET", address).status in (200, 404, 422), address

@@ -240,6 +240,8 @@ def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_p
     assert logged("pc")[-2:] == ["signed in", "locked revoked"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.usefixtures("_key_in_this_process")
 def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch

@@ -83,6 +83,8 @@ def test_timeline_marks_exactly_the_alerts_in_force(units: Units, window: Window
     assert {short for short, classes in events if "wrong" in classes} == {plain[:7], disputed[:7]}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.live
 def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> None:
     born_1984 = units.write("karimov", "add", "person", "names=Саидов Рустам", "date_of_birth=1984-05-17")

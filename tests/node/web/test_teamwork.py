@@ -44,6 +44,8 @@ def test_exhibit_waits_on_now_until_it_is_taken(units: Units, window: Window) ->
     assert exhibit[:7] not in waiting_ids(window.get("/"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_that_is_given_twice_warns_on_its_seizure_and_case(units: Units, window: Window) -> None:
     seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 5 g kukun")
     exhibit = units.write("karimov", "add", "evidence", "exhibit_no=E-21", "object=bag", f"record={seizure}")
@@ -117,6 +119,8 @@ def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units
     assert f"{theirs[:7]} of imt-4 (according to oct)" in with_ids(window.get(f"/r/{ours}"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
     proposal = units.write("karimov", "amend", record, "colour=silver")
@@ -133,6 +137,8 @@ def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Unit
     assert "colour: IN CONFLICT" in window.get("/")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_frame_has_the_text_of_an_alert_until_it_is_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Close the road")
     assert all("Close the road" in window.get(screen) for screen in ("/frame", "/", "/frame"))
@@ -171,6 +177,8 @@ def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Windo
     assert question[:7] not in waiting_ids(window.get("/"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_handover_offers_units_and_officers_and_shares_a_sealed_exhibit(units: Units, window: Window) -> None:
     exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=E-19", "object=bag", "--to=Z. Tosheva", "--yes")
     offered = re.findall(r'<option value="([^"]*)"', window.get(f"/r/{exhibit}").partition('id="receivers"')[2])

@@ -83,6 +83,8 @@ def draw_step(random: Random, earlier: list[EntryId]) -> Step:
     return random.choice(steps)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 40))])
 def test_additions_give_the_folded_record_in_batches_of_any_size(
     seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -127,6 +127,8 @@ def write_something(archive, records):
         book.step(officer, rng.choice(records), "end", {"cause": "cancelled"})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 20))])
 def test_any_orders_and_any_crash_give_the_rebuilt_index(seed, tmp_path):
     archive, records, ordered = Archive(tmp_path, seed), [], []
@@ -284,6 +286,8 @@ def find_words(archive, index):
     return [(index.find(query, 9, now_ms=0), index.match_kinds(query, 9, now_ms=0)) for query in queries]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 16))])
 def test_answers_do_not_wait_for_a_wipe_and_the_wiped_index_is_the_rebuilt_one(seed, tmp_path, wipes):
     archive, records, ordered = Archive(tmp_path, seed), [], []

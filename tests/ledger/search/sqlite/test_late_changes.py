@@ -214,6 +214,8 @@ def test_index_of_a_store_that_was_put_back_is_built_anew(tmp_path: Path) -> Non
     assert dump(projection) == dump(follow(tmp_path / "new.db", old))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> None:
     node = Cluster.found(tmp_path, nodes=1).nodes[0]
     command = [sys.executable, "-m", "node.daemon.indexer.main", str(node.home.path)]
@@ -228,6 +230,8 @@ def test_an_indexer_whose_daemon_was_killed_ends_in_silence(tmp_path: Path) -> N
         assert indexer.wait(120) == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_indexer_that_is_told_to_end_leaves_that_to_its_daemon(tmp_path: Path) -> None:
     """A service manager tells every process of a service; what then ended first would be taken for killed."""
     node = Cluster.found(tmp_path, nodes=1).nodes[0]

@@ -83,6 +83,8 @@ def test_choice_for_the_whole_field_keeps_what_has_merged(town: Correctors) -> N
     assert town.amounts(record)[1:] == ["300", "7"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_whole_list_that_is_chosen_does_not_get_the_words_of_the_other(town: Correctors) -> None:
     for number in (1, 2):
         record = town.sign_seizure("geroin 2 kg kukun; opiy 250 g kukun")
@@ -119,6 +121,8 @@ def test_open_proposal_shows_only_its_own_change(town: Correctors) -> None:
     town.ok(f"accept {record}", *HERE)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_accepting_does_not_settle_another_conflict(town: Correctors) -> None:
     record = town.sign_seizure()
     town.ok(f"fix {record} items[1].amount=300", *OTHER_AGENCY)
@@ -170,6 +174,8 @@ def test_marked_record_hides_its_conflicts_without_a_purpose(town: Correctors) -
         assert "Boboev" in town.ok(f"{command} {record} --why 'case 17/2026'")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_record_merges(town: Correctors) -> None:
     record = town.new_seizure(f"{ITEMS} suspects=Aliev --to mia-hq --to scc-hq")
     town.ok(f"fix {record} suspects+=Davronov", *OTHER_AGENCY)
@@ -180,6 +186,8 @@ def test_sealed_record_merges(town: Correctors) -> None:
     assert (suspects, amounts) == (["Aliev", "Boboev", "Choriev", "Davronov"], ["3", "250", "1"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_history_shows_each_change_as_its_writer_saw_it_and_a_proof_names_both_authors(town: Correctors) -> None:
     record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
     history = town.ok(f"history {record}")

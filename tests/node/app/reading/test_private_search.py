@@ -26,6 +26,8 @@ def list_warned(town, more):
     return [name for name, plate in PLATES.items() if f"{plate} is also known" in said], said
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(town):
     add_known_plates(town)
     warned, said = list_warned(town, "")

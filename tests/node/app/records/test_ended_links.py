@@ -22,6 +22,8 @@ def list_ends(town, record):
     return [link.get("ended", "") for link in town.json(f"show {record}", "Tosheva")["links"]]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_tie_ends_while_the_other_record_is_closed_and_can_be_taken_back(town):
     stays, gone = tie()
     town.ok(f"erase {gone} --reason mistake --yes", "Karimov")

@@ -118,6 +118,8 @@ def test_headquarters_is_off(town: Town) -> None:
     assert "you get their key" not in town.ok("find sizga", "Nazarova")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_change_a_list_while_apart(town: Town) -> None:
     town.ok("readers shamol --add Saidov,Umarov --yes", "Karimov")
     town.carry("mia-hq", "imt-4")
@@ -173,6 +175,8 @@ def test_a_court_must_see_one(town: Town) -> None:
     assert "manzil.txt" not in town.ok(f"prove {record} -o bare --partial --steps none", "Umarov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_sealed_record_must_go(town: Town) -> None:
     record = town.report("'manba Qorayev' --to imt-4")
     town.ok(f"tell {record} --to Umarov --yes", "Karimov")

@@ -76,6 +76,8 @@ def test_own_report_comes_again_when_a_plain_entry_changes_what_counts(town):
     assert not mirror.rows[own].get("counted_as")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_report_that_the_node_decrypts_counts_as_the_officers_own_while_they_are_joined(town):
     seizure = SEIZURE.replace("counting_agency=mia", "counting_agency=scc")
     for_node, own = write(town, f"{seizure} --to scc-hq", "Karimov"), write(town, f"{seizure} {OWN}")

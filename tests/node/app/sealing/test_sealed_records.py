@@ -79,6 +79,8 @@ def test_others_see_that_it_is_there_and_no_content(office: Office, sealed: str)
     assert WORD not in office.ok(1, "log", "--json")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_reader_node_reads_it_alone_wherever_it_was_written(office: Office) -> None:
     """Written at the node of scc for mia's people: found at mia's node by anybody there, and nowhere at scc's."""
     word, seen = "Qorasuvlik", list[Value]()
@@ -188,6 +190,8 @@ def test_follower_who_is_shown_an_older_marked_record_signs_the_reading(office: 
     until(lambda: "Kuzatuv uchun" in purposes(), 20, "the reading is logged")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_fields_with_several_values_are_told_to_whose_key_opens_them(office: Office) -> None:
     told = write(office, "Ziddiyatlik", "--to", "unit-0", "--yes")
     with office.apart():
@@ -241,6 +245,8 @@ def test_what_is_marked_for_few_is_never_in_plain(office: Office, words: tuple[s
     assert sorted(one["reader"] for one in shown["sealed"]["readers"]) == sorted(readers)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_sealed_question_and_all_that_follows_is_for_both_sides(office: Office) -> None:
     asked = office.write(0, "rfi", "new", "--to", "unit-1", "--sealed", "--yes", f"{WORD} kimniki?", by=0)
     until(office.cluster.converged, 20, "both hold it")
@@ -260,6 +266,8 @@ def test_a_sealed_question_and_all_that_follows_is_for_both_sides(office: Office
     ]  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_ends_a_sealed_alert_is_for_the_same_people(office: Office) -> None:
     sent = office.write(0, "alert", "send", "--to", "unit-1", "--sealed", "--yes", f"{WORD}ni to'xtating", by=0)
     until(office.cluster.converged, 20, "both hold it")
@@ -270,6 +278,8 @@ def test_what_ends_a_sealed_alert_is_for_the_same_people(office: Office) -> None
     assert last["links"][0]["to"] == sent
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_exhibit_is_handed_over_and_linked_where_it_is_sealed(office: Office) -> None:
     exhibit = office.write(
         0, "add", "evidence", f"exhibit_no={WORD}", f"object={WORD}", "--to", "unit-1", "--yes", by=0
@@ -288,6 +298,8 @@ def test_who_writes_in_plain_is_told_once_who_reads_it(office: Office) -> None:
     assert told == [True, False]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_only_an_officers_key_opens_is_counted_once_with_the_plain_report(office: Office) -> None:
     seizure = ("add", "seizure", "region=UZ-SU", "seized_at=2026-03-14 22:40", "place=Denov", "items[0].amount=2",
                "items[0].substance=heroin", "items[0].form=powder", "items[0].unit=kg")  # fmt: skip
@@ -306,6 +318,8 @@ def test_what_only_an_officers_key_opens_is_counted_once_with_the_plain_report(o
     assert both[0] == both[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_joint_team_is_those_agencies_that_the_writers_own_has_named(office: Office) -> None:
     words = (*INTEL, f"narrative={WORD}", "--to", "imt-4", "--yes")
     assert "no unit, agency or person" in office.run(0, *words, by=0)[2]

@@ -80,6 +80,8 @@ def test_a_round_takes_one_command_a_stop_and_the_file_has_no_text_name_or_key(r
     assert (left["entries"], left["for"], left["bytes"]) == (2, ["node-0", "node-2"], 65_536)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: Round) -> None:
     ring.sign(0, ring.cluster.officers[0], [("record", ALERT, ())])
     ring.stop(0)
@@ -95,6 +97,8 @@ def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: 
     assert ring.stop(1)["left"]["for"] == ["node-2"], "no second receipt"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("seed", "stops"), [(124, 10), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in range(1, 22))]
 )
@@ -233,6 +237,8 @@ def test_a_large_file_goes_in_as_several_bundles(ring: Round, monkeypatch: pytes
     assert not ring.nodes[1].home.intake_path.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_restored_disk_gets_its_part_again_and_signs_nothing_before(ring: Round, tmp_path: Path) -> None:
     home = ring.nodes[1].home
     shutil.copytree(home.store_path, tmp_path / "backup")
@@ -251,6 +257,8 @@ def test_a_restored_disk_gets_its_part_again_and_signs_nothing_before(ring: Roun
     assert ring.agree()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_lost_store_comes_back_by_stick(ring: Round) -> None:
     ring.write(0, 3)
     ring.go(0, 1, 2, 0)
@@ -289,6 +297,8 @@ def test_nobody_speaks_for_another_node(ring: Round) -> None:
     assert (answer["took"]["heard_ms"], answer["left"]["for"]) == ({}, ["node-1", "node-2"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_versions_of_a_log_come_to_light(ring: Round) -> None:
     ring.write(0, 2)
     ring.go(0, 1, 2)

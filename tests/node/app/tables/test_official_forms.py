@@ -58,6 +58,8 @@ def outcomes_of(folder: Path, seeds: Iterable[int], **options: float) -> dict[st
     return outcomes
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("count", [20, pytest.param(1000, marks=pytest.mark.slow)])
 def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -> None:
     outcomes = outcomes_of(tmp_path, range(count))
@@ -65,6 +67,8 @@ def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -
     assert len(outcomes["same"]) >= 0.95 * count, outcomes["refused"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("count", [10, pytest.param(1000, marks=pytest.mark.slow)])
 def test_record_that_looks_like_another_row_is_never_lost(tmp_path: Path, count: int) -> None:
     assert outcomes_of(tmp_path, range(count), disguised_share=1)["misread"] == []

@@ -271,6 +271,8 @@ def test_header_that_is_merged_into_a_row_gives_it_no_text(tmp_path: Path) -> No
     assert [row.fields.get("place") for row in table_in(tmp_path / "t")] == [None, "Термез"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_jumbled_rows_are_each_read_refused_or_left_out(tmp_path: Path) -> None:
     rng, headers = Random(1), [HEAD, "ФИО;Дата рождения", "№;Гос. номер;Марка", "Дата;Время;Героин, кг;Героин, г;Опий"]
     cells = [*";".join([*headers, TWO, PERSONS]).replace("\n", ";").split(";"), *[""] * 25, "Итого", "то же", "1", "2"]

@@ -85,6 +85,8 @@ def test_officer_who_knew_an_alert_is_told_that_it_was_retracted(town):
     assert list_cards(KARIMOV)[alert].cause == "retracted"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cancellation_stands_for_the_alert_until_it_is_old_and_then_the_alert_says_that_it_ended(town, monkeypatch):
     alerts = [send(f"01A88{number}BC") for number in range(2)]
     list_cards(SAIDOV, dismiss=True)
@@ -161,6 +163,8 @@ def test_dismissal_holds_for_a_card_that_came_together_with_the_officers_own_ale
     assert alert not in list_cards(SAIDOV)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_page_and_phone_say_which_alert_has_ended_although_its_cancellation_is_sealed(town):
     alert = send("01B555BC")
     list_cards(SAIDOV, dismiss=True)

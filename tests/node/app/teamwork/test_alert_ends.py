@@ -33,6 +33,8 @@ def wanted(town, at="mia-hq"):
     return sorted({target["value"] for target in town.json("wanted --why check", at=at)["targets"]})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
     case = town.json("add case title=Shamol", "Karimov")["ids"][0]
     fields = f"kind=alert status=test to[]=scc-hq to[]=imt-4 instruction=Stop targets[]={PLATE} valid_until=+2d"
@@ -52,6 +54,8 @@ def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
     assert "no longer in force" in town.refused(f"alert send --update {later} Again", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_updates_written_apart_are_a_conflict_until_one_replaces_both(town):
     alert = send(town)
     town.carry("mia-hq", "imt-4")
@@ -84,6 +88,8 @@ def test_cancellation_beats_what_was_written_apart_and_is_undone_only_on_request
     assert "is not cancelled" in town.ok(f"alert cancel {extended} --undo", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_reason_ends_a_plain_alert_for_all_and_its_end_cannot_be_erased(town):
     alert = send(town, to="imt-4")
     follow(town, "cancel", alert, "Ours --sealed")
@@ -142,6 +148,8 @@ def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
     assert [row["id"] for row in town.json("handover", at="imt-4")["alerts_in_force"]] == [alert]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_checks_use_all_later_alerts_and_a_cut_list_of_them_says_so(town, monkeypatch):
     monkeypatch.setattr(list_limits, "LATER_ALERTS", 1)
     disputed, updated = send(town), send(town)

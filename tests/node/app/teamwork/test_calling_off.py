@@ -92,6 +92,8 @@ def test_a_take_beats_a_withdrawal_and_both_units_are_told(town: Town, options: 
     assert [told in screen for screen in screens] == [True, True, False]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("options", PROTECTIONS)
 def test_a_correction_counts_only_for_the_handovers_that_saw_it(town: Town, options: str) -> None:
     lost, weighed_again = register(town, options), register(town, options)

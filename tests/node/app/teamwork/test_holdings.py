@@ -60,6 +60,8 @@ def find_row(rows: list[dict], exhibit: str) -> dict:
     return next((row for row in rows if row["id"] == exhibit), {})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "options",
     [

@@ -120,6 +120,8 @@ def test_end_after_a_wrong_clock_has_the_true_time_and_cannot_be_erased(town, mo
         assert town.json(f"show {record}", at="scc-hq")["end"]["time_ms"] <= wall_ms()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", ["--sealed", "--to Karimov --to sss"])
 def test_sealed_entries_after_a_wrong_clock_have_the_true_time(town, monkeypatch, readers):
     with monkeypatch.context() as patch:

@@ -108,6 +108,8 @@ def readings(past: Past) -> list[dict[str, Any]]:
     return sorted(rows, key=lambda row: -int(row["time_ms"]))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_copy_is_kept_used_again_made_anew_when_deleted_and_bounded(past: Past) -> None:
     past.ok("node-1", past.first, "find", "heroin")
     made = (past.copies / past.first / "store" / "data.mdb").stat()

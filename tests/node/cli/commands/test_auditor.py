@@ -265,6 +265,8 @@ def test_digest_is_the_same_for_the_same_facts_at_any_time(ids, monkeypatch):
     assert not content_of("cache")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_plain_audit_says_that_it_did_not_check_an_index(ids):
     before = content_of("copy")
     assert "not checked; to check it, add --answers" in run("audit copy --charter charter")[1]

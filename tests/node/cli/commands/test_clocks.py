@@ -101,6 +101,8 @@ def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     assert machine.run("find", "behind")[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     machine.days = 800
     for by in (0, 1):  # by now the time of this test's node is far behind that of both agencies
@@ -117,6 +119,8 @@ def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     assert all(entry["author"]["rank"] != "node" for entry in machine.json("log", "--limit", "20")["entries"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_receipts_of_a_node_whose_log_is_ahead_are_of_today(machine: Machine) -> None:
     [node] = machine.cluster.nodes
     machine.json("rfi", "new", "--to", "unit-0", "--urgency", "urgent", "Who?", by=1)

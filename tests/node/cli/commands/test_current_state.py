@@ -143,6 +143,8 @@ def test_a_second_report_is_labelled_and_is_not_known_twice(office: Office, repo
     assert "also known: 1 seizure" in office.run(0, "add", "vehicle", "plate=80K515KA", by=MIA)[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", [AT_THE_NODE, ONLY_FOR_ME], ids=["node", "officer"])
 def test_sealed_records_are_counted_or_included(office: Office, readers: tuple[str, ...], tmp_path: Path) -> None:
     place, path = f"Sealedpost{len(readers[1])}", tmp_path / "table"
@@ -248,6 +250,8 @@ def test_a_workbook_that_does_not_fit_leaves_nothing_on_the_disk(office: Office,
     assert [path.name for path in small.iterdir()] == ["filler"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_undoes_only_the_yes_of_its_own_agency_wherever_that_stands(office: Office) -> None:
     counted, second = add_joint_seizure(office, "Samepost")  # both links stand in the second report
     office.ok(0, "same", counted, second, "--no", by=SCC)

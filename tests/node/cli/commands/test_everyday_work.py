@@ -91,6 +91,8 @@ def test_what_a_person_types_is_fitted_to_the_type(office: Office) -> None:
 # -- records that merge -------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Sariosiyo posti", by=0)
     office.both(record)
@@ -117,6 +119,8 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
     assert history.count("→ Sariosiyo, 2-yo‘lak") == 2  # once more where it was settled
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Office) -> None:
     record = office.write(0, *SEIZURE, "concealment=baki", by=0)
     office.both(record)

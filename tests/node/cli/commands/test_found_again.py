@@ -69,6 +69,8 @@ def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     assert address.startswith("/ip6/2001:db8::7/tcp/4090/p2p/")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_setup_with_the_root_key_brings_its_own_certificate(capsys: pytest.CaptureFixture[str]) -> None:
     assert hamkor(FOUND) == hamkor("--home hq invite -o invitation") == 0
     assert hamkor(f"--home new setup invitation --key mia.key {NODE} --name hq-2", b"wrong") == 4

@@ -62,6 +62,8 @@ def test_certify_changes_only_what_it_names_and_corrects_only_the_mistyped_unit(
     assert town.json(f"show {report}")["fields"]["reporting_unit"] == "imt-5"  # not the unit in the key file
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
     town.hire("Last", "mia", "imt-7")
     exhibit = write(town, EXHIBIT, "Last")
@@ -343,6 +345,8 @@ def test_unit_refuses_a_part_of_what_the_root_key_has_said(town: Town, words: st
     assert "takes priority" in town.refused(f"unit mia-hq {words}", "Deputy")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_certify_takes_a_name_or_a_key_and_never_guesses(town: Town) -> None:
     town.hire("A. Saidova", "mia", "imt-9", "a")
     town.hire("B. Saidova", "mia", "mia-hq", "b")

@@ -165,6 +165,8 @@ def test_a_search_says_at_once_that_the_link_is_dead(sit, office):
     until(lambda: "NO CONNECTION" not in sit(0, "find", "91 555 66 77", status=1), HANGS_S, "it answers again")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, office):
     screen = sit(0, "ask", typed=["UNIT 1", "Whose Damas?"])
     assert "To unit-1. Every agency will read it. For these units only: hamkor ask unit-1 --sealed" in screen
@@ -179,6 +181,8 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
     assert "Our source is Vali" in sit(1, "show", asked)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, office):
     first = id_in(sit(1, "alert", typed=["unit-0", "Stop 30A111AA"]))
     assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
@@ -187,6 +191,8 @@ def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, offic
     assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=7", "object=bag"))
     sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 2 kg liquid", "suspects=Sobirov Anvar")
@@ -228,6 +234,8 @@ def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monke
     assert hit["sealed"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_giver_learns_that_less_was_taken(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=8", "object=sack"))
     sit(0, "evidence", "give", exhibit, "--to=unit-1", "--seal=A1", "--mass=2350.5")

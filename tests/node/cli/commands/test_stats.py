@@ -116,6 +116,8 @@ def test_a_nameless_column_of_numbers_is_never_dropped(office: Office, tmp_path)
         assert "1 was already imported" in office.run(0, "import", path, by=0)[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=paket", by=0)
     give = ("evidence", "give", exhibit, "--to=lab", "--seal=А 004411", "--mass=2350,5")

@@ -91,6 +91,8 @@ def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(f
     assert (other["written"], feed.record(feed.plate(1))["fields"]["owner"]) == (1, "Olimova")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_erased_closed_and_retracted_rows_are_withheld_however_they_change(feed: Feed) -> None:
     rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov", 4: "Toshev"}
     feed.vehicles(feed.source, rows)
@@ -128,6 +130,8 @@ def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: 
     assert (withheld(answer), answer["known"]) == ([(2, "erased"), (3, "retracted")], 1)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Feed) -> None:
     rows = dict.fromkeys(range(1, 31), "Olimov")
     whole = f"{feed.source} --whole"
@@ -192,6 +196,8 @@ def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed
     assert "may be counted twice" in feed.take(table, "--dry-run")["warnings"][0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> None:
     sealed = f"{feed.source} --to scc"
     assert feed.vehicles(sealed, {1: "Maxfiyev", 2: "Aliyev", 3: "Toshev", 4: "Nurov"})["written"] == 4
@@ -261,6 +267,8 @@ def test_copy_carries_the_notes(feed: Feed) -> None:
     assert withheld(feed.vehicles(feed.source, {1: "Olimov"})) == [(2, "erased")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_bad_night_stops_whatever_yes_says_until_its_size_is_expected(feed: Feed) -> None:
     rows, whole = {at: f"Owner{at}" for at in range(1, 21)}, f"{feed.source} --whole"
     feed.vehicles(whole, rows)
@@ -349,6 +357,8 @@ def test_plan_that_another_import_has_overtaken_is_not_signed(feed: Feed) -> Non
     assert feed.record(feed.plate(1))["fields"]["owner"] == "Latest"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", ["", pytest.param("--to MIA", marks=[pytest.mark.slow, pytest.mark.ci])])
 def test_source_replaces_only_what_it_said_before(feed: Feed, readers: str) -> None:
     def night(grams: int, suspects: str) -> dict[str, Any]:

@@ -39,6 +39,8 @@ def town(town_folder: Path) -> Iterator[Town]:
         yield Town()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_laid_out_like_unodcs_goes_in_whole(town: Town) -> None:
     rng, grams = Random(1), Counter[str]()
     with Path("ids.csv").open("w", encoding="utf-8", newline="") as file:
