@@ -21,7 +21,7 @@ from node.home import Home, open_home
 from node.home.layout import is_alive
 from tests.support.cluster import until
 from tests.support.paths import ROOT
-from tests.support.released import RELEASES, released_program
+from tests.support.released import released_program
 from tests.support.sealed_town import Town
 from tests.support.sealed_town import town as town
 
@@ -66,7 +66,7 @@ def check_new_alert_is_listed(town: Town):
 
 @pytest.fixture
 def previous(tmp_path_factory):
-    return released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])
+    return released_program(tmp_path_factory.getbasetemp(), "3ac64ff4")  # the last one with another index
 
 
 def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_release(town, previous):
