@@ -1,7 +1,7 @@
 """The invitation: all that a new node needs to find the network and be let in (SPEC.md 8.3).
 
-It holds the charter, a bundle of the logs that certify (and of the nodes' addresses), and addresses to try
-first. Nothing in it is secret, and nothing in it is trusted: the bundle goes through admission.
+It holds the charter, a bundle of the logs that certify, and addresses to try first. Nothing in it is trusted: the
+bundle goes through admission.
 """
 
 from dataclasses import dataclass

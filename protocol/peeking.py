@@ -8,6 +8,7 @@ from functools import cache
 from typing import Final
 
 from protocol.codec import encode, unpack_row
+from protocol.entry import ALWAYS_WHOLE
 
 # A row is [kind, time_ms, refs, space, body, signature]. Without a body, [size, hash] stands in its place.
 _KIND_AT: Final = 1  # after the byte that begins the array
@@ -35,6 +36,12 @@ def is_bare(row: bytes) -> bool:
 def is_hole(row: bytes) -> bool:
     """Return True if a row lacks its body although it is unencrypted (it has no `space`)."""
     return is_bare(row) and unpack_row(row)[3] is None
+
+
+def needs_body(row: bytes) -> bool:
+    """Return True if a row is refused without its body (SPEC.md 3.3)."""
+    kind, _time_ms, _refs, space, _body, _signature = unpack_row(row)
+    return space is None and kind in ALWAYS_WHOLE
 
 
 def may_have_word(encoded: bytes, word: str) -> bool:

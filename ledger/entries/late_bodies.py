@@ -8,7 +8,7 @@ from typing import Final, cast
 from keys.errors import FormatError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
-from ledger.entries.missing_bodies import SEEN, WANTED, ends, log_numbered
+from ledger.entries.missing_bodies import BARE, SEEN, WANTED, ends, log_numbered
 from ledger.entries.what_counts import Measure
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import PLACE, U64, LogState
@@ -48,6 +48,16 @@ def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:
             start = ends(txn)[1]
         measure = Measure(ledger.network_id, view)
         return [(key, first, _extend_to_signed(measure, log, end)) for key, (log, first, end) in spans.items()], start
+
+
+def find_first_missing(ledger: Ledger) -> dict[PublicKey, int]:
+    """Return, for each log that lacks a body which was not erased, the seq of the first such entry."""
+    first_seqs: dict[int, int] = {}  # by the number of the log
+    with ledger.storage.read() as txn:
+        for meta_key, _ in txn.scan("meta", BARE, BARE + b"\xff"):
+            first_seqs.setdefault(*PLACE.unpack(meta_key[len(BARE) :]))
+        logs = ((log_numbered(txn, number), seq) for number, seq in first_seqs.items())
+        return {log.key: seq for log, seq in logs if log is not None}
 
 
 def _extend_to_signed(measure: Measure, log: LogState, end: int) -> int:

@@ -1,21 +1,31 @@
 """Writes a ledger, or the ends of its logs, as a bundle."""
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 
 from keys.signing import PublicKey
+from ledger.entries.eraser import without_body
 from ledger.entries.ledger import Ledger
 from protocol.bundle import BundleWriter
 from protocol.frame import encode_frame
 from protocol.message import Frame
+from protocol.peeking import needs_body
 
 
 def write_bundle(
-    ledger: Ledger, put: Callable[[bytes], object], logs: Mapping[PublicKey, int], *, whole: bool = False
+    ledger: Ledger,
+    put: Callable[[bytes], object],
+    logs: Mapping[PublicKey, int],
+    *,
+    whole: bool = False,
+    ends: Mapping[PublicKey, int] | None = None,
+    withholds: bool = False,
 ) -> int:
     """Pass a bundle to `put`, piece by piece, and return the number of its entries.
 
-    `logs` has the first seq to write for each log. The logs of keys that certify come first, and fork proofs last. For
-    `whole`, see `Ledger.run`. Memory: one frame.
+    `logs` has the first seq to write for each log. `ends` has the seq before which a log stops, if it is cut. The logs
+    of keys that certify come first, and fork proofs last. With `withholds`, every body that may be left out is left
+    out. For `whole`, see `Ledger.run`. Memory: one frame.
     """
     writer = BundleWriter(put, ledger.network_id)
 
@@ -25,8 +35,10 @@ def write_bundle(
 
     count = frame_number = 0
     for key in sorted(logs, key=certifiers_first):
-        first = logs[key]
-        while run := ledger.run(key, first, ledger.heads.get(key).size, whole=whole):
+        first, end = logs[key], (ends or {}).get(key, ledger.heads.get(key).size)
+        while run := ledger.run(key, first, end, whole=whole):
+            if withholds:
+                run = replace(run, rows=tuple(row if needs_body(row) else without_body(row) for row in run.rows))
             writer.add(Frame(frame_number, encode_frame([run], compress=False)))
             count += len(run.rows)
             frame_number += 1

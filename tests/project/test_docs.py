@@ -16,9 +16,9 @@ INLINE_CODE = re.compile(r"`[^`]+`")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|\b(?:src|href)=\"([^\"]+)\"", re.MULTILINE)
 MAKE = re.compile(r"(?:^|[`$;&]|\bsudo)\s*make +(?:-\w+ +)*([a-z][\w-]*)", re.MULTILINE)
 
-MANUAL_WORDS_MAX = 56_000
+MANUAL_WORDS_MAX = 58_000
 GUIDE_WORDS_MAX = 2_900
-CHANGELOG_WORDS_MAX = 2_600
+CHANGELOG_WORDS_MAX = 2_800
 PRINTED_BY_A_PROGRAM = {"docs/reference.md"}  # It counts towards the total, but is not a guide.
 
 

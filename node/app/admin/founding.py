@@ -6,7 +6,7 @@ from io import BytesIO
 from pathlib import Path
 
 from keys.entropy import system_entropy
-from keys.errors import HamkorError, LocalError
+from keys.errors import HamkorError, LocalError, MarkError
 from keys.keyfile import COSTS, KeyOwner, read_owner
 from keys.mark import Mark, mark_path
 from keys.signing import SEED_BYTES, SigningKey
@@ -37,10 +37,20 @@ def certify_new_node(session: Session, home: Home, key_path: Path, *, by_code: b
         mark = Mark.open(mark_path(key_path), signer.public)
         if mark.lost and by_code:  # the host has just sent all that it holds of this log, whereas a file may be old
             mark.adopt(head.size, head.id)
+        if not by_code and mark.is_ahead_of(head.size):
+            refuse_other_network(mark, home.charter().network_id, head.size)
+            raise MarkError(
+                "the invitation lacks the latest entries of {path}, so that key cannot sign here. Nothing was signed",
+                path=key_path,
+                hint=translatable(
+                    "ask for a code instead of a file (hamkor invite); or leave out --key, and certify the new node's "
+                    "card at a node that has those entries"
+                ),
+            )
     certify_own_node(session, home, signer, owner, key_path)
     bundle = BytesIO()
     with open_reader(home) as ledger:
-        write_bundle(ledger, bundle.write, {signer.public: head.size})
+        write_bundle(ledger, bundle.write, {signer.public: head.size}, withholds=True)
     return encode_invitation(Invitation(home.charter_file(), bundle.getvalue(), ()))
 
 

@@ -8,6 +8,7 @@ from typing import Final
 from keys.errors import FormatError, LocalError, NetworkMismatchError, StorageError
 from keys.signing import PublicKey
 from keys.translatable import translatable
+from ledger.entries.late_bodies import find_first_missing
 from node.api.calls.imports import ImportAnswer, ImportRequest
 from node.api.calls.readings import ConsultRequest
 from node.api.request import send
@@ -93,9 +94,14 @@ def log_marked_export(session: Session, logs: Mapping[PublicKey, int]) -> None:
 
 
 def write_heads(home: Home, path: Path) -> int:
-    """Write a heads file with the size of each log in this home, and return the number of logs."""
+    """Write a heads file with the size of each log in this home, and return the number of logs.
+
+    A log counts only up to its first missing body, so that the bundle brings what an invitation has withheld.
+    """
     with open_reader(home) as ledger:
-        heads = [head.key + head.size.to_bytes(8, "big") for head in ledger.heads]
+        missing = find_first_missing(ledger)
+        sizes = {head.key: min(head.size, missing.get(head.key, head.size)) for head in ledger.heads}
+        heads = [key + size.to_bytes(8, "big") for key, size in sizes.items()]
         rewrite(path, pack_file("heads", {"heads": b"".join(heads), "network": ledger.network_id}))
     return len(heads)
 

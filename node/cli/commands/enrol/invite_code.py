@@ -44,7 +44,8 @@ def invite_by_code(session: TerminalSession, home: Home, *, key: Path | None, fo
         if key is not None:
             unlock_certifier(session, key, node=node)
             certifier = session.key_owner(key, "agency", "admin")
-        meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation_of(home)[0])))
+        invitation, _log_count = invitation_of(home, for_code=True)
+        meeting = send(node, VisitRequest(state="open", file=encode_invitation(invitation)))
         try:
             if not for_officer:
                 warn_if_invitation_is_useless(home, own_addresses(home)[:1])
