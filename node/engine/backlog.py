@@ -7,10 +7,11 @@ that stays linked and sends none of what it announced is no longer believed.
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Final, NamedTuple
+from typing import Final
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
+from ledger.entries.shortfall import PeerHolding, count_missing, measure_shortfall
 from node.engine.peer import Peer
 from node.engine.sync import Sync
 
@@ -30,14 +31,6 @@ class BacklogEstimate:
     seconds: int | None
     is_linked: bool  # with a peer that has some of them
     is_in_node_logs: bool = False  # all of them are known to be
-
-
-class PeerHolding(NamedTuple):
-    """A peer's word that it has `size` entries of a log, or in its whole ledger if `log` is None."""
-
-    source: PublicKey
-    log: PublicKey | None
-    size: int
 
 
 @dataclass(slots=True)
@@ -132,37 +125,27 @@ class Backlog:
 
     def holdings(self, mono_ns: int) -> list[PeerHolding]:
         """Return what peers are believed to have beyond this node's ledger."""
-        return [expected.holding for expected, _ in self._missing(mono_ns)]
+        return [expected.holding for expected in self._missing(mono_ns)]
 
     def missing_since_ns(self, mono_ns: int) -> int | None:
         """Return since when the oldest of the missing entries is known, or None if none is missing."""
-        return min((expected.since_ns for expected, _ in self._missing(mono_ns)), default=None)
+        return min((expected.since_ns for expected in self._missing(mono_ns)), default=None)
 
     def rest(self, mono_ns: int) -> BacklogEstimate | None:
         """Return what is still to be fetched; None if nothing is, or only since BRIEF_NS. Cost: O(logs behind)."""
         missing = list(self._missing(mono_ns))
-        if all(mono_ns - expected.since_ns < BRIEF_NS for expected, _ in missing):
+        if all(mono_ns - expected.since_ns < BRIEF_NS for expected in missing):
             return None
-        in_logs = sum(count for expected, count in missing if expected.holding.log is not None)
-        # A hello also counts the logs that were not compared yet, or whose certificates have not arrived.
-        entries = max([in_logs, *(count for expected, count in missing if expected.holding.log is None)])
-        is_linked = any(expected.holding.source in self._peers for expected, _ in missing)
-        seconds = self._estimate_seconds(entries, mono_ns) if is_linked else None
-        logs = [expected.holding.log for expected, _ in missing if expected.holding.log is not None]
-        is_in_node_logs = entries == in_logs and all(map(self._ledger.authority.is_or_was_node, logs))
-        return BacklogEstimate(entries, seconds, is_linked, is_in_node_logs)
+        shortfall = measure_shortfall(self._ledger, [expected.holding for expected in missing])
+        is_linked = any(expected.holding.source in self._peers for expected in missing)
+        seconds = self._estimate_seconds(shortfall.entries, mono_ns) if is_linked else None
+        return BacklogEstimate(shortfall.entries, seconds, is_linked, shortfall.is_in_node_logs)
 
-    def _missing(self, mono_ns: int) -> Iterator[tuple[_Expected, int]]:
-        """Yield each believed holding that goes beyond this node's ledger, with the number of missing entries."""
+    def _missing(self, mono_ns: int) -> Iterator[_Expected]:
+        """Yield each believed holding that goes beyond this node's ledger."""
         for expected in (*self._logs.values(), *self._totals.values()):
-            if (count := self._count_missing(expected.holding)) > 0 and self._is_believed(expected, mono_ns):
-                yield expected, count
-
-    def _count_missing(self, holding: PeerHolding) -> int:
-        if holding.log is not None:
-            return self._sync.count_lacking(holding.log, holding.size)
-        room = self._ledger.room
-        return 0 if room is not None and room.held else holding.size - self._ledger.entries
+            if count_missing(self._ledger, expected.holding) and self._is_believed(expected, mono_ns):
+                yield expected
 
     def _is_believed(self, expected: _Expected, mono_ns: int) -> bool:
         """Return whether the source is still a node, and has not been linked for long without sending the entries."""

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from node.text.formatting import span
 from node.text.i18n import _
+from node.text.notices import Notice
 from protocol import list_limits
 
 if TYPE_CHECKING:
@@ -40,6 +41,13 @@ def describe_download(coming: "IncomingEntries") -> str:
     return f"{progress}; " + (
         _("the rest is on its way") if coming["linked"] else _("the rest is waiting for a connection")
     )
+
+
+def warn_of_missing(count: int) -> list[Notice]:
+    """Warn that a copy or a bundle lacks so many entries, if any."""
+    text = _("INCOMPLETE: other nodes have {count} entries that this node has not received yet")
+    advice = _("let the node catch up, and then repeat this")
+    return [Notice(text.format(count=count), advice, is_alarm=True)] if count else []
 
 
 def describe_file_times(size_bytes: int, peers: Sequence["PeerRow"]) -> Iterator[str]:

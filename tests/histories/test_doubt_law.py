@@ -25,14 +25,16 @@ from keys.errors import StorageError
 from keys.keyfile import COSTS, KdfCost, KeyOwner, create_key_file, read_cost, read_owner
 from keys.signing import SigningKey
 from ledger.entries.ledger import load
+from ledger.entries.shortfall import PeerHolding
 from ledger.search.reviews import Term, day_of
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
 from node.api.calls.readings import ConsultationsRequest
-from node.api.incomplete import REASONS, with_lacking
+from node.api.incomplete import REASONS
 from node.api.request import send
 from node.cli.parsing.reading_commands import READING
 from node.client import offline, open_node
+from node.home.missing_entries import save_holdings
 from node.requests import dispatch
 from node.web.app import ADDRESSES
 from protocol.acts import Certify, encode_act
@@ -299,11 +301,10 @@ def hold_back(world: World, patch: Patch) -> None:
     patch.setattr(dispatch, "held_log_rows", lambda _ledger: [log])
 
 
-def download(world: World, patch: Patch) -> None:
-    """Add the note that a running node adds to each answer while it downloads."""
+def download(world: World, _patch: Patch) -> None:
+    """Leave the node as it is if it stops in the middle of a sync."""
     world.restore("before")
-    coming, answer = {"here": 50, "entries": 12, "seconds": 60, "linked": True}, dispatch.dispatch_now
-    patch.setattr(offline, "dispatch_now", lambda node, ask: with_lacking(ask["op"], answer(node, ask), coming=coming))
+    save_holdings(world.home, [PeerHolding(world.witness.public, world.office.cluster.officers[COLLEAGUE].public, 999)])
 
 
 def move_clock(world: World, patch: Patch) -> None:

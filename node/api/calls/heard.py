@@ -1,4 +1,4 @@
-"""The request by which a command learns whether what it shows is up to date."""
+"""The requests by which a command learns whether what it shows is up to date."""
 
 from typing import TypedDict
 
@@ -22,3 +22,22 @@ class HeardRequest(NodeRequest[HeardAnswer]):
     """Have the node check which of its links work right now."""
 
     op = "heard"
+
+
+class HoldingRow(TypedDict):
+    """A `PeerHolding`."""
+
+    source: bytes
+    log: bytes | None
+    size: int
+
+
+class HoldingsAnswer(TypedDict):
+    rows: list[HoldingRow]
+    linked: bool  # with any node
+
+
+class HoldingsRequest(NodeRequest[HoldingsAnswer]):
+    """Ask a running node what its peers hold beyond its own ledger."""
+
+    op = "holdings"

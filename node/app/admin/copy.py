@@ -20,6 +20,7 @@ from node.app.core.session import Session
 from node.app.reading.bundles import log_marked_export
 from node.app.reading.settled_store import settled_view
 from node.app.reading.store import open_reader
+from node.client.holdings import count_missing_from
 from node.files.store import FileStore
 from node.home import Home
 from node.home.copies import damaged_chunks, origin_of, read_origin, save_files, save_settings
@@ -60,6 +61,7 @@ class CopyResult:
     is_complete: bool  # it has every entry that other nodes attest
     damage: CopyDamage
     unfetched: UnfetchedFiles
+    missing: int = 0  # the entries that the node knew to be still to come
 
 
 def make_copy(session: Session, folder: Path) -> CopyResult:
@@ -79,7 +81,9 @@ def make_copy(session: Session, folder: Path) -> CopyResult:
     except OSError as error:
         raise LocalError("{path} cannot be written: {strerror}", path=folder, strerror=error) from None
     with open_reader(Home(folder)) as ledger:
-        return CopyResult(folder, ledger.entries, ledger.root(), is_complete, *inspect_home(Home(folder), ledger))
+        damage, unfetched = inspect_home(Home(folder), ledger)
+        missing = count_missing_from(ledger, home)
+        return CopyResult(folder, ledger.entries, ledger.root(), is_complete, damage, unfetched, missing)
 
 
 def remove_partial_backups(home: Home, folder: Path) -> list[Path]:

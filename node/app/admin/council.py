@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from shlex import join
 from typing import Final, TypedDict
 
 from keys.errors import UsageError
@@ -16,6 +17,7 @@ from ledger.entries.what_if import voters, why_not_change, why_not_root, why_not
 from ledger.records.view import short_id
 from node.api.calls.rows import Author
 from node.app.admin.acts import LogEffects, NoEffectError, effects_on_logs, find_last_entry, sign_as_certifier
+from node.app.admin.cutoffs import wait_for_logs, warn_of_unseen_losses
 from node.app.core.files import read_card
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
@@ -102,23 +104,28 @@ def load_council(session: Session) -> CouncilResult:
         )
 
 
-def load_proposal(session: Session, prefix: str) -> tuple[ProposalRow, LogEffects] | None:
-    """Return the proposal whose id begins with `prefix` and what would change if it passed, or None."""
+def load_proposal(session: Session, prefix: str) -> tuple[ProposalRow, LogEffects, list[Notice]] | None:
+    """Return the proposal whose id begins with `prefix`, what would change if it passed, and warnings; or None."""
     with open_reader(session.home) as ledger:
         proposal = _find_proposal(ledger, prefix)
         if proposal is None:
             return None
         row = _describe_proposal(ledger, proposal)
         if proposal.passed is not None or row["impossible"]:
-            return row, LogEffects([], [])
+            return row, LogEffects([], []), []
         voter_key = ledger.authority.council.members[(row["missing"] or [proposal.agency])[0]].key
         after = would_pass(ledger, voter_key, Approve(proposal.id), proposal.change, proposal.yes)
-        return row, effects_on_logs(ledger, after)
+        before, effects = ledger.authority, effects_on_logs(ledger, after)
+    return row, effects, warn_of_unseen_losses(session, before, after)
 
 
 def plan_proposal(session: Session, key: Path, options: ChangeOptions) -> VotePlan:
-    """Plan a proposal by the root key in the file `key`. Raises NoEffectError if it could not pass."""
-    with open_reader(session.home) as ledger:
+    """Plan a proposal by the root key in the file `key`. Raises NoEffectError if it could not pass.
+
+    If it ends logs and names no cutoff, this first waits for them, and raises as `wait_for_logs` does.
+    """
+
+    def draft(ledger: Ledger) -> VotePlan:
         with as_usage_error():
             act = Propose(_build_change(ledger, options=options))
             encode_act(act)
@@ -126,6 +133,37 @@ def plan_proposal(session: Session, key: Path, options: ChangeOptions) -> VotePl
         if refusal := why_not_propose(ledger, act.change) or _duplicate_refusal(ledger, act.change):
             raise NoEffectError(refusal)
         return _plan_vote(ledger, root_key, act, act.change, ())
+
+    with open_reader(session.home) as ledger:
+        plan = draft(ledger)
+        cutoffs = _list_cutoffs(ledger.authority, plan.change)
+    if options.last or options.cutoff or not cutoffs:
+        return plan
+    keys = [cutoff.key for cutoff in cutoffs]
+    wait_for_logs(session, keys, lambda ledger: _explicit_command(ledger, draft(ledger).change, options, key))
+    with open_reader(session.home) as ledger:
+        return draft(ledger)
+
+
+def _list_cutoffs(authority: Authority, change: Change) -> Sequence[Cutoff]:
+    """Return the cutoffs that a change names for keys that have none yet. That of the root key comes first."""
+    if not isinstance(change, Remove | Rekey):
+        return []
+    root_key = authority.council.members[change.name].key
+    cutoffs = change.cutoffs if isinstance(change, Remove) else [Cutoff(root_key, change.seq, change.id)]
+    open_cutoffs = (cutoff for cutoff in cutoffs if authority.cutoff(cutoff.key) is None)
+    return sorted(open_cutoffs, key=lambda cutoff: cutoff.key != root_key)
+
+
+def _explicit_command(ledger: Ledger, change: Change, options: ChangeOptions, key: Path) -> str:
+    """Return the command that proposes the change at once. Naming one cutoff is enough for that."""
+    cutoff = _list_cutoffs(ledger.authority, change)[0]
+    last = "none" if cutoff.id is None else cutoff.id.hex()[:12]
+    if isinstance(change, Remove):
+        words = ["--cutoff", f"{cutoff.key.hex()[:12]}={last}"]
+    else:
+        words = [str(options.card), "--last", last]
+    return join(["council", "propose", options.what, options.agency, *words, "--key", str(key)])
 
 
 def plan_approval(session: Session, key: Path, prefix: str) -> VotePlan:
@@ -161,11 +199,14 @@ def _plan_vote(
 
 
 def describe_lost_work(session: Session, plan: VotePlan) -> list[Notice]:
-    """Say which values would come back if the change passed, and which alerts a removed agency leaves in force."""
+    """Say what follows if the change passes, beyond its effect on the entries that are here.
+
+    Entries that have not arrived become void, replaced values come back, and a removed agency leaves alerts in force.
+    """
     with open_reader(session.home) as ledger:
-        voiding = request_for_voiding(ledger, plan.after)
+        before, voiding = ledger.authority, request_for_voiding(ledger, plan.after)
     alerts_left = describe_alerts_left(session, plan.change.name) if isinstance(plan.change, Remove) else []
-    return [*describe_voiding(session, voiding), *alerts_left]
+    return [*warn_of_unseen_losses(session, before, plan.after), *describe_voiding(session, voiding), *alerts_left]
 
 
 def sign_vote(session: Session, key: Path, plan: VotePlan) -> EntryId:

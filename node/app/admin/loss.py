@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from shlex import join
 from typing import Final, TypedDict, cast
 
 from keys.errors import UsageError
@@ -33,6 +34,7 @@ from node.app.admin.acts import (
     moved_view,
     returning_view,
 )
+from node.app.admin.cutoffs import wait_for_logs, warn_of_unseen_losses
 from node.app.admin.departures import LeftBehind, find_left_behind
 from node.app.core.session import Session
 from node.app.reading.purpose import consult
@@ -153,7 +155,8 @@ class LossPlan:
     could_read: dict[str, int]
     effects: LogEffects
     left_behind: list[LeftBehind]
-    returning: list[Notice]  # the values and alerts that would come back
+    warnings: list[Notice]  # of entries that have not arrived, and of values and alerts that would come back
+    has_unseen_losses: bool
 
 
 def load_authority(session: Session) -> Authority:
@@ -198,7 +201,45 @@ def plan_loss(
     for left in left_behind:  # the officers get new keys, and nothing more will come from the lost machine
         left["dissolved"] = False
         left["not_heard"] = [row for row in left["not_heard"] if row["name"] != keys[0].name]
-    return LossPlan(acts, closing, still_open, could_read, effects, left_behind, describe_voiding(session, voiding))
+    unseen = warn_of_unseen_losses(session, before, after)
+    warnings = [*unseen, *describe_voiding(session, voiding)]
+    return LossPlan(acts, closing, still_open, could_read, effects, left_behind, warnings, bool(unseen))
+
+
+def wait_for_lost_logs(
+    session: Session, key: Path, keys: Sequence[Standing], since_ms: int | None, typed: Sequence[str]
+) -> None:
+    """Wait as `wait_for_logs` does for those of `keys` whose cutoff depends on entries that may yet arrive.
+
+    `typed` has the words of the command, without its --key.
+    """
+
+    def explicit_command(ledger: Ledger) -> str:
+        last_id = _choose_cutoff(ledger, keys[0], None, last=None)[1]
+        choice = ["--last", last_id.hex()[:12]] if last_id is not None and since_ms is None else ["--yes"]
+        return join([*typed, *choice, "--key", str(key)])
+
+    agency = read_owner(key).agency
+    with open_reader(session.home) as ledger:
+        undecided = [
+            lost.key
+            for lost in keys
+            if lost.ended is None
+            and lost.agency == agency
+            and _choose_cutoff(ledger, lost, since_ms, last=None)[1] == ledger.heads.get(lost.key).id
+        ]
+    if undecided:
+        wait_for_logs(session, undecided, explicit_command)
+
+
+def warn_of_unseen_entries(session: Session, report: LossReport) -> list[Notice]:
+    """Warn if the revocation that a report proposes makes entries void that this node lacks."""
+    last_id = report["cutoff"]["id"]
+    with open_reader(session.home) as ledger:
+        before = ledger.authority
+        subject = before.standings[PublicKey(bytes.fromhex(report["key"]["key"]))]
+        after = _simulate_revocation(ledger, subject, report["cutoff"]["seq"] or 0, cast("EntryId | None", last_id))
+    return warn_of_unseen_losses(session, before, after)
 
 
 def _find_lost_key(ledger: Ledger, name: str) -> Standing:

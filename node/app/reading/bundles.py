@@ -19,12 +19,14 @@ from node.app.core.session import Session
 from node.app.reading.purpose import ask
 from node.app.reading.store import damage_notices, open_reader, write_bundle_file
 from node.client import open_node
+from node.client.holdings import count_missing_from
 from node.client.local_index import up_to_date
 from node.home import Home
 from node.home.lost_store import renew
 from node.home.write_check import why_unwritable
 from node.text.i18n import _, translate
 from node.text.notices import Notice
+from node.text.transfers import warn_of_missing
 from protocol.container import pack_file, unpack_file
 from protocol.limits import CONSULTED_MAX
 
@@ -66,7 +68,7 @@ def export_bundle(session: Session, file: Path, *, heads_file: Path | None, is_f
     log_marked_export(session, first_seqs)
     with open_reader(home, settled=True) as ledger:
         count = write_bundle_file(ledger, file, first_seqs, whole=is_for_0_1)
-        warnings = tuple(damage_notices(ledger.damage, file))
+        warnings = (*damage_notices(ledger.damage, file), *warn_of_missing(count_missing_from(ledger, home)))
         return BundleExport(count, file.stat().st_size, ledger.root(), ledger.damage, warnings)
 
 

@@ -6,12 +6,14 @@ from typing import TYPE_CHECKING
 from ledger.search.sqlite.import_notes import NOTES_FILE
 from node.api.calls.imports import ImportAnswer
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.home import Home
 from node.home.command_lines import command_for
 from node.home.settings import FETCH_ALL_KIB
 from node.text.cut_list import cut_list
 from node.text.i18n import _
+from node.text.transfers import warn_of_missing
 from protocol import list_limits
 
 if TYPE_CHECKING:
@@ -42,12 +44,17 @@ def counts_text(counts: Mapping[str, int]) -> str:
 def print_copy(session: TerminalSession, copy: "CopyResult") -> int:
     """Print what a copy holds and what it lacks, and return the exit status: 1 if anything is damaged."""
     if session.json:
-        lacks = {"unfetched_files": copy.unfetched.count, "unfetched_records": copy.unfetched.records}
+        lacks = {
+            "unfetched_files": copy.unfetched.count,
+            "unfetched_records": copy.unfetched.records,
+            "missing_entries": copy.missing,
+        }
         print_json({"folder": str(copy.folder), "entries": copy.entries, "root": copy.root, **lacks})
     else:
         text = _("{folder}: {entries} entries, ledger root {root}; the copy has no key, and is not a node")
         say(text.format(folder=copy.folder, entries=copy.entries, root=copy.root.hex()[:16]))
-    if not copy.is_complete:
+    print_notices(warn_of_missing(copy.missing))
+    if not copy.is_complete and not copy.missing:
         note(_("other nodes attest entries that this node has not received; audit the copy to see which"))
     if copy.damage.has_damaged_entries:
         alarm(_("the copy has damaged entries, so keep the earlier copies; to check this node: hamkor audit"))

@@ -5,9 +5,10 @@ from typing import Final
 
 import trio
 
-from node.daemon.links.missing_entries import load_holdings, save_holdings
+from ledger.entries.shortfall import PeerHolding
 from node.engine.backlog import BRIEF_NS, Backlog
 from node.home import Home
+from node.home.missing_entries import load_holdings, save_holdings
 from node.system.clock import mono_ns
 
 log = logging.getLogger("hamkor")
@@ -34,6 +35,11 @@ class CatchUp:
                 return
             await trio.sleep(_POLL_S)
             now_ns = mono_ns()
+
+    async def list_holdings(self) -> list[PeerHolding]:
+        """Return what peers hold beyond this ledger, after a moment for entries that were just announced."""
+        await self.wait_for_announced()
+        return self._backlog.holdings(mono_ns())
 
     def save(self) -> None:
         """Write what is missing to the home, if that has changed. A full disk is only logged."""

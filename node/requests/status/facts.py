@@ -20,7 +20,7 @@ from node.text.i18n import _, noted, translate
 from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
 from node.text.teams import team_rows
-from node.text.transfers import megabytes
+from node.text.transfers import describe_download, megabytes
 from protocol import list_limits
 from protocol.ledger_size import ledger_size
 from protocol.version import UNKNOWN
@@ -224,6 +224,12 @@ def _explain_index_lag(answer: StatusAnswer) -> _Lines:
         yield _("search index"), _("lacks {count} of this node's entries").format(count=count)
 
 
+def _explain_interrupted_sync(answer: StatusAnswer) -> _Lines:
+    """Say what a stopped node lacks. For a running one, the first line of the status says it."""
+    if (coming := answer["coming"]) and not answer["running"]:
+        yield _("incomplete"), describe_download(coming)
+
+
 def _explain_unread(answer: StatusAnswer) -> _Lines:
     text = _("this node has {count} sealed entries that it cannot read")
     yield _("sealed"), text.format(count=answer["sealed_unread"])
@@ -336,6 +342,7 @@ FACTS: Final = (
     StatusFact("void_records", trouble=_explain_void_records),
     StatusFact("forks", trouble=_value_line(noted("FORKS"), "{forks}", "hamkor forks")),
     StatusFact("acts_not_for_all", trouble=_explain_sealed_acts),
+    StatusFact("coming", trouble=_explain_interrupted_sync),
     StatusFact("arrived", trouble=_explain_index_lag),
     StatusFact("sealed_unread", trouble=_explain_unread),
     StatusFact("swapped", trouble=_explain_swap),

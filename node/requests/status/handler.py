@@ -10,7 +10,7 @@ from keys.translatable import serialize_message, translatable, with_advice
 from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
 from node.api.calls.checkpoints import CheckpointStatus
-from node.api.calls.rows import SentenceParts
+from node.api.calls.rows import IncomingEntries, SentenceParts
 from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords, WaitingReadings
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
@@ -91,12 +91,20 @@ def ledger_status(
     }
 
 
-def stopped_status(sources: Sources, home: Home, *, indexed: bool = True, index_trouble: str = "") -> StatusAnswer:
+def stopped_status(
+    sources: Sources,
+    home: Home,
+    coming: IncomingEntries | None = None,
+    *,
+    indexed: bool = True,
+    index_trouble: str = "",
+) -> StatusAnswer:
     """Return the facts of a node that does not run. `index_trouble` says why its index is behind, if it is."""
     return {
         **ledger_status(sources, indexed=indexed),
         "running": False,
         "peers": 0,
+        "coming": coming,
         "unwell": [
             *failed_part("erasure", why_stopped_node_is_unwiped(home, sources.ledger)),
             *failed_parts(sources, home, index_trouble),

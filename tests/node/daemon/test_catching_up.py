@@ -13,6 +13,7 @@ import pytest
 
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
+from node.client.holdings import fetch_holdings
 from node.home.addresses import peer_id
 from node.home.layout import write_settings
 from node.system.clock import wall_ms
@@ -64,6 +65,9 @@ def test_a_search_is_incomplete_while_a_nodes_log_is_coming_because_it_may_hold_
             status, _, told = office.run(1, "find", "qorovul")
             assert (status, "on record" in told) == (9, False)
             assert "only the nodes' own logs are missing" in " ".join(told.split())
+            holdings, may_arrive = fetch_holdings(newcomer.home)
+            assert may_arrive
+            assert [holding.size > len(drafts) for holding in holdings if holding.log == full.key.public] == [True]
             fast.set()
             until(lambda: office.run(1, "find", "qorovul")[0] == 0, 60, "the record is found")
     finally:

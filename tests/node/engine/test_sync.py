@@ -4,6 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from ledger.entries.shortfall import count_lacking
 from node.engine.sync import PATIENCE_NS, Sync
 from protocol.acts import Admit, Propose, Revoke, encode_act
 from protocol.charter import Agency
@@ -105,11 +106,10 @@ def test_gap_that_was_filled_meanwhile_is_not_asked_for(ledger):
 
 
 def test_answers_do_not_wait_for_entries_that_the_node_would_refuse(ledger):
-    sync = Sync(ledger)
-    assert [sync.count_lacking(log, 9) for log in (LOG, UNWRITTEN_LOG, UNKNOWN_LOG)] == [9 - SIZE, 9, 0]
+    assert [count_lacking(ledger, log, 9) for log in (LOG, UNWRITTEN_LOG, UNKNOWN_LOG)] == [9 - SIZE, 9, 0]
     fork_at(ledger, 2)
     hold_back(ledger, UNWRITTEN_LOG)
-    assert [sync.count_lacking(log, 9) for log in (LOG, UNWRITTEN_LOG)] == [0, 0]
+    assert [count_lacking(ledger, log, 9) for log in (LOG, UNWRITTEN_LOG)] == [0, 0]
 
 
 def test_log_is_fetched_beyond_its_cutoff_only_if_it_may_hold_votes(ledger):

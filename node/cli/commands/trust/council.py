@@ -18,6 +18,7 @@ from node.app.core.interaction import confirmed, notify
 from node.cli.commands.enrol.threshold import warn_if_unanimous
 from node.cli.parsing.arguments import Parser, add_agency_key, command, group, subcommands
 from node.cli.terminal.output import note, print_json, red, say, table
+from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.key_changes import describe_cutoff, say_effects
 from node.text.formatting import when
@@ -169,8 +170,9 @@ def show(session: TerminalSession, *, id_: str) -> int:
     if (found := load_proposal(session, id_)) is None:
         note(_("this node knows no such proposal; see: hamkor council list"))
         return 1
-    view, effects = found
+    view, effects, warnings = found
     if session.json:
+        print_notices(warnings)
         print_json({**view, "would_change": effects.losses, "would_return": effects.reinstated})
         return 0
     say(f"{view['short']}  {view['what']}")
@@ -188,6 +190,7 @@ def show(session: TerminalSession, *, id_: str) -> int:
     else:
         say("  " + _("missing: {what}").format(what=_describe_missing_votes(view)))
         say_effects(effects)
+        print_notices(warnings)
     return 0
 
 

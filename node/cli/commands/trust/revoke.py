@@ -3,8 +3,7 @@
 from pathlib import Path
 
 from ledger.authority.evaluate import Standing
-from node.app.admin.acts import sign_acts
-from node.app.admin.revocation import plan_revocation
+from node.app.admin.revocation import plan_revocation, sign_revocation
 from node.app.core.interaction import confirmed, notify
 from node.app.core.results import WriteResult
 from node.cli.parsing.arguments import Parser, add_agency_key, runs
@@ -52,12 +51,12 @@ def revoke(session: TerminalSession, *, name: str, last: str | None, all_: bool,
             )
         say_effects(plan.effects)
         say_left_behind(plan.left_behind, is_revocation=True)
-    for notice in plan.returning:
+    for notice in plan.warnings:
         notify(notice)
     if not confirmed(yes=session.yes):
         note(_("nothing was signed"))
         return 1
-    (act_id,) = sign_acts(session, key, [plan.act])
+    act_id = sign_revocation(session, key, plan)
     if session.json:
         print_json(
             {

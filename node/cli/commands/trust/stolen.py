@@ -12,13 +12,23 @@ from ledger.authority.evaluate import Authority, Standing
 from ledger.search.language.moments import span
 from node.api.calls.rows import EntryView
 from node.app.admin.acts import NoEffectError, sign_acts
-from node.app.admin.loss import ChangedRecordRow, LossReport, find_lost_keys, load_authority, plan_loss, report_loss
+from node.app.admin.loss import (
+    ChangedRecordRow,
+    LossReport,
+    find_lost_keys,
+    load_authority,
+    plan_loss,
+    report_loss,
+    wait_for_lost_logs,
+    warn_of_unseen_entries,
+)
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.results import WriteResult
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.cli.commands.trust.lost_machine import confirm_revocations, keys_text, replace_machine, warn_of_unrevoked_keys
 from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
 from node.cli.terminal.output import alarm, note, print_json, say, say_lines, say_row, table
+from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
 from node.cli.views.exposure import print_exposed_records
@@ -77,7 +87,11 @@ def stolen(
         note(translate(question))
     keys = list({standing.key: standing for standing in (subject, *(crew or ()))}.values())
     exposed = exposed_records(session, {standing.key for standing in keys})
+    options = [("--since", since), ("--last", last), *(("--with", crew_name) for crew_name in with_ or ())]
+    typed = ["stolen", name, *(word for option, argument in options if argument for word in (option, argument))]
     if key is not None:
+        if can_ask() and not (last or session.yes):  # a script needs --yes in any case
+            wait_for_lost_logs(session, key, keys, since_ms, typed)
         return _revoke_keys(session, key, keys, exposed, since_ms, last)
     report = report_loss(session, keys, exposed, since_ms, last)
     if session.json:
@@ -85,10 +99,9 @@ def stolen(
     else:
         _print_findings(report, keys, session.home_path)
         _count_masked_rows(report)
+    print_notices(warn_of_unseen_entries(session, report))
     if (subject.rank == "node" or _is_brief(subject)) and subject.ended is None and not session.json:
-        options = [("--since", since), ("--last", last), *(("--with", crew_name) for crew_name in with_ or ())]
-        words = [word for option, argument in options if argument for word in (option, argument)]
-        _print_how_to_revoke(session.home_path, subject, keys, ["stolen", name, *words])
+        _print_how_to_revoke(session.home_path, subject, keys, typed)
     return 0
 
 
@@ -153,14 +166,14 @@ def _revoke_keys(
         _print_access(keys, could_read, exposed)
         say_effects(plan.effects)
         say_left_behind(plan.left_behind, is_revocation=True)
-        if since_ms is None and not last:
+        if since_ms is None and not last and not plan.has_unseen_losses:
             say(
                 _(
                     "Everything that these keys have signed so far stays valid. If the thief has used them, add "
                     "--since TIME."
                 )
             )
-    for notice in plan.returning:
+    for notice in plan.warnings:
         notify(notice)
     ids = sign_acts(session, key, plan.acts) if confirm_revocations(session, keys_text(closing)) else []
     if ids and session.json:

@@ -1,4 +1,4 @@
-"""Records in the home which entries other nodes have and this one lacks, so that a restart does not forget it."""
+"""Records in the home which entries other nodes have and this one lacks, so that a stopped node knows it too."""
 
 import json
 from collections.abc import Sequence
@@ -6,7 +6,7 @@ from typing import Final
 
 from keys.files import delete_durably, replace_file
 from keys.signing import PublicKey
-from node.engine.backlog import PeerHolding
+from ledger.entries.shortfall import PeerHolding
 from node.home.layout import Home
 
 _FILE_NAME: Final = "missing.json"
