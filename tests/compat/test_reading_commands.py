@@ -12,6 +12,7 @@ import pytest
 
 import hamkor
 from keys.errors import NewOptionError
+from keys.keyfile import read_owner
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from node.api.calls.inquiries import KnowledgeRequest
 from node.api.request import send
@@ -20,9 +21,10 @@ from node.client import open_node
 from node.home import Home, open_home
 from node.home.layout import is_alive
 from tests.support.cluster import until
+from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
-from tests.support.released import released_program
-from tests.support.sealed_town import Town
+from tests.support.released import RELEASES, released_program
+from tests.support.sealed_town import PASSPHRASE, Town
 from tests.support.sealed_town import town as town
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
@@ -40,6 +42,7 @@ ARGUMENTS = {
     "watch": [],  # it never ends, and only asks the node
     **{name: ["{case}"] for name in ("show", "history", "fetch", "receipts")},
 }
+NOT_RESTARTED = "the node still runs the older version"
 ALSO_READING = ["backup copies", "copy copy", "stick usb", "heads -o heads", "audit mia-hq --charter charter --answers"]
 
 
@@ -82,6 +85,7 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
         for line in (*lines, *ALSO_READING):
             _status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
             assert "should not happen" not in notes, line
+            assert notes.count(NOT_RESTARTED) == 1, line
             assert identify_index() == index, line
         assert "01A777BC" in Path("all.csv").read_text()
         assert Path("proof").exists()
@@ -110,3 +114,30 @@ def test_node_rebuilds_the_index_that_a_released_command_has_replaced(town, prev
             assert send(node, KnowledgeRequest(words="Karimov", is_name=True, person="Karimov 1979")) is not None
         assert identify_index()[0] == (SCHEMA_VERSION,)
         assert len(town.json("find 01A777BC")["hits"]) == 1
+
+
+def test_an_answer_that_the_older_node_cannot_give_is_incomplete_and_not_empty(town, previous):
+    case = town.json("add case title=Burgut", "Tosheva")["ids"][0]
+    town.ok(f"step {case} transfer to=mia-hq reason=Investigation", "Tosheva")
+    with node_of(previous):
+        town.run("news", "Karimov")
+        status, _answer, notes = town.run("news", "Karimov")
+        assert (status, "missing until the node is restarted" in notes) == (9, True)
+        assert "transfers" in town.json("news", "Karimov")["coverage"]["unanswered"]
+        assert "missing until" not in town.ok("find Burgut")
+    with node_of(ROOT):
+        news = town.ok("news", "Karimov")
+        assert case[:7] in news
+        assert "restart" not in news
+
+
+def test_writing_commands_and_every_screen_say_that_the_last_release_still_runs(town, tmp_path_factory):
+    with node_of(released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])):
+        assert NOT_RESTARTED in town.ok("add vehicle plate=01A777BC", "Karimov")
+        assert NOT_RESTARTED in town.ok("revoke Saidov --reason left --yes", "mia")
+        assert NOT_RESTARTED in town.refused("revoke Nobody --reason left --yes", "mia")
+        key = Path("Karimov.key").resolve()
+        with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
+            served.window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
+            for path in ("/", "/new/alert", "/board", "/network"):
+                assert NOT_RESTARTED in served.window.request("GET", path).text, path

@@ -26,8 +26,9 @@ def send_kept_entries(session: Session, node: Node) -> list[Notice]:
 
         try:
             send_kept(node, owner.public, path, notices.append)
-        except UnknownRequestError:
-            break  # the node has not been restarted since the upgrade; the key's next write sends the rows
+        except UnknownRequestError as error:
+            error.excuse()  # the key's next write sends the rows
+            break
         except HamkorError as error:
             notices += _explain_unsent(owner, error)
     return notices

@@ -42,8 +42,9 @@ def note_if_stopped(session: Session, node: Node) -> None:
 def _check_links(node: Node) -> Freshness:
     try:
         answer = send(node, HeardRequest())
-    except UnknownRequestError:
-        return Freshness()  # the node has not been restarted since an upgrade
+    except UnknownRequestError as error:
+        error.excuse()
+        return Freshness()
     silent, resting, unlinked = answer["silent"], answer["resting"], answer["not_heard"]
     nodes: Sequence[QuietLink | SilentNode]
     if answer["answering"] or (silent and resting):

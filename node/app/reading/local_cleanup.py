@@ -59,8 +59,8 @@ def clean_mark(session: Session, node: Node) -> None:
 
     try:
         forget_erased(node, officer[1].public, officer[0])
-    except UnknownRequestError:
-        return  # a node that has not been restarted since the upgrade
+    except UnknownRequestError as error:
+        error.excuse()  # the first command after a restart does it
     except HamkorError as error:
         notify(notice_of(error))
 
@@ -70,8 +70,10 @@ def _clean_unsent(session: Session, node: Node) -> None:
     for key_path in {own_file(session, "unsigned").with_suffix(""), session.home.of_account("nobody")}:
         try:
             forget_unsent(node, key_path)
-        except (FileNotFoundError, UnknownRequestError):
-            continue  # no folder for such texts yet, or a node that has not been restarted since the upgrade
+        except FileNotFoundError:
+            continue  # no folder for such texts yet
+        except UnknownRequestError as error:
+            error.excuse()  # the first command after a restart does it
         except OSError as error:
             notify(Notice(_("{path} cannot be written: {why}").format(path=error.filename, why=error.strerror)))
 

@@ -12,6 +12,7 @@ from protocol.schema import type_names
 REPLACED: Final = noted("hamkor's files were replaced or removed while this node was running: restart the node")
 _OWN_PACKAGES: Final = ("keys.", "protocol.", "ledger.", "node.")
 _checksums: dict[str, int | None] = {}  # of the files that this process was started from
+_stamps: dict[str, tuple[int, int, int] | None] = {}  # of each file, when it last had that checksum
 
 
 def load_program() -> None:
@@ -21,12 +22,30 @@ def load_program() -> None:
     files = [
         vars(module).get("__file__") for name, module in list(sys.modules.items()) if name.startswith(_OWN_PACKAGES)
     ]
-    _checksums.update({file: _checksum(file) for file in files if file})
+    for file in filter(None, files):
+        _stamps[file], _checksums[file] = _stamp(file), _checksum(file)
 
 
 def is_replaced() -> bool:
-    """Return whether the program's files have changed since this process started. This reads about 2 MB."""
-    return any(_checksum(file) != checksum for file, checksum in _checksums.items())
+    """Return whether the program's files have changed since this process started.
+
+    Every command asks this, so only the files that were touched are read.
+    """
+    for file, checksum in _checksums.items():
+        if (stamp := _stamp(file)) is None or stamp != _stamps.get(file):
+            if _checksum(file) != checksum:
+                return True
+            _stamps[file] = stamp
+    return False
+
+
+def _stamp(file: str) -> tuple[int, int, int] | None:
+    """Return what changes whenever a file is written or replaced, or None if that cannot be read."""
+    try:
+        status = Path(file).stat()
+    except OSError:
+        return None
+    return status.st_ino, status.st_size, status.st_ctime_ns
 
 
 def _checksum(file: str) -> int | None:

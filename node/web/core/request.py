@@ -29,6 +29,7 @@ from node.app.reading.status import status_notice, trouble_notices
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
+from node.client.running_program import warn_if_not_restarted
 from node.requests.status.facts import requires_attention, status_notices
 from node.system.clock import wall_ms
 from node.text.coverage import explain_doubts, summarize_doubts
@@ -162,6 +163,7 @@ class PageCall:
                 status = send(node, StatusRequest(with_sent=True))
                 unsent = unsent_notice(node, status.pop("sent", None), named=True)
                 shift.status, shift.unsent = status, unsent.text if unsent else ""
+                shift.restart_warnings = warn_if_not_restarted(self.session.home) if node.running else []
             shift.status_moment = None if shift.unsent else moment  # a confirmation does not count as an arrival
         return shift.status
 
@@ -187,7 +189,7 @@ class PageCall:
             masked=hidden,
             marked_left_out=coverage.marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
-            key_warnings=[*self._warn_of_key(), *self.workplace.warnings()],
+            key_warnings=[*self._warn_of_key(), *self.workplace.warnings(), *self._warn_of_older_node()],
             renews=renews and not purpose,
             purpose=purpose,
             doubt=summarize_doubts(coverage, _NAMED_REASONS, _DOUBT_CHARS_MAX),
@@ -229,6 +231,9 @@ class PageCall:
             text = _("Your key locks at {time}. What you have typed is kept until you sign in again.")
             warnings.append(text.format(time=clock_time(shift.ends_ms, wall_ms())))
         return warnings
+
+    def _warn_of_older_node(self) -> list[str]:
+        return [notice.text for notice in self.shift.restart_warnings] if self.status["running"] else []
 
     def _node_state(self) -> list[tuple[str, bool]]:
         """Return the lines on the node's state for the foot of a screen, each with whether it is an alarm."""

@@ -4,6 +4,7 @@ from dataclasses import fields
 
 import pytest
 
+from node.api.errors import UnknownRequestError
 from node.api.incomplete import REASONS, STATUS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
 
 NOTES = {
@@ -32,6 +33,8 @@ def doubting(reason):
         coverage.add_notes({reason: NOTES[reason]})
     elif reason == "unlogged":
         coverage.add_notes({"no_room_to_log": {"count": 2}})
+    elif reason == "unanswered":
+        coverage.add_refusal("transfers", UnknownRequestError("unknown request"))
     elif reason in ANSWERS:
         coverage.add_answer("find", dict(ANSWERS[reason]))
     else:
@@ -180,6 +183,13 @@ def test_answer_that_claims_more_has_more_reasons_for_doubt(claim, reasons):
     assert [*coverage.reasons()] == reasons
 
 
-def test_empty_answer_means_not_found_unless_a_locked_key_or_a_full_disk_may_hide_records():
+def test_empty_answer_means_not_found_unless_a_locked_key_a_full_disk_or_an_old_node_may_hide_records():
     statuses = {reason: doubting(reason).empty_status for reason in REASONS}
-    assert statuses == {**dict.fromkeys(REASONS, 1), "locked": STATUS, "unlogged": STATUS}
+    assert statuses == {**dict.fromkeys(REASONS, 1), "locked": STATUS, "unlogged": STATUS, "unanswered": STATUS}
+
+
+def test_a_refused_request_is_no_doubt_if_another_way_has_given_the_answer():
+    coverage, error = Coverage(), UnknownRequestError("unknown request")
+    coverage.add_refusal("waiting", error)
+    error.excuse()
+    assert coverage.reasons() == {}

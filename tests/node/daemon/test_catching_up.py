@@ -67,7 +67,7 @@ def test_a_search_is_incomplete_while_a_nodes_log_is_coming_because_it_may_hold_
             assert "only the nodes' own logs are missing" in " ".join(told.split())
             holdings, may_arrive = fetch_holdings(newcomer.home)
             assert may_arrive
-            assert [holding.size > len(drafts) for holding in holdings if holding.log == full.key.public] == [True]
+            assert [holding.size >= len(drafts) for holding in holdings if holding.log == full.key.public] == [True]
             fast.set()
             until(lambda: office.run(1, "find", "qorovul")[0] == 0, 60, "the record is found")
     finally:

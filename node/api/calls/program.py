@@ -1,0 +1,16 @@
+"""The request by which a command learns which program the running node is."""
+
+from typing import TypedDict
+
+from node.api.request import NodeRequest
+
+
+class ProgramAnswer(TypedDict):
+    release: str
+    replaced: bool  # its files have changed since it started, as in an upgrade within one release
+
+
+class ProgramRequest(NodeRequest[ProgramAnswer]):
+    """Ask a running node for its release. Nodes before 0.8.0 do not know this request."""
+
+    op = "program"

@@ -1,0 +1,37 @@
+"""Notices a node that was upgraded but not restarted. Every command asks when it starts, and so does the page."""
+
+from typing import Final
+
+from keys.errors import HamkorError
+from node.api.calls.program import ProgramRequest
+from node.api.errors import UnknownRequestError
+from node.api.request import send
+from node.client.connection import running_node
+from node.home import Home
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.release import RELEASE
+
+_ANSWER_S: Final = 0.5  # a node that hangs must not delay the command that reports it
+
+
+def warn_if_not_restarted(home: Home) -> list[Notice]:
+    """Return a warning if the home's node is running an older program than this one."""
+    if not _runs_older_program(home):
+        return []
+    text = _("hamkor was upgraded, but the node still runs the older version: restart the node")
+    return [Notice(text, is_alarm=True)]
+
+
+def _runs_older_program(home: Home) -> bool:
+    try:
+        program = send(running_node(home, wait_s=_ANSWER_S), ProgramRequest())
+    except UnknownRequestError:
+        return True
+    except HamkorError:  # it is stopped, or has a fault that the command's own request reports
+        return False
+    return program["replaced"] or _as_numbers(program["release"]) < _as_numbers(RELEASE)
+
+
+def _as_numbers(release: str) -> list[int]:
+    return [int(part) for part in release.split(".") if part.isdecimal()]
