@@ -9,6 +9,7 @@ constant or a default. `node/text/cut_list.py` says what was left out.
 NEWS_ROWS = 500  # unless the request has a limit
 REMARKS = 3  # the latest, of one match of a search
 LATER_ALERTS = 8  # of other agencies, that dispute one alert
+LATER_UPDATES = 10  # if more updates of alerts were replaced in turn, a list leaves them out
 OVERLAPS = 64  # of one operation
 RETURNING_ROWS = 1000  # records in which an erasure or a revocation brings a value back
 CHECKPOINT_ALARMS = 100

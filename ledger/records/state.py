@@ -22,14 +22,6 @@ class AlertEnd(NamedTuple):
     step: "SlotValue"
 
 
-class LaterAlert(NamedTuple):
-    """An alert that cancels or updates an earlier one."""
-
-    document: "Document"
-    is_binding: bool  # it is from the agency that raised the earlier alert, and so ends it
-    order_ms: int  # its time, but never before the alert that it names
-
-
 @dataclass(frozen=True, slots=True)
 class RecordState:
     """A record as it stands at one moment. A record that is gone has no content, unless it is only unreviewed."""
@@ -42,7 +34,6 @@ class RecordState:
     mark: str = ""  # its handling mark
     expired_ms: int | None = None  # when it expired, if it has
     until_ms: int | None = None  # when its status will next change without any new entry: it expires or is closed
-    later_alerts: tuple[LaterAlert, ...] = ()  # those that cancel or update it, the decisive one first
     counted_as: "EntryId | None" = None  # for a second report of a seizure: the report that statistics count
     end: AlertEnd | None = None  # the step that ends an alert
 

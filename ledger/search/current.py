@@ -17,7 +17,7 @@ from ledger.records.document import LINK, Document
 from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState
-from ledger.search.alert_chain import find_end, find_later_alerts, relation_of
+from ledger.search.alert_chain import AlertChains
 from ledger.search.index import Index
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.operations import find_cause_of_absence
@@ -47,8 +47,9 @@ class CurrentStates:
         marked: bool = True,
         elsewhere: Callable[[], Mapping[bytes, bytes]] = dict,
     ) -> None:
-        self._ledger = ledger
-        self._index = index
+        self.ledger = ledger
+        self.index = index
+        self.chains = AlertChains(ledger, index)
         self._now_ms = now_ms
         self._with_marked = marked
         self._find_elsewhere = elsewhere
@@ -62,12 +63,12 @@ class CurrentStates:
         """
         remaining = iter(records)
         while batch := list(islice(remaining, _BATCH_RECORDS)):
-            entries = [entry for entry in self._ledger.entries_of(batch) if entry.kind in ("record", "sealed")]
+            entries = [entry for entry in self.ledger.entries_of(batch) if entry.kind in ("record", "sealed")]
             # The ledger is asked first, because the index may not have followed an erasure or a revocation yet.
-            causes = {entry.id: cause for entry in entries if (cause := find_cause_of_absence(self._ledger, entry))}
-            documents = self._index.documents_of(self._ledger, [entry for entry in entries if entry.id not in causes])
+            causes = {entry.id: cause for entry in entries if (cause := find_cause_of_absence(self.ledger, entry))}
+            documents = self.index.documents_of(self.ledger, [entry for entry in entries if entry.id not in causes])
             seizures = [record for record, (type_name, _document) in documents.items() if type_name == "seizure"]
-            link_targets = self._index.link_targets(seizures, SAME_EVENT) if seizures else set()
+            link_targets = self.index.link_targets(seizures, SAME_EVENT) if seizures else set()
             for entry in entries:
                 if entry.id in causes:
                     yield entry, RecordState(entry.id, causes[entry.id])
@@ -82,9 +83,10 @@ class CurrentStates:
         fields = document.fields()
         expires_ms = expiry_ms(type_name, fields)
         has_expired = expires_ms is not None and expires_ms <= self._now_ms
-        later_alerts = find_later_alerts(self._ledger, self._index, document) if type_name == "alert" else []
-        relation = next((relation_of(later.document) for later in later_alerts if later.is_binding), "")
-        end = find_end(self._ledger, self._index, document) if type_name == "alert" else None
+        relation, end = "", None
+        if type_name == "alert":
+            alert = self.chains.outline_of(document)
+            relation, end = self.chains.find_ending_relation(alert), self.chains.find_end(alert)
         is_retracted, end_cause = document.retracted is not None, end.cause if end else ""
         cause = cause_of_end(is_retracted=is_retracted, relation=relation, has_expired=has_expired, end=end_cause)
         closes_ms = self._compute_closes_ms(type_name, document)
@@ -100,7 +102,6 @@ class CurrentStates:
             mark=document_mark(document),
             expired_ms=expires_ms if has_expired else None,
             until_ms=until_ms,
-            later_alerts=tuple(later_alerts),
             counted_as=self._find_counted_report(document, may_be_linked_to=may_be_linked_to)
             if type_name == "seizure"
             else None,
@@ -109,7 +110,7 @@ class CurrentStates:
 
     def _compute_closes_ms(self, type_name: str, document: Document) -> int:
         """Return when a record is closed to searches, unless somebody reviews it (SPEC.md 10.3)."""
-        stated_ms = review_ms(document, self._ledger.charter.founded_ms)
+        stated_ms = review_ms(document, self.ledger.charter.founded_ms)
         due_ms = self._terms.due_ms(stated_ms, document.agency, type_name)
         return self._terms.closes_ms(due_ms, document.agency, type_name)
 
@@ -119,13 +120,13 @@ class CurrentStates:
             return None
         counted = self._elsewhere.get(seizure.record) or self._counted.get(seizure.record)
         if counted is None and (may_be_linked_to or seizure.members(LINK)):
-            self._counted |= find_counted_reports(self._ledger, self._index, seizure, marked=self._with_marked)
+            self._counted |= find_counted_reports(self.ledger, self.index, seizure, marked=self._with_marked)
             counted = self._counted.get(seizure.record, seizure.record)
         return None if counted is None or counted == seizure.record else EntryId(counted)
 
     @cached_property
     def _terms(self) -> Terms:
-        return self._index.terms()
+        return self.index.terms()
 
     @cached_property
     def _elsewhere(self) -> Mapping[bytes, bytes]:

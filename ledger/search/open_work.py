@@ -39,6 +39,7 @@ class NewsKind(NamedTuple):
     import_file: str  # "" if somebody has written on the record, which is then news by itself
     is_owed: bool  # the reader's unit must acknowledge or answer it
     is_new: bool  # otherwise only some steps on it are
+    is_replaced: bool = False  # the index never says so, because it cannot judge the alerts of a chain
 
 
 class NewRecord(NamedTuple):

@@ -12,7 +12,8 @@ from typing import NamedTuple
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, TAG, WITHDRAWN, Document, fold
-from ledger.search.alert_chain import AlertSource, cause_of_chain_end, earlier_alerts, list_chain, relation_of
+from ledger.search.alert_chain import AlertChains
+from ledger.search.alert_outline import AlertOutline
 from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from protocol.body import parse_step
@@ -62,7 +63,7 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
             if type_name == "alert":
                 alerts_before.append(before)
                 alerts_after[record] = after
-    returns.alerts += _find_returning_alerts(ledger, index, alerts_before, _ChangedAlerts(index, alerts_after))
+    returns.alerts += _find_returning_alerts(ledger, index, alerts_before, alerts_after)
     return returns
 
 
@@ -97,46 +98,29 @@ def _list_values(document: Document) -> dict[str, dict[bytes, Value]]:
     return values
 
 
-@dataclass(frozen=True, slots=True)
-class _ChangedAlerts:
-    """An index in which some alerts are different, or gone."""
-
-    index: Index
-    alerts: Mapping[bytes, Document | None]
-
-    def links_to(self, record: bytes) -> list[tuple[EntryId, str]]:
-        return self.index.links_to(record)
-
-    def all_steps_of(self, record: bytes) -> list[EntryId]:
-        return self.index.all_steps_of(record)
-
-    def documents(self, ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, Entry, Document]]:
-        for type_name, entry, stored in self.index.documents(ledger, records):
-            if (document := self.alerts.get(entry.id, stored)) is not None:
-                yield type_name, entry, document
-
-
 def _find_returning_alerts(
-    ledger: Ledger, index: AlertSource, changing: Iterable[Document], changed: _ChangedAlerts
+    ledger: Ledger, index: Index, changing: Iterable[Document], changed: Mapping[bytes, Document | None]
 ) -> list[ReturningAlert]:
-    chain: dict[bytes, Document] = {}
+    chains, chains_after = AlertChains(ledger, index), AlertChains(ledger, index, changed)
+    members_after = {record: None if alert is None else AlertOutline.of(alert) for record, alert in changed.items()}
+    chain: dict[bytes, AlertOutline] = {}
     for alert in changing:
         if alert.record not in chain:
-            chain |= {member.record: member for member in list_chain(ledger, index, alert)}
+            chain |= {member.record: member for member in chains.list_chain(chains.outline_of(alert))}
     returning: dict[bytes, ReturningAlert] = {}
     uncancelled: dict[bytes, ReturningAlert] = {}  # first alerts that would merely be replaced
     for record, before in chain.items():
-        after = changed.alerts.get(record, before)
-        if relation_of(before) != "cancels" and after is not None:
-            cause = cause_of_chain_end(ledger, index, before)
-            cause_after = cause and cause_of_chain_end(ledger, changed, after)
+        after = members_after.get(record, before)
+        if before.relation != "cancels" and after is not None:
+            cause = chains.cause_of_end(before)
+            cause_after = cause and chains_after.cause_of_end(after)
             if cause and not cause_after:
                 returning[record] = ReturningAlert(record, before.agency, cause)
-            elif (cause, cause_after) == ("cancelled", "replaced") and not relation_of(before):
+            elif (cause, cause_after) == ("cancelled", "replaced") and not before.relation:
                 uncancelled[record] = ReturningAlert(record, before.agency, cause)
-        if before.retracted is None and (after is None or after.retracted is not None):
-            cause = "cancelled" if relation_of(before) == "cancels" else "replaced"
-            for earlier in set(earlier_alerts(before)) - chain.keys():
+        if not before.is_retracted and (after is None or after.is_retracted):
+            cause = "cancelled" if before.relation == "cancels" else "replaced"
+            for earlier in set(before.earlier) - chain.keys():
                 if ledger.readers_of(record) is not None:  # a sealed alert may end a plain one
                     returning[earlier] = ReturningAlert(earlier, before.agency, cause, is_elsewhere=True)
     if returning:  # then the cancellation must also go on reaching the updates that have not arrived yet

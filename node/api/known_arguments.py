@@ -23,6 +23,7 @@ from protocol.codec import Value
 
 _NEEDING: Final = "needing"
 _ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "public_why", "follow", "user", "unread_for", "elsewhere"})
+_HINTS: Final = frozenset({"updates_max"})  # a node that ignores one of these only gives a longer answer
 
 
 class UnknownArgumentWarning(UserWarning):
@@ -32,7 +33,7 @@ class UnknownArgumentWarning(UserWarning):
 def list_new_arguments(request: Mapping[str, Value]) -> list[str]:
     """Return the arguments that a running node may not know, and whose absence would change its answer."""
     op = str(request.get("op"))
-    declared = (request.keys() & ARGUMENT_NAMES.get(op, ())) - _ADDED_BY_CLIENTS
+    declared = (request.keys() & ARGUMENT_NAMES.get(op, ())) - _ADDED_BY_CLIENTS - _HINTS
     new_names = declared.difference(list_released_arguments(op) or ())
     return sorted(name for name in new_names if not _is_default(op, name, request[name]))
 

@@ -27,6 +27,7 @@ _PUBLIC_KEYS_OF_FOLLOWER: Final = _PUBLIC_KEYS | {
     "relation",
     "binding",
     "order_ms",
+    "updates_left_out",
 }  # nobody may act on an alert that has ended
 _REVEALING_KEYS: Final = (
     "follows",

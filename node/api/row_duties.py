@@ -29,9 +29,9 @@ def _list_relieved_units(alert: RecordRow, *, marked_too: bool) -> set[str]:
     """Return the units to which an alert's cancellation or update was sent."""
     relieved = set[str]()
     for later in alert.get("followed_by") or ():
-        # A masked alert does not say which one it ends, so that one stays in view.
+        # A masked alert does not say which one it ends, so that one stays in view, unless it is marked too.
         is_hidden = later.get("masked") or (later["marked"] and not marked_too)
-        if later["binding"] and not is_hidden:
+        if later["binding"] and (alert["marked"] or not is_hidden):
             relieved.update(later["to"])
     return relieved
 

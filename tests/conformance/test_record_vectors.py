@@ -1,5 +1,6 @@
 """The vectors of events, deadlines, receipts, alerts and reviews, as a node's index and boards answer them."""
 
+from functools import partial
 from typing import Any
 from unittest.mock import patch
 
@@ -53,8 +54,8 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
         due_ms = index.terms().due_ms(review_ms(document, ledger.charter.founded_ms), document.agency, type_name)
         return [due_ms, index.terms().closes_ms(due_ms, document.agency, type_name)]
     boards = Boards(ledger, index, None, list)
-    voices = Search.voices(index, ledger)  # as for plain records
-    row: Any = (boards.request_row if what == "requests" else boards.alert_row)(document, voices, 0)
+    with patch.object(index, "voices", partial(Search.voices, index)):  # as for plain records
+        row: Any = next((boards.request_rows if what == "requests" else boards.alert_rows)([document], 0))
     if what == "ended":
         return sorted(one["id"] for one in row.get("followed_by", ()) if one["binding"])
     names = ("state", "received_ms", "due_ms") if what == "requests" else ("delivered_ms", "read_ms", "acknowledged_ms")

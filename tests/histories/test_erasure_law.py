@@ -22,8 +22,8 @@ LONG_RUN_SEEDS = range(1, 9)
 FAULTS = {
     "a chain skips an erased alert": (
         "ledger/search/alert_chain.py",
-        "return readable + _load_gone(ledger, index, ids, readable)",
-        "return readable",
+        "if alert is None and (alert := load_gone_alert(",
+        "if False and (alert := load_gone_alert(",
     ),
     "an order is believed whatever it saw": (
         "ledger/search/erased_holdings.py",

@@ -64,7 +64,7 @@ FAULTS = {
         "not owing_units",
     ),
     "a list shows one side of a conflict": (
-        "node/requests/views/alert_chain.py",
+        "ledger/search/alert_outline.py",
         'alert.conflicts().get("targets", ())',
         "()",
     ),

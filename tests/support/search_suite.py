@@ -190,6 +190,7 @@ class SearchSuite:
         assert index.said_same() == {pair: {"mia"}}
         assert index.link_targets([*pair, office.case], "same_event") == {office.same}
         assert index.link_targets(pair, "part_of") == set()
+        assert (index.chain_around(office.same), index.passing_updates(pair)) == ({office.same: None}, {})
         assert index.seizure_reports([office.first, office.case]) == {office.first: ("mia", False, True)}
         office.link(office.scc, office.same, office.first)
         office.follow(index)

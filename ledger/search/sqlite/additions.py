@@ -12,7 +12,7 @@ from typing import Final
 
 from ledger.records.document import LINK, Document, Operation, StoredAddition, changes
 from ledger.records.sightings import Sightings
-from ledger.search.alert_chain import relation_of
+from ledger.search.alert_outline import relation_of
 
 SCHEMA: Final = """
 CREATE TABLE additions (

@@ -9,9 +9,18 @@ from typing import Final
 
 from ledger.records.exhibits import ANSWER_STEPS
 from ledger.search.open_work import OpenRecord, Shortlist
-from ledger.search.sqlite.news_tables import IS_SUPERSEDED
 from ledger.search.sqlite.signal_tables import SignalTables
-from ledger.search.sqlite.work_rows import GIVE, NOTABLE, OFFICER, QUIET, RETRACTED, SETTLED, STAND_IN, WAITING
+from ledger.search.sqlite.work_rows import (
+    GIVE,
+    IS_SUPERSEDED,
+    NOTABLE,
+    OFFICER,
+    QUIET,
+    RETRACTED,
+    SETTLED,
+    STAND_IN,
+    WAITING,
+)
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
 
@@ -33,11 +42,20 @@ work w WHERE +w.type = 'evidence' AND +w.stage BETWEEN {QUIET} AND {SETTLED} AND
 )"""  # noqa: S608  # the values are constants
 _OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
 _WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
+# Whether a unit that has not acknowledged an alert is missing from the alerts that end it. See `units_owing`.
+_HAS_UNTOLD_UNIT: Final = """EXISTS (
+  SELECT 1 FROM work_units owing WHERE owing.doc = w.doc AND owing.type = 'alert' AND owing.waits AND NOT EXISTS (
+    SELECT 1 FROM successors s CROSS JOIN work later ON later.doc = s.doc
+    CROSS JOIN work_units told ON (told.doc, told.type, told.unit) = (s.doc, 'alert', owing.unit)
+    WHERE s.earlier = w.record AND s.doc != w.doc AND later.is_marked <= w.is_marked
+    AND s.agency = (SELECT agency FROM authors WHERE number = w.author)
+  )
+)"""
 # A marked alert may have expired. A cancellation may have gone to only some of the units, and it ends the updates too.
-_IS_UNCERTAIN_ALERT: Final = (
-    f"((:purpose AND w.is_marked) OR iif({IS_SUPERSEDED}, w.stage = {WAITING},"  # noqa: S608
-    f" w.stage <= {NOTABLE} AND EXISTS (SELECT 1 FROM successors WHERE doc = w.doc)))"
+_MAY_HAVE_ENDED: Final = (
+    f"((:purpose AND w.is_marked) OR (w.stage <= {NOTABLE} AND EXISTS (SELECT 1 FROM successors WHERE doc = w.doc)))"  # noqa: S608
 )
+_IS_UNCERTAIN_ALERT: Final = f"iif({IS_SUPERSEDED}, w.stage = {WAITING} AND {_HAS_UNTOLD_UNIT}, {_MAY_HAVE_ENDED})"
 _CONCERNS_UNIT: Final = (
     "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.unit = :unit AND u.type = :type {})"
 )
@@ -234,7 +252,9 @@ class _Selector:
 
     def select_alerts(self, source: str, order: str, most: int, condition: str = "1") -> Shortlist:
         """Select the alerts that meet a condition, and add those that must be read to know whether they are open."""
-        certain = self.select(f"{source} AND {condition} AND NOT {_IS_UNCERTAIN_ALERT}", order, most)
+        certain = self.select(
+            f"{source} AND {condition} AND NOT {_MAY_HAVE_ENDED} AND NOT {IS_SUPERSEDED}", order, most
+        )
         return Shortlist([*certain.records, *self.rows(f"{source} AND {_IS_UNCERTAIN_ALERT}", order)], certain.unlisted)
 
     def marked_exhibits(self, more_conditions: str = "") -> list[OpenRecord]:

@@ -8,6 +8,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import IndexProgress, Touched
 from ledger.search.reviews import Terms
 from ledger.search.sqlite.checkpoint_tables import CheckpointTables
+from ledger.search.sqlite.work_rows import IS_SUPERSEDED
 from protocol.entry import EntryId
 
 _STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review', 'end'"
@@ -55,7 +56,8 @@ class ChangeTables(CheckpointTables):
         values: list[object] = [first, stop, *types]
         if unexpired_at is not None:
             sql += (
-                " AND NOT EXISTS (SELECT 1 FROM expiries WHERE doc = arrival AND end_ms <= ? AND (? OR marked_ms = 0))"
+                " AND NOT EXISTS (SELECT 1 FROM expiries WHERE doc = arrival AND end_ms <= ? AND (? OR marked_ms = 0))"  # noqa: S608
+                f" AND NOT EXISTS (SELECT 1 FROM work w WHERE w.doc = arrival AND {IS_SUPERSEDED})"
             )
             values += unexpired_at
         with self.connection() as db:

@@ -13,6 +13,7 @@ from ledger.search.index import MatchKind
 from ledger.search.query import Query
 from ledger.search.sqlite.current_words import HIDDEN_ENTRIES, IS_STEP_CURRENT
 from ledger.search.sqlite.docs_table import docs_of_entries
+from ledger.search.sqlite.work_rows import IS_SUPERSEDED
 
 Condition: TypeAlias = tuple[str, list[object]]  # an SQL condition and its parameters
 _MATCHED: Final = (  # a record, if its present fields or one of its remarks match
@@ -26,7 +27,7 @@ _MATCHED: Final = (  # a record, if its present fields or one of its remarks mat
 # For a marked record only the time of writing is public; the time that it states is hidden.
 _PUBLIC_TIME_MS: Final = "iif(d.marked_ms > 0, d.marked_ms, d.at_ms)"
 _HAS_STATUS: Final = "instr(' ' || d.status || ' ', ' ' || ? || ' ') > 0"
-UNEXPIRED_ALERTS: Final = "SELECT doc FROM work INDEXED BY work_end WHERE type = 'alert' AND end_ms > ?"
+_UNEXPIRED_ALERTS: Final = "SELECT doc FROM work w INDEXED BY work_end WHERE type = 'alert' AND end_ms > ?"
 _CANDIDATES_MIN: Final = 10_000  # so many are always worth listing, since matches are seldom spread evenly
 _TYPES_MAX: Final = 100  # SQLite joins at most 500 queries
 _VOID: Final = "SELECT arrival FROM docs INDEXED BY docs_void WHERE NOT counts"
@@ -90,7 +91,7 @@ def build_filters(
         where.append("(" + " OR ".join(["substr(d.type, 1, ?) = ?"] * len(query.types)) + ")")
         values += [part for name in query.types for part in (len(name), name)]
     if query.unexpired_alerts:
-        where.append(f"+d.arrival IN ({UNEXPIRED_ALERTS})")
+        where.append(f"+d.arrival IN ({select_unexpired_alerts(query)})")
         values.append(now_ms)
     require_any("d.region = ?", query.regions)
     require_any("EXISTS (SELECT 1 FROM items i WHERE i.doc = d.arrival AND i.substance = ?)", query.substances)
@@ -171,7 +172,7 @@ def narrow_scan(db: sqlite3.Connection, query: Query, now_ms: int, limit: int) -
 def _list_candidate_queries(query: Query, now_ms: int) -> Iterator[Condition]:
     """Yield SQL queries, with their parameters. Each selects the arrivals of all matching records, and of others."""
     if query.unexpired_alerts:
-        yield UNEXPIRED_ALERTS, [now_ms]
+        yield select_unexpired_alerts(query), [now_ms]
     if query.counted_seizures:
         yield "SELECT doc FROM seized WHERE at_ms >= ? AND at_ms < ? AND seizures", [*period_of(query)]
     if query.since_ms is not None or query.until_ms is not None:
@@ -179,6 +180,11 @@ def _list_candidate_queries(query: Query, now_ms: int) -> Iterator[Condition]:
     if 0 < len(query.types) <= _TYPES_MAX:
         ranges: list[object] = [end for name in query.types for end in (name, f"{name}\U0010ffff")]
         yield " UNION ALL ".join([*[_OF_TYPE] * len(query.types), _VOID]), ranges
+
+
+def select_unexpired_alerts(query: Query) -> str:
+    """Return the SQL that selects the alerts to which a query is limited. Its parameter is the time."""
+    return _UNEXPIRED_ALERTS if query.with_ended_alerts else f"{_UNEXPIRED_ALERTS} AND NOT {IS_SUPERSEDED}"
 
 
 def period_of(query: Query) -> tuple[int, int]:

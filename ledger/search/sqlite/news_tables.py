@@ -9,14 +9,10 @@ from typing import Any, Final
 from keys.signing import PublicKey
 from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from ledger.search.sqlite.change_tables import ChangeTables
-from ledger.search.sqlite.work_rows import EVERYBODY, SPAN_BITS, WAITING
+from ledger.search.sqlite.work_rows import EVERYBODY, IS_SUPERSEDED, SPAN_BITS, WAITING
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
-IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated or cancelled the alert
-    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
-    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
-)
 _OWN: Final = "(SELECT number FROM authors WHERE key = :own)"  # an author has a number for each unit that they wrote in
 _NEW_DOCS: Final = f"d.arrival >= max(:first, :after + 1) AND d.arrival < :stop AND d.counts AND d.author NOT IN {_OWN}"
 _NEW_STEPS: Final = (

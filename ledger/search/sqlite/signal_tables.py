@@ -8,8 +8,8 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ledger.search.open_work import CardReader
-from ledger.search.sqlite.news_tables import IS_SUPERSEDED, NewsTables
-from ledger.search.sqlite.work_rows import NOTABLE, RETRACTED
+from ledger.search.sqlite.news_tables import NewsTables
+from ledger.search.sqlite.work_rows import IS_SUPERSEDED, NOTABLE, RETRACTED
 from protocol.entry import EntryId
 
 PRESSING_WORD: Final = "zqpressing"

@@ -27,9 +27,10 @@ from ledger.records.exhibits import Handover, Receivers, is_listed
 from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
-from ledger.search.alert_chain import earlier_alerts
+from ledger.search.alert_outline import AlertOutline
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.sqlite.additions import chain_prefix, with_additions
+from ledger.search.sqlite.chain_table import write_members
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
@@ -46,6 +47,10 @@ NOTABLE: Final = 1  # an acknowledged alert, or an exhibit with a handover that 
 QUIET: Final = 2  # it needs nobody, but a reader would want it before the settled ones
 SETTLED: Final = 3
 RETRACTED: Final = 4
+IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated or cancelled the alert
+    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record"
+    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
+)
 
 SCHEMA: Final = f"""
 CREATE TABLE work (
@@ -131,6 +136,7 @@ class WorkRows:
     work: list[tuple[object, ...]] = field(default_factory=list)
     units: list[tuple[object, ...]] = field(default_factory=list)
     successors: list[tuple[int, bytes, str]] = field(default_factory=list)
+    chain_members: list[AlertOutline] = field(default_factory=list)
     import_files: list[tuple[int, str]] = field(default_factory=list)
     erasure_refs: list[tuple[int, EntryId, EntryId]] = field(default_factory=list)
     new_records: list[tuple[str, int, int]] = field(default_factory=list)  # type, author's number, span of arrivals
@@ -154,11 +160,13 @@ class WorkRows:
         self.units += [(record.arrival, *concern) for concern in concerns]
 
     def add_successor(self, arrival: int, alert: Document) -> None:
-        """Add a row for each alert that this one cancels or updates, and one for itself if a step ends it."""
+        """Add its outline, a row for each alert that it cancels or updates, and one for itself if a step ends it."""
+        member = AlertOutline.of(alert)
+        self.chain_members.append(member)
         if agencies := {end.agency for _cause, ends in alert.standing(ENDED) for end in ends}:
             self.successors.append((arrival, alert.record, alert.agency if alert.agency in agencies else min(agencies)))
         if alert.retracted is None:
-            self.successors += [(arrival, earlier, alert.agency) for earlier in earlier_alerts(alert)]
+            self.successors += [(arrival, earlier, alert.agency) for earlier in member.earlier]
 
     def insert(self, db: sqlite3.Connection) -> None:
         """Write the rows, and add the new records to the counts."""
@@ -166,6 +174,7 @@ class WorkRows:
             db.executemany("INSERT INTO work VALUES (?, ?, ?, ?, ?, ?, ?, ?)", self.work)
             db.executemany("INSERT OR IGNORE INTO work_units VALUES (?, ?, ?, ?, ?)", self.units)
             db.executemany("INSERT OR IGNORE INTO successors VALUES (?, ?, ?)", self.successors)
+            write_members(db, self.chain_members)
         if self.import_files:
             db.executemany("INSERT INTO import_files VALUES (?, ?)", self.import_files)
         if self.erasure_refs:

@@ -59,6 +59,7 @@ class RelatedAlert(Maskable):
     text: str
     binding: NotRequired[bool]  # only in "followed_by": it is from the agency that raised the earlier alert
     order_ms: NotRequired[int]  # only in "followed_by": its time, but never before the alert that it names
+    updates_left_out: NotRequired[int]  # only in "followed_by": it lacks so many updates, which were replaced in turn
     sealed: NotRequired[bool]
     is_ended_by_writer: NotRequired[bool]  # only in "follows": whoever wrote the later alert has ended this one
 

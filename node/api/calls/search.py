@@ -39,6 +39,7 @@ class SearchMatch(EntryView):
     remarks: NotRequired[list[EntryView]]  # the latest replies and comments
     remarks_more: NotRequired[int]
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
+    replaced_updates: NotRequired[list[str]]  # of an alert: the earlier updates that match too, and have no rows
     # Only in a watch, for a record that it has reported before:
     change: NotRequired[str]  # "corrected", "marked", "restored", or a cause of `ledger/records/state.py`
     reason: NotRequired[str]  # the words of whoever retracted, cancelled or erased it
@@ -97,7 +98,9 @@ class FindRequest(NodeRequest[FindAnswer]):
     brief_fields: Sequence[str] = ()
     earlier: bool = True  # also list the records that have the words only in values that do not count now
     is_name: bool = False  # the words are one person's name, so they must stand together
-    unexpired_alerts: bool = False  # list only alerts, and skip those that are known to have expired or been retracted
+    unexpired_alerts: bool = False  # list only alerts, and skip those that are known to have ended
+    # If more matches than this are updates that were replaced in turn, they get no rows: see "replaced_updates".
+    updates_max: int | None = None
     counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
 
 

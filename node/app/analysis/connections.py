@@ -24,6 +24,7 @@ from node.app.subjects.person_groups import PersonGroup, load_group_among, load_
 from node.app.subjects.person_ties import PersonRow, is_standing_person
 from node.client import Node
 from node.text.i18n import _
+from protocol import list_limits
 
 # Any two words may be a name. If no field of so many of their latest matches has it, nor a person's record, it is none.
 _SAMPLE_MATCHES: Final = 200
@@ -173,8 +174,8 @@ def _load_group(search: DiscreetSearch, subject: Subject, matches: Sequence[Pers
 
 
 def _find_latest(search: DiscreetSearch, subject: Subject, limit: int) -> list[SearchMatch]:
-    request = FindRequest(words=subject.safe_query, limit=limit, links=True, **search.session.purpose())
-    return send(search.node, request)["hits"]
+    request = FindRequest(words=subject.safe_query, limit=limit, links=True, updates_max=list_limits.LATER_UPDATES)
+    return send(search.node, request.with_purpose(search.session.purpose()))["hits"]
 
 
 def _find_every_match(search: DiscreetSearch, subject: Subject) -> list[SearchMatch]:

@@ -36,6 +36,7 @@ from node.app.subjects.sightings import judge_sightings, load_sightings
 from node.client import Node
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
+from protocol import list_limits
 
 _OWN_FIELDS: Final = ("plate", "msisdn", "names", "aliases")  # a record that has the subject there describes it
 _FACT_FIELDS: Final = {
@@ -64,6 +65,11 @@ class SubjectEvent:
     @property
     def lead(self) -> SubjectLead | None:
         return self.followed.lead if self.followed else None
+
+    @property
+    def record_count(self) -> int:
+        """For how many records it stands: an alert may stand for its earlier updates too."""
+        return 1 + len(self.row.get("replaced_updates", ()))
 
     @cached_property
     def event(self) -> RecordEvent:
@@ -126,15 +132,17 @@ class Dossier:
         return {id_ for id_, lead in leads.items() if _is_protected(lead)}
 
 
-def load_dossier(session: Session, node: Node, words: str) -> Dossier | None:
+def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: bool = False) -> Dossier | None:
     """Return the dossier that a search asks for, or None if its words are no plate, phone or recorded person.
 
     It is built from all matching records. Raises UsageError if there are more than a search returns.
+    Unless `with_all_updates`, the latest of an alert's many updates stands for those before it.
     """
     subject = read_subject(words)
     if subject is None:
         return None
-    lookup = look_up(session, node, words, partial(_list_matches, subject))
+    updates_max = None if with_all_updates else list_limits.LATER_UPDATES
+    lookup = look_up(session, node, words, partial(_list_matches, subject, updates_max))
     search_result = lookup.listing
     dossier = _build_dossier(words, subject, search_result, lookup.connections or Connections(FollowedNames(), ()))
     if dossier is None:
@@ -165,9 +173,11 @@ def _without_sighting_remarks(event: SubjectEvent) -> SubjectEvent:
     return replace(event, row={**event.row, "remarks": [remark for remark in remarks if not is_sighting(remark)]})
 
 
-def _list_matches(subject: Subject, session: Session, node: Node, _words: str) -> MatchList[SearchResult]:
+def _list_matches(
+    subject: Subject, updates_max: int | None, session: Session, node: Node, _words: str
+) -> MatchList[SearchResult]:
     """Return all matches of the subject's own query. Which of them are shown is decided later."""
-    found = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True)
+    found = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True, updates_max=updates_max)
     require_all(found.answer)
     return MatchList(listing=found, rows=(), all_matches=AllMatches(subject.query, found.matches))
 

@@ -67,14 +67,19 @@ def look_up(
     return Lookup(query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections)
 
 
-def list_latest(session: Session, node: Node, query: str, *, limit: int) -> MatchList[SearchResult]:
-    """Return the latest matches of both readings of a query."""
+def list_latest(
+    session: Session, node: Node, query: str, *, limit: int, is_for_person: bool = False
+) -> MatchList[SearchResult]:
+    """Return the latest matches of both readings of a query. A person's list is not filled up with old updates."""
     phrase_query = find_phrase_query(node, query, session.purpose())
-    found = search(session, node, query, limit=limit, phrase_query=phrase_query)
+    updates_max = limit if is_for_person and not phrase_query else None
+    found = search(session, node, query, limit=limit, phrase_query=phrase_query, updates_max=updates_max)
+    replaced_count = sum(len(match.get("replaced_updates", ())) for match in found.matches)
+    is_whole = len(found.matches) + replaced_count >= found.listed.total
     return MatchList(
         listing=found,
         rows=found.matches,
-        all_matches=None if found.listed.is_cut else AllMatches(query, found.matches),
+        all_matches=AllMatches(query, found.matches) if is_whole else None,
         search=found,
         phrase_query=phrase_query,
         empty_query="" if found.matches else phrase_query or query,

@@ -91,15 +91,17 @@ def search(
     partly: bool = True,
     links: bool = False,
     phrase_query: str = "",
+    updates_max: int | None = None,
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
     `total` also counts the matches beyond the limit. `partly` adds partial matches.
     A full list costs a second request, for the alerts that it cuts off. `links` adds the links of each match.
     The records that match `phrase_query`, the words' other reading, are listed too.
+    If more than `updates_max` are replaced updates of alerts, their successors stand for them.
     Raises UsageError if the query is malformed. Typed words must have gone through `read_search`.
     """
-    request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links)
+    request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links, updates_max=updates_max)
     answer = find_either(node, request.with_purpose(session.purpose()), phrase_query)
     matches = [row for row in answer["hits"] if "fits" not in row]
     note_subjects(session, query, matches)

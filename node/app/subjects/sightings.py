@@ -1,6 +1,7 @@
 """Loads the sightings of alerts' targets, for a story or a map."""
 
 from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, cast
 
 from node.api.calls.rows import EntryView
 from node.api.calls.signals import SightingsRequest
@@ -14,11 +15,15 @@ from node.app.subjects.events import event_time_ms
 from node.app.subjects.identity import Likeness, Subject
 from node.client import Node
 
+if TYPE_CHECKING:
+    from node.api.calls.search import SearchMatch
+
 
 def load_sightings(session: Session, node: Node, records: Iterable[EntryView]) -> list[EntryView]:
     """Return the readable sightings on the alerts among these records, unless an alert is retracted or void."""
-    alerts = [row for row in records if _is_readable_alert(row)]
-    return _ask(session, node, [bytes.fromhex(alert["id"]) for alert in alerts]) if alerts else []
+    alerts = [cast("SearchMatch", row) for row in records if _is_readable_alert(row)]
+    ids = [alert_id for alert in alerts for alert_id in (alert["id"], *alert.get("replaced_updates", ()))]
+    return _ask(session, node, [*map(bytes.fromhex, ids)]) if ids else []
 
 
 def load_sightings_since(session: Session, node: Node, since_ms: int) -> list[EntryView]:

@@ -8,7 +8,6 @@ from ledger.records.document import TAG, Document
 from ledger.records.seized_items import has_stale_mass, without_calculated_mass
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
-from ledger.search.index import Index
 from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, SealedAccess
 from node.api.masking import hide
 from node.api.row_state import update_state
@@ -43,21 +42,20 @@ class ExportedState(TypedDict):
 
 
 def read_plain(
-    ledger: Ledger,
-    index: Index,
     states: CurrentStates,
     records: Iterable[bytes],
     may_show: Container[bytes],
     later_alerts: Mapping[str, list[RelatedAlert]],
 ) -> Iterator[ExportedState]:
     """Yield the state of each plain record. `may_show` has the marked records whose reading was logged."""
+    ledger = states.ledger
     for entry, state in states.with_entries(records):
         followers = later_alerts.get(entry.id.hex())
         is_hidden = bool(state.mark) and state.id not in may_show
         if state.document is not None and not followers and not is_hidden:
             yield _exported_state(ledger, state, state.document, writer_row(ledger, entry.key, entry.id))
             continue
-        row = state_row(ledger, index, state, entry)
+        row = state_row(states, state, entry)
         if followers:
             row["followed_by"] = followers
             update_state(row)

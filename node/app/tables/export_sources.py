@@ -46,7 +46,7 @@ class StoreExport:
         with open_reader(home) as ledger:
             index = up_to_date(home, ledger)
             states = CurrentStates(ledger, index, wall_ms(), marked=bool(self.session.purpose()))
-            yield lambda records, _: read_plain(ledger, index, states, records, may_show, later_alerts)
+            yield lambda records, _: read_plain(states, records, may_show, later_alerts)
         self.damage = ledger.damage
 
     def _fetch_later_alerts(self, selection: RecordSelection) -> Mapping[str, list[RelatedAlert]]:

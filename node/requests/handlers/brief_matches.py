@@ -12,10 +12,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from ledger.records.state import RecordState
+    from ledger.search.current import CurrentStates
     from ledger.search.index import Hit
     from node.api.calls.rows import Author
     from node.api.calls.search import SearchMatch
-    from node.requests.views.sources import Sources
     from protocol.codec import Value
     from protocol.entry import Entry
 
@@ -25,14 +25,14 @@ _TYPES_WITH_REMARKS: Final = ("rfi", "alert")
 class BriefMatches:
     """Builds the rows of one answer to a `FindRequest` that has `brief_fields`."""
 
-    def __init__(self, sources: Sources, field_names: Iterable[str]) -> None:
+    def __init__(self, states: CurrentStates, field_names: Iterable[str]) -> None:
         self._field_names = frozenset(field_names)
-        self._sources = sources
+        self._states = states
         self._authors: dict[Standing | None, Author] = {}
 
     def row_of(self, hit: Hit, entry: Entry, state: RecordState) -> SearchMatch | None:
         """Return the brief row of a match, or None if a few fields cannot describe it, as if they are in conflict."""
-        ledger, document = self._sources.ledger, state.document
+        ledger, document = self._states.ledger, state.document
         if document is None or state.type in _TYPES_WITH_REMARKS or hit.is_earlier or document.conflicts():
             return None
         if state.type == "seizure" and not _names_a_drug(state.fields.get("items")):
@@ -57,7 +57,7 @@ class BriefMatches:
             "arrival": hit.arrival,
             "matched": [],
             "alike": hit.alike,
-            **validity_of(ledger, self._sources.index, state),
+            **validity_of(self._states, state),
         }
 
 

@@ -11,6 +11,7 @@ from ledger.records.document import FIELD, LINK, TAG
 from ledger.records.field_values import names
 from ledger.records.handling import document_mark, handling_level
 from ledger.records.view import short_id
+from ledger.search.current import CurrentStates
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import pack_proposal_merges
 from ledger.search.operations import operation, step_operations
@@ -50,13 +51,14 @@ def show(sources: Sources, request: records.ShowRequest) -> records.ShowAnswer |
     else:
         row, document = entry_row(ledger, entry), stored[1]
         steps = order_steps(ledger, sources.index, row["type"], document, steps)
-        state = sources.current_states(marked=bool(request.why)).of_document(row["type"], document)
+        states = sources.current_states(marked=bool(request.why))
+        state = states.of_document(row["type"], document)
         answer = {
             **row,
             **document_state(ledger, document),
             "linked_from": list_back_links(sources, document.record),
             **sources.reviews.of(row["type"], document, state),
-            **validity_of(ledger, sources.index, state),
+            **validity_of(states, state),
             "steps": steps,
         }
         if state.counted_as is not None:
@@ -110,8 +112,9 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         )
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
+    states = CurrentStates(sources.ledger, sources.index, sources.clock())
     answer: records.RecordAnswer = {
-        **validity(sources.ledger, sources.index, type_name, document, sources.clock()),
+        **validity(states, type_name, document),
         "record": record_id,
         "type": type_name,
         "agency": document.agency,
@@ -140,7 +143,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     if type_name == "alert" and (request.why or sources.ledger.readers_of(record_id) is not None):
         state = document_state(sources.ledger, document)
         answer["tags"], answer["links"] = state["tags"], state["links"]
-        answer["chain"] = chain_members(sources.ledger, sources.index, document)
+        answer["chain"] = chain_members(states.chains, document)
     return answer
 
 
@@ -277,11 +280,12 @@ def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[EntryView]:
     }
     record_ids = [record_of_row(view) for view in with_content]
     current_marks = record_marks(sources.ledger, sources.index, record_ids, first_marks)
+    states = CurrentStates(sources.ledger, sources.index, sources.clock())
     for view, record_id in zip(with_content, record_ids, strict=True):
         view["marked"] = current_marks[record_id]
         if view["kind"] == "record" and view["type"] == "alert":
             for alert in sources.boards.documents([record_id]):
-                view.update({**validity(sources.ledger, sources.index, "alert", alert, sources.clock())})
+                view.update({**validity(states, "alert", alert)})
     return views
 
 

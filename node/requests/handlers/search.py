@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING, Final, cast
 from keys.errors import DamagedError
 from ledger.records.causes import alert_is_in_force
 from ledger.records.view import short_id, summary
-from ledger.search.alert_chain import earlier_alerts
+from ledger.search.alert_chain import AlertChains
+from ledger.search.alert_outline import earlier_alerts
 from ledger.search.best_fit import find_partial_matches
 from ledger.search.index import SHORT_BACKLOG
 from ledger.search.language.person_comparison import Sameness
@@ -20,9 +21,10 @@ from ledger.search.record_persons import find_person
 from node.api.calls.rows import REMARK_STEPS
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
-from node.requests.views.alert_chain import later_alerts_of, list_rival_updates, validity_of
+from node.requests.views.alert_chain import list_rival_updates, validity_of
 from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.named_step import describe_named_step
+from node.requests.views.passing_updates import find_without_passing_updates
 from node.requests.views.rows import author_row, document_state, entry_row, header_row
 from protocol import list_limits
 from protocol.limits import SEQ_MAX
@@ -62,9 +64,10 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     search = partial(sources.searched.find, authors=authors, after=after)
     current_states = sources.current_states(marked=query.marked)
     preloader = _Preloader(sources, current_states)
-    hits = search(query, request.limit, read=preloader.read_documents)
-    is_full = request.total and len(hits) == request.limit
-    total = len(sources.searched.match_kinds(query, authors, after)) if is_full else len(hits)
+    read_hits = partial(search, query, read=preloader.read_documents)
+    hits, replaced_updates = find_without_passing_updates(sources.index, read_hits, request)
+    is_full = len(hits) == request.limit or bool(replaced_updates)
+    total = len(sources.searched.match_kinds(query, authors, after)) if is_full and request.total else len(hits)
     if after >= 0:
         hits += _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
     if request.alerts_after is not None:
@@ -73,7 +76,7 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
         )
     partial_fits: dict[EntryId, PartialMatch] = {}
     room, in_force = request.limit - len(hits), partial(_find_alerts_in_force, current_states, search)
-    has_room = request.partly and room > 0
+    has_room = request.partly and room > 0 and not replaced_updates
     fits = find_partial_matches(request.words, query, hits, room + 1, search, in_force) if has_room else []
     for fit in fits[:room]:
         hits.append(fit.hit)
@@ -81,6 +84,9 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     rows, unreadable = _build_match_rows(
         sources, request, query, current_states, preloader.with_records(hits), partial_fits
     )
+    for row in rows if replaced_updates else ():
+        if row["id"] in replaced_updates:
+            row["replaced_updates"] = replaced_updates[row["id"]]
     answer: FindAnswer = {
         "format": 1,
         "hits": rows,
@@ -111,7 +117,7 @@ def _build_match_rows(
     partial_fits: dict[EntryId, PartialMatch],
 ) -> tuple[list[SearchMatch], int]:
     """Return the rows for these hits, and how many hits have none because their entries are damaged."""
-    brief_rows = BriefMatches(sources, request.brief_fields) if request.brief_fields else None
+    brief_rows = BriefMatches(current_states, request.brief_fields) if request.brief_fields else None
     rows: list[SearchMatch] = []
     unreadable = 0
     for hit, preloaded in hits:
@@ -175,7 +181,10 @@ def _find_early_alerts(sources: Sources, query: Query, authors: frozenset[bytes]
     """Return the unexpired alerts that match by an entry with one of these arrivals, or that such an entry ends."""
     if not arrivals:
         return []
-    query, after = replace(query, unexpired_alerts=True, before=arrivals.stop), arrivals.start - 1
+    query, after = (
+        replace(query, unexpired_alerts=True, with_ended_alerts=True, before=arrivals.stop),
+        arrivals.start - 1,
+    )
     hits = sources.searched.find(query, SEQ_MAX, authors, after)
     return hits + _newly_ended_alerts(sources, query, authors, after, {hit.id for hit in hits})
 
@@ -206,11 +215,11 @@ def _newly_ended_alerts(
         sources.searched.find(replace(query, types=("alert",), before=None), SEQ_MAX, authors, -1) if ending_ids else []
     )
     unlisted_ids = [hit.id for hit in hits if hit.id not in listed_ids]
+    chains = AlertChains(sources.ledger, sources.index)
     ended_ids = {
         alert.record
         for alert in sources.boards.documents(unlisted_ids)
-        for row in later_alerts_of(sources.ledger, sources.index, alert.record, alert.agency)
-        if bytes.fromhex(row["id"]) in ending_ids
+        if any(later.alert.record in ending_ids for later in chains.follow(alert.record, alert.agency))
     }
     return [replace(hit, matched=()) for hit in hits if hit.id in ended_ids]
 
@@ -295,7 +304,7 @@ def _match_row(
             "summary": state["summary"],
             "marked": state["marked"],
             "proposals": len(document.proposals),
-            **validity_of(sources.ledger, sources.index, current),
+            **validity_of(current_states, current),
         }
         if current.counted_as is not None:
             row["counted_as"] = current.counted_as.hex()

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Sequence
 from ledger.entries.in_memory import InMemory
 from ledger.records.document import Document, fold_steps
 from ledger.records.withdrawals import is_withdrawn
-from ledger.search.alert_chain import find_first_alert
+from ledger.search.alert_chain import AlertChains
 from ledger.search.marked_records import record_marks
 from ledger.search.open_work import CardReader
 from ledger.search.operations import step_operations
@@ -77,9 +77,8 @@ def _load_counting_steps(sources: Sources, step_ids: Iterable[EntryId]) -> list[
 def _build_signal_rows(sources: Sources, steps: Sequence[EntryView], *, has_purpose: bool) -> list[SignalRow]:
     records = [*dict.fromkeys(map(record_of_row, steps))]
     documents: dict[bytes, Document] = {document.record: document for document in sources.boards.documents(records)}
-    first_ids = {
-        record: find_first_alert(sources.ledger, sources.index, document) for record, document in documents.items()
-    }
+    chains = AlertChains(sources.ledger, sources.index)
+    first_ids = {record: chains.find_first_alert(chains.outline_of(document)) for record, document in documents.items()}
     for record in set(records) - documents.keys():  # it is in another index, and only its sealed steps are here
         documents[record] = fold_steps("", step_operations(sources.ledger, sources.index.steps_of(record)))
     rows: list[SignalRow] = []

@@ -63,18 +63,18 @@ def _add_messages(
 ) -> tuple[int, int]:
     """Add the rows of the open alerts or questions to the two lists. Return how many more belong in each."""
     unit, boards, index = request.unit, sources.boards, sources.index
-    voices, now_ms, has_purpose = index.voices(sources.ledger), sources.clock(), bool(request.why)
+    now_ms, has_purpose = sources.clock(), bool(request.why)
     own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
     to_answer = index.owed(type_name, unit, now_ms, owed_max, has_purpose=has_purpose)
     awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
-    build_row = boards.alert_row if type_name == "alert" else boards.request_row
-    for document in boards.documents([record.id for record in sorted({*to_answer.records, *awaited.records})]):
-        row = build_row(document, voices, now_ms)
+    build_rows = boards.alert_rows if type_name == "alert" else boards.request_rows
+    ids = [record.id for record in sorted({*to_answer.records, *awaited.records})]
+    for row in build_rows(boards.documents(ids), now_ms):
         owing = units_owing(row, marked_too=False)
         if unit in owing:
             incoming.append(row)
-        elif owing and (document.author in own_keys or (unit and row["author"]["unit"] == unit)):
+        elif owing and (bytes.fromhex(row["author"]["key"]) in own_keys or (unit and row["author"]["unit"] == unit)):
             outgoing.append(row)
     unlisted_count = to_answer.unlisted
     wanted_ids = set(request.also)
@@ -83,8 +83,8 @@ def _add_messages(
     wanted_ids -= {record.id for record in to_answer.records}
     if unlisted_count and wanted_ids:
         all_owed = index.owed(type_name, unit, now_ms, SEQ_MAX, has_purpose=has_purpose).records
-        for document in boards.documents([record.id for record in all_owed if record.id in wanted_ids]):
-            incoming.append(build_row(document, voices, now_ms))
+        for row in build_rows(boards.documents([record.id for record in all_owed if record.id in wanted_ids]), now_ms):
+            incoming.append(row)
             unlisted_count -= 1
     return unlisted_count, awaited.unlisted
 
@@ -103,13 +103,12 @@ def _add_recent_alerts(
     sources: Sources, request: WaitingRequest, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> None:
     """Add the unit's recent alerts that need nothing more of it, and say in each who has acknowledged it."""
-    ledger, index, unit, now_ms = sources.ledger, sources.index, request.unit, sources.clock()
+    index, unit, now_ms = sources.index, request.unit, sources.clock()
     listed_ids, dismissed_ids = {row["id"] for row in (*incoming, *outgoing)}, set(request.dismissed)
     recent = index.recent_alerts(unit, now_ms, clamp_rows(request.recent_max))
     undismissed_ids = (id_ for id_, is_amended in recent if is_amended or id_ not in dismissed_ids)
     ids = [id_ for id_ in undismissed_ids if id_.hex() not in listed_ids]
-    voices = index.voices(ledger)
-    rows = (sources.boards.alert_row(document, voices, now_ms) for document in sources.boards.documents(ids))
+    rows = sources.boards.alert_rows(sources.boards.documents(ids), now_ms)
     outgoing += [row for row in rows if unit not in units_owing(row, marked_too=False)]
     _name_acknowledgers(sources, unit, outgoing)
 
@@ -159,7 +158,5 @@ def _add_exhibits(
 
 
 def progress(sources: Sources, request: ProgressRequest) -> ProgressAnswer:
-    voices, now_ms = sources.index.voices(sources.ledger), sources.clock()
-    documents = sources.boards.documents(request.records)
-    rows = (sources.boards.alert_row(document, voices, now_ms) for document in documents)
+    rows = sources.boards.alert_rows(sources.boards.documents(request.records), sources.clock())
     return {"rows": [{"id": row["id"], "time_ms": row["time_ms"], "units": row["units"]} for row in rows]}

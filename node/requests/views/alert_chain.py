@@ -7,33 +7,25 @@ text, and a marked row of "follows" is dropped (`node/api/masking.py`).
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
 from ledger.records.field_values import expiry_ms, extract_message, names
 from ledger.records.handling import document_mark
-from ledger.records.state import LaterAlert, RecordState
+from ledger.records.state import RecordState
 from ledger.records.view import short_id
-from ledger.search.alert_chain import (
-    cause_of_chain_end,
-    earlier_alerts,
-    find_rival_updates,
-    follow_chain,
-    list_chain,
-    list_earlier_cancellations,
-    list_predecessors,
-    load_alerts,
-    rank,
-    relation_of,
-)
+from ledger.search.alert_chain import AlertChains, LaterAlert, rank
 from ledger.search.alert_ends import is_unattended, list_ends
+from ledger.search.alert_outline import list_all_targets, relation_of
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
 from node.requests.views.case_handovers import describe_handover
 from node.requests.views.rows import writer_row
+from protocol import list_limits
 from protocol.codec import Value
 from protocol.ids import EntryId
 
@@ -41,7 +33,7 @@ if TYPE_CHECKING:
     from node.api.calls.records import ChainMember
 
 
-def validity(ledger: Ledger, index: Index, type_name: str, document: Document, now_ms: int) -> Validity:
+def validity(states: CurrentStates, type_name: str, document: Document) -> Validity:
     """Return the keys that say why a record is no longer in force; none while it simply is."""
     if (
         type_name not in ("alert", "case")
@@ -49,10 +41,10 @@ def validity(ledger: Ledger, index: Index, type_name: str, document: Document, n
         and expiry_ms(type_name, document.fields()) is None
     ):
         return {}  # nothing else can end it, and the rest of its state is costly in a long list
-    return validity_of(ledger, index, CurrentStates(ledger, index, now_ms).of_document(type_name, document))
+    return validity_of(states, states.of_document(type_name, document))
 
 
-def validity_of(ledger: Ledger, index: Index, state: RecordState) -> Validity:
+def validity_of(states: CurrentStates, state: RecordState) -> Validity:
     """Return the `validity` of a record whose state is already computed."""
     keys: Validity = {}
     if state.document is None:
@@ -62,14 +54,16 @@ def validity_of(ledger: Ledger, index: Index, state: RecordState) -> Validity:
     if state.document.retracted is not None:
         keys["retracted"] = state.document.retracted
     if state.type == "alert":
-        keys.update(_describe_chain(ledger, index, state, state.document))
-    if state.type == "case" and (handover := describe_handover(ledger, index, state.document)):
+        keys.update(_describe_chain(states, state, state.document))
+    if state.type == "case" and (handover := describe_handover(states.ledger, states.index, state.document)):
         keys["handover"] = handover
     return keys
 
 
-def _describe_chain(ledger: Ledger, index: Index, state: RecordState, alert: Document) -> Validity:
+def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) -> Validity:
     """Return the keys that say what ends an alert, what it ends, and who disputes or abandons it."""
+    ledger, chains = states.ledger, states.chains
+    member = chains.outline_of(alert)
     keys: Validity = {}
     if (end := state.end) is not None:
         keys["end"] = {
@@ -79,21 +73,21 @@ def _describe_chain(ledger: Ledger, index: Index, state: RecordState, alert: Doc
             "time_ms": end.step.time_ms,
             "author": writer_row(ledger, end.step.author, end.step.op),
         }
-    if state.later_alerts:
-        # Another agency's cancellation is binding if its writer could end the alert.
-        later_alerts = (
-            later._replace(is_binding=True) if end and later.document.author == end.step.author else later
-            for later in state.later_alerts
-        )
-        keys["followed_by"] = decisive_alerts_first(_later_alert_row(ledger, later) for later in later_alerts)
-    for earlier in load_alerts(ledger, index, earlier_alerts(alert)):
+    # Another agency's cancellation is binding if its writer could end the alert.
+    later_alerts = [
+        later._replace(is_binding=True) if end and later.alert.author == end.step.author else later
+        for later in chains.find_later_alerts(member)
+    ]
+    if followers := _describe_later_alerts(states, alert.record, later_alerts):
+        keys["followed_by"] = followers
+    for earlier in filter(None, map(chains.read_alert, member.earlier)):
         row = _alert_row(ledger, earlier)
         if earlier.agency != alert.agency and alert.author in (end.step.author for end in list_ends(ledger, earlier)):
             row["is_ended_by_writer"] = True
         keys.setdefault("follows", []).append(row)
-    if not state.cause and relation_of(alert) == "updates" and (rivals := find_rival_updates(ledger, index, alert)):
+    if not state.cause and member.relation == "updates" and (rivals := chains.find_rival_updates(member)):
         keys["rivals"] = [rival.hex() for rival in rivals]
-    if not state.cause and relation_of(alert) != "cancels" and is_unattended(ledger, alert):
+    if not state.cause and member.relation != "cancels" and is_unattended(ledger, alert):
         keys["unattended"] = True
     return keys
 
@@ -102,29 +96,31 @@ def list_rival_updates(ledger: Ledger, index: Index, now_ms: int) -> dict[EntryI
     """Return the "rivals" of every update in force that has any."""
     # Whatever its limit, a board selects the alerts that follow others, because it cannot judge them.
     chained = [record.id for record in index.board("alert", now_ms, 0, 0)[0].records]
-    updates = [alert for alert in load_alerts(ledger, index, chained) if relation_of(alert) == "updates"]
-    rivals = {alert.record: validity(ledger, index, "alert", alert, now_ms).get("rivals") for alert in updates}
+    states = CurrentStates(ledger, index, now_ms)
+    alerts = filter(None, map(states.chains.read_alert, chained))
+    updates = (alert for alert in alerts if relation_of(alert) == "updates")
+    rivals = {alert.record: validity(states, "alert", alert).get("rivals") for alert in updates}
     return {record: ids for record, ids in rivals.items() if ids}
 
 
-def chain_members(ledger: Ledger, index: Index, alert: Document) -> list[ChainMember]:
+def chain_members(chains: AlertChains, alert: Document) -> list[ChainMember]:
     """Return a row for an alert, and for each other one of its chain in this ledger."""
-    chain = list_chain(ledger, index, alert)
-    standing = [member for member in chain if member.retracted is None and relation_of(member) == "updates"]
-    predecessors = {member.record: list_predecessors(ledger, index, member) for member in chain}
+    chain = chains.list_chain(chains.outline_of(alert))
+    standing = [member for member in chain if not member.is_retracted and member.relation == "updates"]
+    predecessors = {member.record: chains.list_predecessors(member) for member in chain}
     replaced_ids = {earlier for update in standing for earlier in predecessors[update.record]}
     latest_updates = [update for update in standing if update.record not in replaced_ids]
     final_ids = {
         update.record
         for update in latest_updates
-        if any(earlier not in predecessors for earlier, _end in list_earlier_cancellations(ledger, index, update))
+        if any(earlier not in predecessors for earlier, _end in chains.list_earlier_cancellations(update))
     }
     return [
         {
             "id": member.record.hex(),
-            "relation": relation_of(member),
-            "is_retracted": member.retracted is not None,
-            "cause": "replaced" if member.record in replaced_ids else cause_of_chain_end(ledger, index, member),
+            "relation": member.relation,
+            "is_retracted": member.is_retracted,
+            "cause": "replaced" if member.record in replaced_ids else chains.cause_of_end(member),
             "follows": [earlier.hex() for earlier in predecessors[member.record]],
             "is_final": member.record in final_ids,
         }
@@ -132,9 +128,50 @@ def chain_members(ledger: Ledger, index: Index, alert: Document) -> list[ChainMe
     ]
 
 
-def later_alerts_of(ledger: Ledger, index: Index, record: bytes, agency: str) -> list[RelatedAlert]:
+def later_alerts_of(states: CurrentStates, record: bytes, agency: str) -> list[RelatedAlert]:
     """Return the alerts that cancel or update the alert `record` of `agency`, which may be in another ledger."""
-    return [_later_alert_row(ledger, later) for later in follow_chain(ledger, index, record, agency)]
+    return _describe_later_alerts(states, record, states.chains.follow(record, agency))
+
+
+def _describe_later_alerts(
+    states: CurrentStates, record: bytes, later_alerts: Sequence[LaterAlert]
+) -> list[RelatedAlert]:
+    """Return the rows of an alert's later alerts, the decisive one first. That one says how many have no row."""
+    ranked = sorted(later_alerts, key=lambda later: rank(later.is_binding, later.order_ms, later.alert.record))
+    is_long = len(ranked) > list_limits.LATER_UPDATES
+    rows: list[RelatedAlert] = [
+        {**_alert_row(states.ledger, alert), "binding": later.is_binding, "order_ms": later.order_ms}
+        for later in (_without_passing_updates(record, ranked) if is_long else ranked)
+        if (alert := states.chains.read_alert(later.alert.record)) is not None
+    ]
+    if is_long and 0 < len(rows) < len(ranked):
+        rows[0]["updates_left_out"] = len(ranked) - len(rows)
+    return rows
+
+
+def _without_passing_updates(record: bytes, ranked: Sequence[LaterAlert]) -> Iterator[LaterAlert]:
+    """Yield an alert's later alerts, except the updates that only lead from one to the next.
+
+    Those that are left say the same: what ends the alert, who disputes that, which units have been told, and where the
+    chain may go on in another ledger.
+    """
+    binding = [later.alert for later in ranked if later.is_binding]
+    follower_counts = Counter(earlier for alert in binding for earlier in alert.earlier)
+    audiences = set[tuple[bytes, bool]]()
+    for later in ranked:
+        alert = later.alert
+        audience = (alert.addressees, alert.is_marked)
+        is_passing = (
+            later.is_binding
+            and alert.relation == "updates"
+            and record not in alert.earlier
+            and audience in audiences
+            and follower_counts[alert.record] >= max(1, len(alert.replacers))
+            and not alert.has_other_ends
+        )
+        if not is_passing:
+            audiences.add(audience)
+            yield later
 
 
 def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
@@ -144,14 +181,8 @@ def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
 
 
 def with_all_targets(alert: Document) -> dict[str, Value]:
-    """Return an alert's fields. While officers disagree about its targets, those of all sides are wanted."""
-    fields = alert.fields()
-    lists = [fields.get("targets"), *(side.value for side in alert.conflicts().get("targets", ()))]
-    return fields | {"targets": [*dict.fromkeys(target for targets in lists for target in names(targets))]}
-
-
-def _later_alert_row(ledger: Ledger, later: LaterAlert) -> RelatedAlert:
-    return {**_alert_row(ledger, later.document), "binding": later.is_binding, "order_ms": later.order_ms}
+    """Return an alert's fields, with the targets of all sides of a conflict."""
+    return alert.fields() | {"targets": [*list_all_targets(alert)]}
 
 
 def _alert_row(ledger: Ledger, alert: Document) -> RelatedAlert:

@@ -1,7 +1,7 @@
 """Chooses the news that a screen lists, and counts the rest by kind without reading it."""
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import partial
 from typing import cast
@@ -16,6 +16,7 @@ from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
 from node.api.calls.rows import Author
 from node.requests.views.boards import clamp_rows
+from node.requests.views.passing_updates import find_passing_news
 from protocol import list_limits
 from protocol.entry import EntryId
 
@@ -49,19 +50,36 @@ def select_news(
     listed = index.new_to_read(start, reader, {*request.also})
     if request.author is None:
         listed |= index.concerning(start, reader, unit, now_ms)
+    new_ids = {record for record, arrival in listed.items() if arrival > start}.difference(request.also)
+    passing = {record: listed.pop(record) for record in find_passing_news(ledger, index, new_ids)}
     must_list = {*listed, *request.also, *_list_older_records_to_read(steps, start, request)}
     quota, kinds = _Quota(places), {record.id: record.kind for record in latest}
     for record in sorted(last_arrivals, key=last_arrivals.__getitem__, reverse=True):
         kind = kinds.get(record)
-        if kind is not None and request.author not in (None, kind.author):
+        if record in passing or (kind is not None and request.author not in (None, kind.author)):
             continue
         if record in must_list or quota.admits(kind, is_alone=record in remarked_ids):
             listed[record] = arrivals[record]
 
     stepped = {step.record_arrival: step.record in remarked_ids for step in steps}
-    counts = index.count_news(start, reader, unit, now_ms, stepped=stepped, listed=listed.values())
+    counts = index.count_news(start, reader, unit, now_ms, stepped=stepped, listed=[*(listed | passing).values()])
+    counts.update(_count_replaced(ledger, passing, reader))
     owed_ids = {record for record in listed if record in kinds and kinds[record].is_owed}
     return BriefNews(listed, owed_ids, _build_groups(ledger, index, counts, request))
+
+
+def _count_replaced(ledger: Ledger, updates: Iterable[EntryId], reader: bytes) -> Counter[NewsKind]:
+    """Count by their writers the updates that were replaced in turn. The reader's own are no news."""
+    entries = (entry for entry in ledger.entries_of(updates) if entry.key != reader)
+    writers = Counter((entry.key, ledger.postings.at(entry.key, entry.seq)) for entry in entries)
+    counts = Counter[NewsKind]()
+    for (key, certificate), count in writers.items():
+        unit = ledger.authority.unit_under(certificate) if certificate else ""
+        kind = NewsKind(
+            "alert", key, unit, is_retracted=False, has_expired=False, import_file="", is_owed=False, is_new=True
+        )
+        counts[kind._replace(is_replaced=True)] += count
+    return counts
 
 
 def _select_steps_of_others(steps: list[NewStep], is_other_person: Callable[[PublicKey], bool]) -> list[NewStep]:
@@ -130,7 +148,9 @@ def _build_group(ledger: Ledger, kind: NewsKind, count: int) -> NewsGroup:
     return {
         "type": kind.type,
         "author": cast("Author", describe_author(authority, kind.author, next(in_unit, authority.of(kind.author)))),
-        "cause": cause_of_end(is_retracted=kind.is_retracted, relation="", has_expired=kind.has_expired),
+        "cause": cause_of_end(
+            is_retracted=kind.is_retracted, relation="updates" if kind.is_replaced else "", has_expired=kind.has_expired
+        ),
         "import_file": kind.import_file,
         "owed": kind.is_owed,
         "new": kind.is_new,

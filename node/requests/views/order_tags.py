@@ -5,7 +5,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.custody_tags import NONCE_BYTES, PLAIN_SECRET, Custody, make_tags
 from ledger.records.exhibits import Receivers
-from ledger.search.alert_chain import earlier_alerts, relation_of
+from ledger.search.alert_outline import earlier_alerts, relation_of
 from ledger.search.erased_holdings import ErasedHoldings
 from ledger.search.index import Index
 from ledger.search.language.folding import fold

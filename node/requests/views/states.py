@@ -6,7 +6,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import RETRACTED
 from ledger.records.field_values import names
 from ledger.records.state import RecordState
-from ledger.search.index import Index
+from ledger.search.current import CurrentStates
 from node.requests.views.alert_chain import validity_of
 from node.requests.views.erasures import gone_view
 from node.requests.views.rows import document_state, entry_row, header_row, plain_fields
@@ -16,11 +16,12 @@ if TYPE_CHECKING:
     from node.api.calls.states import StateRow
 
 
-def state_row(ledger: Ledger, index: Index, state: RecordState, entry: Entry | None = None) -> "StateRow":
+def state_row(states: CurrentStates, state: RecordState, entry: Entry | None = None) -> "StateRow":
     """Return the row of a record's state. A marked record's row must still be logged or masked.
 
     `entry` is the record's creating entry, if the caller has read it already.
     """
+    ledger = states.ledger
     entry = entry or ledger.entry(state.id)
     assert entry is not None, "only a stored entry has a state"
     is_parsed = state.document is not None and entry.space is None
@@ -45,7 +46,7 @@ def state_row(ledger: Ledger, index: Index, state: RecordState, entry: Entry | N
     row["summary"], row["conflicts"] = content["summary"], content["conflicts"]
     row["tags"], row["links"], row["proposals"] = content["tags"], content["links"], len(content["proposals"])
     row["reason"] = state.document.retracted or ""
-    row.update({**validity_of(ledger, index, state)})
+    row.update({**validity_of(states, state)})
     if state.until_ms is not None:
         row["until_ms"] = state.until_ms
     if state.counted_as is not None:

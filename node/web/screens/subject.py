@@ -9,7 +9,7 @@ from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import ProgressRequest
 from node.api.incomplete import Claim
 from node.api.request import send
-from node.app.analysis.dossier import Dossier, load_dossier
+from node.app.analysis.dossier import Dossier, SubjectEvent, load_dossier
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.freshness import check_freshness
 from node.app.subjects.identity import read_subject
@@ -30,7 +30,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     """Show what is known about the subject of a search, or return None if its words name no single subject."""
     shows_all = bool(call.part("all"))
     with call.reading() as node:
-        dossier = load_dossier(call.session, node, words)
+        dossier = load_dossier(call.session, node, words, with_all_updates=shows_all)
         if dossier is None:
             return None
         cases = load_cases_of(call.session, node, dossier.under_own_name)
@@ -40,22 +40,26 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     groups = {name: [one for one in counted if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else counted
-    group_sizes = {name or "other": len(rows) for name, rows in groups.items() if rows}
+    group_sizes = {name or "other": _count_records(rows) for name, rows in groups.items() if rows}
     is_wanted_otherwise = any(alert.is_certain and not alert.is_disputed for alert in dossier.followed.alerts)
     call.session.coverage.claims(Claim.ALL)  # the screen counts all records of the subject
 
     def cut(rows: Sequence[_Row], rows_max: int) -> CutList[_Row]:
         return cut_list(rows, None if shows_all else rows_max)
 
+    def cut_events(rows: Sequence[SubjectEvent]) -> CutList[SubjectEvent]:
+        return cut_list(rows, None if shows_all else list_limits.PAGE_EVENTS, unlisted=_count_records(rows) - len(rows))
+
     return call.screen(
         "subject",
+        record_count=_count_records(counted),
         words=words,
         token=call.part("token"),
         dossier=dossier,
         cases=cases,
         followed_cases=dossier.followed.without({case["id"] for case in cases}).cases,
-        events=cut(events, list_limits.PAGE_EVENTS),
-        similar_events=cut(dossier.similar_events, list_limits.PAGE_EVENTS),
+        events=cut_events(events),
+        similar_events=cut_events(dossier.similar_events),
         group=group,
         shows_all=shows_all,
         group_sizes=group_sizes,
@@ -92,6 +96,10 @@ def add_subject_to_case(call: PageCall) -> Response:
 def _load(call: PageCall) -> Dossier | None:
     with call.reading() as node:
         return load_dossier(call.session, node, call.shift.searches.get(call.part("token")) or "")
+
+
+def _count_records(events: Sequence[SubjectEvent]) -> int:
+    return sum(event.record_count for event in events)
 
 
 def _group_of(type_name: str) -> str:

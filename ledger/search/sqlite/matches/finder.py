@@ -11,11 +11,11 @@ from typing import Final
 from ledger.search.index import Hit, MatchKind
 from ledger.search.query import OutsideStep, Query
 from ledger.search.sqlite.conditions import (
-    UNEXPIRED_ALERTS,
     Condition,
     build_filters,
     narrow_scan,
     narrows_only_by_type,
+    select_unexpired_alerts,
 )
 from ledger.search.sqlite.current_words import HIDDEN_ENTRIES, IS_STEP_CURRENT
 from ledger.search.sqlite.docs_table import docs_of_entries
@@ -37,7 +37,7 @@ _ENTRY_COLUMNS: Final = (
     " json_group_array(doc) FILTER (WHERE doc IS NOT NULL)"
 )
 _UNEXPIRED_ALERT_ENTRIES: Final = (
-    f"WITH alerts AS ({UNEXPIRED_ALERTS}) SELECT doc FROM alerts UNION ALL SELECT s.arrival FROM alerts a"  # noqa: S608
+    "WITH alerts AS ({}) SELECT doc FROM alerts UNION ALL SELECT s.arrival FROM alerts a"
     " CROSS JOIN docs d ON d.arrival = a.doc CROSS JOIN steps s ON s.record = d.record"
 )
 _TYPES: Final = "FROM docs INDEXED BY docs_type WHERE counts AND type >= :start AND type < :end"
@@ -230,7 +230,8 @@ class MatchFinder:
         if self._db.execute(HIDDEN_ENTRIES).fetchone():  # only until the index is wiped
             filters = f" AND +words.rowid NOT IN ({HIDDEN_ENTRIES}){filters}"
         if self._query.unexpired_alerts:  # they are few, so most entries can be skipped without reading their rows
-            entries = [row[0] for row in self._db.execute(_UNEXPIRED_ALERT_ENTRIES, (self._now_ms,))]
+            entries_sql = _UNEXPIRED_ALERT_ENTRIES.format(select_unexpired_alerts(self._query))
+            entries = [row[0] for row in self._db.execute(entries_sql, (self._now_ms,))]
             if not entries:
                 return
             filters = f" AND +words.rowid IN (SELECT value FROM json_each(?)){filters}"  # noqa: S608

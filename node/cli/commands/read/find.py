@@ -73,7 +73,8 @@ def find(
         query = read_search(session, node, text)
         if save:
             save_search(session.home, save, query)
-        lookup = look_up(session, node, query, partial(list_latest, limit=limit))
+        is_for_person = format_ == "text" and not session.json
+        lookup = look_up(session, node, query, partial(list_latest, limit=limit, is_for_person=is_for_person))
     outcome = lookup.listing
     if session.json or format_ == "json":
         print_json(_describe_for_programs(lookup, limit, partly=partly))

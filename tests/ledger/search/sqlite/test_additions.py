@@ -108,5 +108,5 @@ def test_additions_give_the_folded_record_in_batches_of_any_size(
     with by_one.connection() as db, at_once.connection() as other:
         assert sorted(db.execute("SELECT * FROM links")) == link_rows(stored[1])
         assert db.execute("SELECT proposals FROM docs").fetchall() == [(len(stored[1].proposals),)]
-        for table in ("successors", "withdrawn", "work"):
+        for table in ("successors", "chain_members", "withdrawn", "work"):
             assert [*db.execute(f"SELECT * FROM {table}")] == [*other.execute(f"SELECT * FROM {table}")]

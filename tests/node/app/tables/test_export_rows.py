@@ -29,9 +29,9 @@ def test_exported_rows_equal_the_states_of_records_that_are_read_one_by_one() ->
     ledger, index = world.ledger, world.index
 
     states = CurrentStates(ledger, index, world.now_ms)
-    rows = [export_row(state, "") for state in read_plain(ledger, index, states, [*records, bytes(32)], {marked}, {})]
+    rows = [export_row(state, "") for state in read_plain(states, [*records, bytes(32)], {marked}, {})]
 
-    expected = {record: export_row(state_row(ledger, index, world.state(record)), "") for record in set(records)}
+    expected = {record: export_row(state_row(states, world.state(record)), "") for record in set(records)}
     assert rows == [expected[record] for record in records]
     assert [row["state_cause"] for row in rows[:8]] == ["", "", "", "", "retracted", "erased", "", "cancelled"]
     assert {row["counted_as"] for row in rows} == {"", min(first, second).hex()}
