@@ -69,7 +69,7 @@ def check_new_alert_is_listed(town: Town):
 
 @pytest.fixture
 def previous(tmp_path_factory):
-    return released_program(tmp_path_factory.getbasetemp(), "3ac64ff4")  # the last one with another index
+    return released_program(tmp_path_factory.getbasetemp(), "3ac64ff4")  # it has another index and fewer requests
 
 
 def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_release(town, previous):

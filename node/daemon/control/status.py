@@ -37,7 +37,7 @@ def running_status(
 
     `counts` and `index_facts` are as for `ledger_status`. `unreadable` says why the index cannot be read.
     """
-    index_trouble = driver.indexing.trouble() or unreadable
+    index_trouble = driver.indexing.trouble() or unreadable or driver.indexing.describe_silence()
     service_failures = dict.fromkeys(driver.services.failures().values())
     return {
         **ledger_status(sources, counts, indexed=not unreadable, index_facts=index_facts),

@@ -45,6 +45,7 @@ _FORBIDDEN: Final = noted(
     "systemd unit"
 )
 _STUCK_S: Final = 60.0  # a step normally takes less than a second
+_SILENCE_S: Final = 600.0  # for how long `status` reports a question that was not answered
 _STUCK: Final = noted("the search index process does not answer; restart the node")
 _SILENT: Final = noted("the search index process exited without an error message")
 
@@ -73,6 +74,7 @@ class Indexing:
         self.indexed = RepeatingEvent()  # rung when the index has grown, or the indexer has failed
         self.rebuilding = False  # the next indexer rebuilds the index
         self.failure = ""  # why the last indexer ended, until another has taken a step
+        self._unanswered_at: float | None = None
         self._shortage = ""  # why the indexer has room only for alerts
         self._failures = 0  # in a row
         self._signalled_at: float | None = None  # when new entries were signalled; None once it has replied
@@ -260,7 +262,19 @@ class Indexing:
                 await self.indexed.next.wait()
         if self._channel is None:
             raise BusyError(self.failure or SILENT)
-        return await self._channel.ask(question)
+        try:
+            answer = await self._channel.ask(question)
+        except BusyError:
+            self._unanswered_at = trio.current_time()
+            raise
+        if question.get("op") == "read":  # a question about its status is too easy to prove anything
+            self._unanswered_at = None
+        return answer
+
+    def describe_silence(self) -> str:
+        """Return a sentence if a recent question about sealed entries got no answer, and none has got one since."""
+        is_recent = self._unanswered_at is not None and trio.current_time() - self._unanswered_at < _SILENCE_S
+        return SILENT if is_recent else ""
 
     def missing(self, due: int | None = None) -> int:
         """Return how many of the first `due` entries the index lacks; by default, of all that have arrived."""

@@ -19,6 +19,9 @@ from protocol.sealed_body import parse_padded_text
 
 _WHOLE_ID: Final = re.compile(r"[0-9a-f]{64}")
 
+# Each update of an alert takes a round. After so many, parsing all texts costs less than searching them again.
+_SEARCH_ROUNDS: Final = 20
+
 
 class DecryptedRecords:
     """All entries that one key has decrypted, including those that must not be shown."""
@@ -157,14 +160,18 @@ class ThreadFinder:
 
     def arrivals_around(self, ids: Collection[EntryId]) -> set[int]:
         """Return the arrivals of the added entries among `DecryptedRecords.entries_around`."""
-        found = set[EntryId]()
+        found, round_count = set[EntryId](), 0
         while new_ids := (self._records.entries_around(ids) | {*ids}) - found:
             found |= new_ids
+            round_count += 1
             # A step holds its record's id as bytes, and a link holds it as text.
             pattern = re.compile(b"|".join(re.escape(form) for id_ in new_ids for form in (id_, id_.hex().encode())))
-            for row, text in self._unparsed:
-                if row.id in new_ids or pattern.search(text):
+            unparsed, self._unparsed = self._unparsed, []
+            for row, text in unparsed:
+                if round_count > _SEARCH_ROUNDS or row.id in new_ids or pattern.search(text):
                     self._parse(row, text)
+                else:
+                    self._unparsed.append((row, text))
         return {self._arrivals[entry_id] for entry_id in found & self._arrivals.keys()}
 
     def _parse(self, row: StoredEntry, text: bytes) -> None:
