@@ -142,8 +142,8 @@ def check_bundle(case: Case, folder: Path) -> None:
     answer: Any = session.ask("consultations")
     [read] = answer["pending"]
     written = [entry for entry, _ in entries_in(raw) if entry.key == seeded("ali").public]
-    named = {entry.id.hex() for entry in written if entry.seq not in case["unnamed"]}
-    assert {record["id"] for record in read["records"]} == named
+    (named,) = (entry for entry in written if entry.seq == case["named"])
+    assert ([record["id"] for record in read["records"]], read["held_up_to_ms"]) == ([named.id.hex()], named.time_ms)
     assert re.findall(r"\d+", read["why"]) == [str(case["marked"])]
 
 

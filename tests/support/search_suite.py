@@ -234,6 +234,7 @@ class SearchSuite:
         assert [hit.id for hit in index.find(hidden, 9, now_ms=0)] == [office.same]
         until = office.now_ms + 1
         assert index.consultations(office.first, None, "", 0, until, 9) == said
+        assert index.export_series() == {}
         assert index.consultations(None, frozenset(), "anvar", 0, until, 9) == said
         assert index.consultations(None, frozenset([office.scc.public]), "", 0, until, 9) == []
 

@@ -28,6 +28,11 @@ class ReadingRow(TypedDict):
     command: str
     records: list[RecordReference]  # empty for a search that found nothing
     signed: bool  # by the officer
+    # Only for a bundle or a copy of the ledger, which may have held more than `records`:
+    held_up_to_ms: NotRequired[int]  # each record whose header is not dated later
+    may_have_held: NotRequired[bool]  # the record that was asked about, which it does not name
+    count: NotRequired[int]  # if the row stands for several
+    first_ms: NotRequired[int]  # when the first of those was made
 
 
 class LoggedReading(ReadingRow):
@@ -57,6 +62,7 @@ class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None
     limit: RowLimit = 100
+    groups_exports: bool = False  # the latest of a node's repeated exports stands for all of them
 
 
 class ReadingStatement(TypedDict):

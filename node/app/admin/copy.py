@@ -17,7 +17,7 @@ from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import stored_id
 from node.app.core.session import Session
-from node.app.reading.bundles import log_marked_export
+from node.app.reading.logged_export import logged_export
 from node.app.reading.settled_store import settled_view
 from node.app.reading.store import open_reader
 from node.client.holdings import count_missing_from
@@ -72,11 +72,8 @@ def make_copy(session: Session, folder: Path) -> CopyResult:
             remove_partial_copy(folder)
     if folder.exists():
         raise LocalError("{path} exists already; nothing was changed", path=folder)
-    with open_reader(home) as ledger:
-        logs = {head.key: 0 for head in ledger.heads}
-    log_marked_export(session, logs)
     try:
-        with filling(Home(folder)):
+        with logged_export(session, {}), filling(Home(folder)):
             is_complete = _copy_home(home, folder)
     except OSError as error:
         raise LocalError("{path} cannot be written: {strerror}", path=folder, strerror=error) from None

@@ -5,30 +5,24 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from keys.errors import FormatError, LocalError, NetworkMismatchError, StorageError
+from keys.errors import FormatError, LocalError, NetworkMismatchError
 from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.entries.late_bodies import find_first_missing
 from node.api.calls.imports import ImportAnswer, ImportRequest
-from node.api.calls.readings import ConsultRequest
 from node.api.request import send
 from node.app.core.file_input import read_file
 from node.app.core.files import check_own, rewrite
-from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.purpose import ask
+from node.app.reading.logged_export import logged_export
 from node.app.reading.store import damage_notices, open_reader, write_bundle_file
 from node.client import open_node
 from node.client.holdings import count_missing_from
-from node.client.local_index import up_to_date
 from node.home import Home
 from node.home.lost_store import renew
-from node.home.write_check import why_unwritable
-from node.text.i18n import _, translate
 from node.text.notices import Notice
 from node.text.transfers import warn_of_missing
 from protocol.container import pack_file, unpack_file
-from protocol.limits import CONSULTED_MAX
 
 HEADS_BYTES_MAX: Final = 64 * 1024 * 1024
 _HEAD_BYTES: Final = 40  # a log's key (32) and its size (u64, big-endian)
@@ -65,34 +59,10 @@ def export_bundle(session: Session, file: Path, *, heads_file: Path | None, is_f
     with open_reader(home) as ledger:
         peer_sizes = read_heads(heads_file, ledger.network_id) if heads_file else {}
         first_seqs = {head.key: peer_sizes.get(head.key, 0) for head in ledger.heads}
-    log_marked_export(session, first_seqs)
-    with open_reader(home, settled=True) as ledger:
+    with logged_export(session, first_seqs), open_reader(home, settled=True) as ledger:
         count = write_bundle_file(ledger, file, first_seqs, whole=is_for_0_1)
         warnings = (*damage_notices(ledger.damage, file), *warn_of_missing(count_missing_from(ledger, home)))
         return BundleExport(count, file.stat().st_size, ledger.root(), ledger.damage, warnings)
-
-
-def log_marked_export(session: Session, logs: Mapping[PublicKey, int]) -> None:
-    """Log how many marked records are about to leave in a bundle or copy, and the ids of the latest.
-
-    `logs` has the first exported seq of each log. Anybody with the file can read those records. Naming all of them
-    would add a tenth to a ledger that is often carried by hand.
-    """
-    home = session.home
-    try:
-        with open_reader(home) as ledger:
-            marked = up_to_date(home, ledger).marked_in(logs)
-        if marked:
-            summary = _("a bundle; marked records in it: {count}").format(count=len(marked))
-            why = session.purpose().get("why")
-            purpose = session.purpose(f"{summary}: {why}" if why else summary)
-            request = ConsultRequest(records=marked[:CONSULTED_MAX], is_export=True, **purpose)
-            with open_node(home) as node:
-                ask(session, node, request.op, request.fields())
-    except LocalError as error:  # the export goes on, to save what is left of a damaged or full home
-        if not isinstance(error, StorageError) and not why_unwritable(home.path):
-            raise
-        notify(Notice(_("the export of this bundle was not logged: {why}").format(why=translate(error.told))))
 
 
 def write_heads(home: Home, path: Path) -> int:

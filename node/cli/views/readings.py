@@ -27,10 +27,23 @@ _DOUBTS: Final = {
 def print_readings(answer: ConsultationsAnswer) -> None:
     """Print who read which records, each with the purpose on a second line."""
     for row in (*answer["pending"], *answer["rows"]):
-        records = abbreviate_list([record["short"] for record in row["records"]], list_limits.READ_RECORDS)
-        records = records or _("searched, and found nothing")
-        say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {records}  " + _describe_node(row))
+        say(f"{when(row['time_ms'])}  {_name_reader(row)}  {row['command']}  {_name_read(row)}  " + _describe_node(row))
         say("    " + row["why"].replace("\n", " "))
+        _print_repetitions(row)
+
+
+def _name_read(row: ReadingRow) -> str:
+    if row.get("may_have_held"):
+        return _("may have held this record")
+    records = abbreviate_list([record["short"] for record in row["records"]], list_limits.READ_RECORDS)
+    if "held_up_to_ms" in row:
+        return _("{records} and other records").format(records=records)
+    return records or _("searched, and found nothing")
+
+
+def _print_repetitions(row: ReadingRow) -> None:
+    if "count" in row:
+        say("    " + _("times since {time}: {count}").format(time=when(row["first_ms"]), count=row["count"]))
 
 
 def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
@@ -68,10 +81,13 @@ def _print_event(event: KnowledgeEvent) -> None:
     time, action = when(event["time_ms"]), _(_EVENTS[event["what"]])
     if event.get("of_end"):
         action = _("received the end of {id}")
+    elif "reading" in event and event["reading"].get("may_have_held"):
+        action = _("made a copy that may have held {id}")
     action = action.format(id=abbreviate_list(event["records"], list_limits.READ_RECORDS))
     if (reading := event.get("reading")) is not None:
         say(f"{time}  {_name_reader(reading)}  {action}  " + _describe_node(reading))
         say(f"    {reading['command']}: " + reading["why"].replace("\n", " "))
+        _print_repetitions(reading)
     elif event["who"] is not None:
         how = _("by then, says its checkpoint") if event["how"] == "checkpoint" else ""
         if event["what"] == "wrote" and event["how"] != "record":

@@ -16,6 +16,7 @@ from ledger.records.view import short_id
 from ledger.search.marked_records import record_marks
 from node.requests.views.key_lookup import best_matching_keys, key_name_error
 from node.requests.views.order_tags import find_pending_way, make_chain_tags, make_custody_tags
+from node.requests.views.repeated_exports import group_entries
 from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
@@ -233,9 +234,10 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
 
 
 def _past_readings(ledger: Ledger, search: Index, entry: Entry) -> Iterator[PastReading]:
-    """Yield the logged readings of a marked record, newest first."""
-    for consultation in map(ledger.entry, search.consultations(entry.id, None, "", 0, SEQ_MAX, SEQ_MAX)):
-        if consultation is not None and consultation.body is not None:
+    """Yield the logged readings of a marked record, newest first, with the exports that may have held it."""
+    ids = search.consultations(entry.id, None, "", 0, SEQ_MAX, SEQ_MAX, record_ms=entry.time_ms)
+    for consultation in ledger.entries_of(series.latest for series in group_entries(ledger, search, ids)):
+        if consultation.kind != "search" and consultation.body is not None:
             reading = parse_consultation(consultation.body)
             officer = reader_row(ledger, reading.officer, consultation.time_ms)
             yield {"user": reading.user, "officer": officer, "time_ms": consultation.time_ms}

@@ -4,7 +4,7 @@ If only a step brought what is asked about into a record, each event is dated ag
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final, get_args
+from typing import Final, cast, get_args
 
 from ledger.records.naming_history import Acquaintance, NamingHistory
 from ledger.search.operations import operation_of, step_operations
@@ -96,22 +96,27 @@ def list_ends(sources: Sources, records: Sequence[RecordEvents]) -> Iterator[Kno
 
 
 def make_reading_event(
-    reading: LoggedReading | ReadingRow,
-    entry: str | None,
-    status: str,
-    node_key: str,
-    listed: Mapping[str, RecordEvents],
+    reading: LoggedReading | ReadingRow, node_key: str, listed: Mapping[str, RecordEvents], dates_ms: Mapping[str, int]
 ) -> KnowledgeEvent:
-    """Return the event of a reading through a node. `listed` has the records of the answer by id."""
-    reading["records"] = [row for row in reading["records"] if row["id"] in listed]
+    """Return the event of a reading through a node.
+
+    `listed` has the records of the answer by id, and `dates_ms` the date in the header of each marked one.
+    """
+    named_ids = [row["id"] for row in reading["records"] if row["id"] in listed]
+    held_ids = [id_ for id_, date_ms in dates_ms.items() if date_ms <= reading.get("held_up_to_ms", -1)]
+    ids = sorted({*named_ids, *held_ids})
+    reading["records"] = [{"id": id_, "short": listed[id_].record["short"]} for id_ in ids]
+    if len(ids) > len(named_ids):
+        reading["may_have_held"] = True
+    logged = cast("LoggedReading", reading)
     event: KnowledgeEvent = {
         "time_ms": reading["time_ms"],
         "what": "read",
         "records": [row["short"] for row in reading["records"]],
         "who": reading["officer"],
         "how": "consultation",
-        "entry": entry,
-        "status": status,
+        "entry": logged.get("id"),
+        "status": logged.get("status", "pending"),
         "reading": reading,
     }
     verdicts = [listed[row["id"]].judge_at_node(node_key, reading["time_ms"]) for row in reading["records"]]

@@ -249,17 +249,17 @@ def _make_record_quota_cases() -> Iterator[Case]:
 
 
 def _make_bundle_cases() -> Iterator[Case]:
-    """Yield cases for the limit of 500 records that the consultation for an exported bundle names."""
+    """Yield cases for the consultation of a bundle, which names one record however many it has."""
     marked = encode_record("sitrep", {"handling": {"tlp": "RED"}, "text": "calm"})
     script = _RecipeScript()
     first = script.write("ali", "record", marked).id
     script.add_unsigned("ali", 499, "record", marked)
     script.add_unsigned("ali", 1, "record", encode_record("sitrep", {"text": "calm"}))
-    yield script.recipe_case("a bundle's 500 marked records are all named", "bundle", marked=500, unnamed=[500])
+    yield script.recipe_case("of a bundle's 500 marked records the latest is named", "bundle", marked=500, named=499)
     script.add_unsigned("ali", 1, "record", marked)
-    yield script.recipe_case("of 501 marked records the earliest is not named", "bundle", marked=501, unnamed=[0, 500])
+    yield script.recipe_case("so it is of 501", "bundle", marked=501, named=501)
     script.add_unsigned("ali", 1, "step", encode_step(first, "comment", {"text": "still"}), [first])
-    yield script.recipe_case("a step makes its record the latest", "bundle", marked=501, unnamed=[1, 500, 502])
+    yield script.recipe_case("a step makes its record the latest", "bundle", marked=501, named=0)
 
 
 def _make_checkpoint_case(name: str, *parts: int) -> Case:
@@ -358,7 +358,7 @@ def make_bound_vectors() -> tuple[str, list[Case], list[Case]]:
         " logs are described by 16 prints."
         " `is` record: in the one record so many `values` stand and so many operations are `left_out`, in any order."
         " `is` bundle: a bundle of the whole ledger leaves the node. Its consultation says how many records are"
-        " `marked`, and names all entries of ali but those whose seqs are `unnamed`."
+        " `marked`, names the record of ali whose seq is `named`, and has the date of the entries as T."
         " `is` checkpoint: the first checkpoint of the node N, with this `root` and `note`, has `heads` in entries of"
         " so many `parts`. N writes a valid one so, and a reader takes it."
         " `is` proof: a valid `file`, of `file_bytes`, is proven."

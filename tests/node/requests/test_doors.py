@@ -363,7 +363,8 @@ def test_a_bundle_with_marked_records_is_written_down(marked: Marked, tmp_path: 
     found: Any = marked.ask("consultations")
     assert marked.journal() == before + 1
     assert "a bundle" in found["pending"][-1]["why"]
-    assert {row["id"] for row in found["pending"][-1]["records"]} >= {known.hex() for known in marked.ids.values()}
+    for known in marked.ids.values():
+        assert "a bundle" in marked.ask("consultations", about=known.hex())["pending"][-1]["why"]
 
 
 def test_what_a_next_step_rests_on_is_written_down(marked: Marked) -> None:

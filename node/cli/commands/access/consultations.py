@@ -52,7 +52,9 @@ def consultations(
     period = TimeLimits(since, until)
     if about and target is not None:
         raise UsageError("give either {word} or --about, not both", word=about)
-    answer = list_readings(session, about, period, limit=limit) if target is None else None
+    answer = (
+        list_readings(session, about, period, limit=limit, groups_exports=not session.json) if target is None else None
+    )
     if answer is None:
         return _print_who_knew(session, target or about or "", period, limit, cursor)
     if cursor:

@@ -125,7 +125,7 @@ def _has_entries(node: Node, key: str | None, cursor: int) -> bool:
 
 def _print_period(session: TerminalSession, key: str, period: TimeLimits, limit: int, cursor: int) -> int:
     """Print what one person wrote and read in a period."""
-    answer = ask_what_key_did(session, key, period, limit=limit, cursor=cursor)
+    answer = ask_what_key_did(session, key, period, limit=limit, cursor=cursor, groups_exports=not session.json)
     readings = answer["readings"]
     session.coverage.claims(Claim.ALL)
     reading_count = readings["total"] + readings.get("pending_total", len(readings["pending"]))
