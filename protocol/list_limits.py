@@ -29,6 +29,7 @@ FIND_ROWS = 20  # unless --limit is given. A program gets as many partial matche
 BOARD_ROWS = 10
 BOARD_CANDIDATES = 30  # open rows from which those are chosen
 MENU_ROWS = 12
+FIRST_ENDINGS = 2  # on the first screen, of the alerts and watches that end by age
 NEWS_AWAITED = 10  # the unit's own unanswered questions
 NEWS_OWED = 40  # alerts, and questions, for the unit
 HANDOVER_CHANGES = 12

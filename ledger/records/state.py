@@ -33,6 +33,7 @@ class RecordState:
     fields: "Mapping[str, Value]" = field(default_factory=dict)  # merged, with one value for each
     mark: str = ""  # its handling mark
     expired_ms: int | None = None  # when it expired, if it has
+    closed_ms: int | None = None  # when it was closed to searches for want of a review, if it is
     until_ms: int | None = None  # when its status will next change without any new entry: it expires or is closed
     counted_as: "EntryId | None" = None  # for a second report of a seizure: the report that statistics count
     end: AlertEnd | None = None  # the step that ends an alert

@@ -101,6 +101,7 @@ class CurrentStates:
             fields=fields,
             mark=document_mark(document),
             expired_ms=expires_ms if has_expired else None,
+            closed_ms=closes_ms if closes_ms <= self._now_ms else None,
             until_ms=until_ms,
             counted_as=self._find_counted_report(document, may_be_linked_to=may_be_linked_to)
             if type_name == "seizure"

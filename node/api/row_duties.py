@@ -11,12 +11,12 @@ from node.api.calls.teamwork import AlertRow, CustodyMove, CustodyStep, ExhibitR
 def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
     """Return the units that still have to answer a question or acknowledge an alert, given its row on a board.
 
-    No unit has to acknowledge an expired alert, or one whose cancellation or update was sent to it. Without
-    `marked_too`, the content of marked records is not used to decide that.
+    No unit has to acknowledge an expired or lapsed alert, or one whose cancellation or update was sent to it.
+    Without `marked_too`, the content of marked records is not used to decide that.
     """
     if row["type"] == "rfi":
         return [unit["unit"] for unit in cast("RfiRow", row)["units"] if unit["state"] not in ("replied", "refused")]
-    if row.get("ended_ms") and (marked_too or not row["marked"]):
+    if row.get("lapsed_ms") or (row.get("ended_ms") and (marked_too or not row["marked"])):
         return []
     if "end" in row and not any(later["binding"] for later in row.get("followed_by") or ()):
         return []  # the reason is sealed or gone

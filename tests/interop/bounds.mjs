@@ -50,8 +50,8 @@ const CASES = {
   bundle(one, charter) {
     const ledger = ledgerOf(one, charter);
     const { count, records } = consultedInBundle(ledger);
-    const unnamed = ledger.counting.get(hex(keyOf("ali"))).filter(({ id }) => !records.includes(hex(id)));
-    expect([count, unnamed.map(({ seq }) => seq)], [one.marked, one.unnamed]);
+    const named = ledger.counting.get(hex(keyOf("ali"))).filter(({ id }) => records.includes(hex(id)));
+    expect([count, named.map(({ seq }) => seq)], [one.marked, [one.named]]);
   },
   checkpoint({ parts, root, note }) {
     const count = parts.reduce((sum, part) => sum + part);

@@ -131,5 +131,5 @@ export function consultedInBundle(ledger) {
   const arrival = new Map(ledger.everyEntry.map(({ id }, at) => [hex(id), at]));
   const latest = ({ id, steps }) => Math.max(arrival.get(id), ...steps.map((step) => arrival.get(step.id)));
   const marked = documentsOf(ledger).filter(({ isMarked }) => isMarked).sort((a, b) => latest(b) - latest(a));
-  return { count: marked.length, records: marked.slice(0, 500).map(({ id }) => id) };
+  return { count: marked.length, records: marked.slice(0, 1).map(({ id }) => id) };
 }

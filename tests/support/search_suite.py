@@ -261,7 +261,8 @@ class SearchSuite:
         office.follow(index)
         before, after = office.now_ms + 35 * DAY_MS, office.now_ms + 45 * DAY_MS
         assert [due.record for due in index.closing_alerts("mia", before, after)] == [alert]
-        assert index.closing_alerts("mia", office.now_ms, before) == index.closing_alerts("mia", after, LATER_MS) == []
+        assert index.closing_alerts("mia", office.now_ms, before) == []
+        assert [due.closed for due in index.closing_alerts("mia", after, LATER_MS)] == [True]
 
     def test_a_closed_text_is_no_longer_found(self, index: IndexWriter, office: Office) -> None:
         assert found(office.follow(index), "posti", office) == [office.same]

@@ -9,6 +9,7 @@ from typing import Final
 
 from ledger.records.exhibits import ANSWER_STEPS
 from ledger.search.open_work import OpenRecord, Shortlist
+from ledger.search.reviews import Term, Terms
 from ledger.search.sqlite.signal_tables import SignalTables
 from ledger.search.sqlite.work_rows import (
     GIVE,
@@ -56,6 +57,7 @@ _MAY_HAVE_ENDED: Final = (
     f"((:purpose AND w.is_marked) OR (w.stage <= {NOTABLE} AND EXISTS (SELECT 1 FROM successors WHERE doc = w.doc)))"  # noqa: S608
 )
 _IS_UNCERTAIN_ALERT: Final = f"iif({IS_SUPERSEDED}, w.stage = {WAITING} AND {_HAS_UNTOLD_UNIT}, {_MAY_HAVE_ENDED})"
+_HAS_LAPSED: Final = "w.doc IN (SELECT value FROM json_each(:lapsed))"
 _CONCERNS_UNIT: Final = (
     "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.unit = :unit AND u.type = :type {})"
 )
@@ -74,6 +76,25 @@ _NEWEST_FIRST: Final = "w.doc DESC"
 class BoardTables(SignalTables):
     """The queries of the boards. `OpenWorkIndex` specifies them."""
 
+    def terms(self) -> Terms:
+        """Return the agencies' review terms. If an agency set one twice, the latest applies."""
+        with self.connection() as db:
+            return self.read_terms(db)
+
+    def read_terms(self, db: sqlite3.Connection) -> Terms:
+        """Read the agencies' review terms. Marked `retention` records are skipped, so that they stay hidden."""
+        sql = (  # CROSS forces this join order; otherwise SQLite would scan all records
+            "SELECT agency, t.type, months, closed_days FROM terms t CROSS JOIN docs d ON arrival = doc"
+            " JOIN authors ON number = author WHERE counts AND retracted = 0 AND marked_ms = 0 ORDER BY at_ms, record"
+        )
+        return Terms({(agency, name): Term(months, days) for agency, name, months, days in db.execute(sql)})
+
+    def _bind_time(self, db: sqlite3.Connection, now_ms: int) -> dict[str, object]:
+        """Return the parameters that decide which alerts have expired, or have lapsed for want of a review."""
+        is_closed, values = self.terms().are_due(now_ms, closed=True)
+        sql = "SELECT json_group_array(arrival) FROM docs d INDEXED BY docs_due WHERE counts AND type = 'alert' AND "
+        return {"now": now_ms, "lapsed": db.execute(sql + is_closed, values).fetchone()[0]}
+
     def count_listed(self, type_name: str) -> int:
         with self.connection() as db:
             row = db.execute("SELECT count, retracted FROM type_counts WHERE type = ?", (type_name,)).fetchone()
@@ -91,9 +112,9 @@ class BoardTables(SignalTables):
     ) -> tuple[Shortlist, list[EntryId]]:
         unended = _UNENDED[type_name]
         with self.connection() as db:
-            selector = _Selector(db, {"now": now_ms, "purpose": has_purpose})
+            selector = _Selector(db, {**self._bind_time(db, now_ms), "purpose": has_purpose})
             if type_name == "alert":
-                is_in_force = f"w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED}"
+                is_in_force = f"w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED} AND NOT {_HAS_LAPSED}"
                 urgent = selector.select_alerts(unended, _URGENT_FIRST, most, is_in_force)
                 others = selector.rows(f"{unended} AND NOT ({is_in_force})", _NEWEST_FIRST, settled_max)
                 expired = (
@@ -115,7 +136,9 @@ class BoardTables(SignalTables):
     def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
         waits = f"{_OF_UNIT} AND u.waits = 1"
         with self.connection() as db:
-            selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})
+            selector = _Selector(
+                db, {"type": type_name, "unit": unit, **self._bind_time(db, now_ms), "purpose": has_purpose}
+            )
             if type_name == "alert":
                 return selector.select_alerts(f"{_WITH_UNITS} WHERE {waits} AND u.until_ms > :now", _NEWEST_FIRST, most)
             return selector.select_of_unit(waits, most)
@@ -151,7 +174,9 @@ class BoardTables(SignalTables):
             numbers = [number for number, key, own_unit in rows if key in keys or own_unit in units]
             if not numbers:
                 return Shortlist([])
-            selector = _Selector(db, {"type": type_name, "unit": unit, "now": now_ms, "purpose": has_purpose})
+            selector = _Selector(
+                db, {"type": type_name, "unit": unit, **self._bind_time(db, now_ms), "purpose": has_purpose}
+            )
             is_own = f"w.author IN ({', '.join(map(str, numbers))})"
             sent = f"{_UNENDED[type_name]} AND w.stage = {WAITING} AND {is_own}"
             is_not_owed = "NOT " + _CONCERNS_UNIT.format("AND u.waits")
@@ -172,7 +197,7 @@ class BoardTables(SignalTables):
             f" AND iif({is_from_unit}, w.stage = {NOTABLE}, {has_acknowledged})"
         )
         with self.connection() as db:
-            selector = _Selector(db, {"type": "alert", "unit": unit, "now": now_ms, "purpose": False})
+            selector = _Selector(db, {"type": "alert", "unit": unit, **self._bind_time(db, now_ms), "purpose": False})
             records, unlisted = selector.select_alerts(source, f"w.is_marked, {_NEWEST_FIRST}", most)
         return Shortlist(sorted(records), unlisted)
 
@@ -252,6 +277,7 @@ class _Selector:
 
     def select_alerts(self, source: str, order: str, most: int, condition: str = "1") -> Shortlist:
         """Select the alerts that meet a condition, and add those that must be read to know whether they are open."""
+        source = f"{source} AND NOT {_HAS_LAPSED}"
         certain = self.select(
             f"{source} AND {condition} AND NOT {_MAY_HAVE_ENDED} AND NOT {IS_SUPERSEDED}", order, most
         )

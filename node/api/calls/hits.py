@@ -84,6 +84,15 @@ class MisreadRow(TypedDict):
     selectors: list[str]
 
 
+class EndingWatchRow(TypedDict):
+    """A kept target that ends within a month or has ended, and about which nobody has decided."""
+
+    id: str
+    record: str | None
+    until_ms: int
+    selectors: list[str]  # those that no later target keeps; dots if its record is marked
+
+
 class HitApprovalRow(TypedDict):
     """Targets or questions that wait for a second person at the desk."""
 
@@ -113,6 +122,8 @@ class HitsAnswer(TypedDict, total=False):
     marked_left_out: int  # targets of marked records that were not compared with the words
     misread: list[MisreadRow]
     outdated: list[str]  # the records whose targets do not keep what they name now
+    ending: list[EndingWatchRow]  # those that are for this key to decide
+    first_end_ms: int  # of those, and of all standing targets
 
 
 class HitsRequest(NodeRequest[HitsAnswer]):
@@ -125,5 +136,5 @@ class HitsRequest(NodeRequest[HitsAnswer]):
     words: str | None = None  # only targets with this id, selector or telephone words
     limit: int | None = None
     settle: Truthy = False  # wait longer for the search index
-    review: Truthy = False  # also fill in "misread" and "outdated"
+    review: Truthy = False  # also fill in "misread", "outdated", "ending" and "first_end_ms"
     entries: str | None = None  # answer with the "arrivals" of "all" the key's entries, or of those about its "targets"

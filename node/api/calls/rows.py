@@ -118,6 +118,7 @@ class Validity(TypedDict, total=False):
     """Whether a record is still in force (SPEC.md 11.2). While it simply is, none of these keys is present."""
 
     ended_ms: int  # when it expired
+    lapsed_ms: int  # of an alert: since when searches leave it out, because its review is overdue
     retracted: str | None  # the reason
     followed_by: list[RelatedAlert]  # later alerts that cancel or update it, the decisive one first
     follows: list[RelatedAlert]  # the alerts that it cancels or updates

@@ -58,4 +58,4 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
     op = "review"
     agency: str | None = None  # "*" for all agencies; by default the node's own
     limit: int | None = None  # rows at most; "count" still counts all
-    lapsing: bool = False  # instead, list the alerts in force that searches leave out within a month from now
+    lapsing: bool = False  # instead, list the alerts that only the lack of a review ends, now or within a month

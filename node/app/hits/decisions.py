@@ -1,4 +1,4 @@
-"""Decisions about existing targets: approving those that wait at the desk, and dropping those that are kept.
+"""Decisions about existing targets: approving those that wait at the desk, and dropping or renewing kept ones.
 
 Each takes two calls, so that the person sees what is affected before confirming it.
 """
@@ -11,6 +11,7 @@ from keys.translatable import translatable
 from ledger.hits.forms import forms_of, list_texts
 from ledger.hits.keeping import TargetChanges, count_room, list_standing, withdraw
 from ledger.hits.papers import OwnTarget
+from ledger.hits.renewal import renew
 from node.api.calls.hits import ID_DIGITS_MIN, HitApprovalRow, HitTargetRow
 from node.api.incomplete import Claim
 from node.app.core.interaction import can_ask, confirmed, notify
@@ -19,10 +20,11 @@ from node.app.core.session import Session
 from node.app.hits.keeping import describe_changes
 from node.app.hits.queries import open_targets, read_hits, write_approvals, write_changes_of_targets
 from node.client import Node
-from node.text.formatting import abbreviate_list
+from node.text.formatting import abbreviate_list, when
 from node.text.i18n import _
 from node.text.notices import Notice
-from protocol.hit import Selector
+from protocol.hit import KEEP, Selector
+from protocol.limits import KEPT_MS
 
 
 class KeptTargets(NamedTuple):
@@ -74,14 +76,45 @@ def approve(session: Session, node: Node, groups: Sequence[HitApprovalRow]) -> W
 
 
 def find_kept_targets(session: Session, node: Node, words: Sequence[str]) -> KeptTargets:
-    """Return the targets that match `words` and are still kept."""
+    """Return the targets that match `words` and are still kept, or have ended without anybody's decision."""
     if not words:
         raise UsageError("name the target: give its id, its record's id, or a value such as its plate")
-    text = " ".join(" ".join(words).split())
-    answer = read_hits(session, node, words=text, with_marked=True)
+    return _find_targets(session, node, " ".join(" ".join(words).split()))
+
+
+def find_targets_to_renew(session: Session, node: Node, words: Sequence[str]) -> KeptTargets:
+    """Do as `find_kept_targets` does. Without words, return all targets that end within a month or have ended."""
+    return find_kept_targets(session, node, words) if words else _find_targets(session, node, "")
+
+
+def _find_targets(session: Session, node: Node, text: str) -> KeptTargets:
+    answer = read_hits(session, node, words=text, review=True, with_marked=True)
     node.coverage.claims(Claim.MATCHES)
-    now_ms = answer.get("now_ms", 0)
-    return KeptTargets(text, [row for row in answer.get("rows", ()) if _is_kept(row, now_ms)], now_ms)
+    now_ms, ending_ids = answer.get("now_ms", 0), {row["id"] for row in answer.get("ending", ())}
+    rows = [row for row in answer.get("rows", ()) if row["id"] in ending_ids or (text and _is_kept(row, now_ms))]
+    return KeptTargets(text, rows, now_ms)
+
+
+def renew_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult:
+    """Keep these targets for another term from today, if the person confirms it."""
+    opened = open_targets(session, node)
+    if opened is None:
+        return DECLINED
+    papers, ids = opened.clerk.papers, {bytes.fromhex(row["id"]) for row in kept.rows}
+    undecided = [*opened.records.list_undecided(papers, (one for one in papers.targets.values() if one.id in ids))]
+    if not undecided:
+        return DECLINED.with_notices(Notice(_("no watched target matches these words")))
+    room = count_room(papers, session.officer.name, kept.now_ms)
+    changes = renew(papers, undecided, room, kept.now_ms)
+    if not confirmed(yes=session.yes):
+        return DECLINED.with_notices(Notice(_("nothing was signed")))
+    result = WriteResult(tuple(write_changes_of_targets(session, node, changes)))
+    notices = describe_changes(changes, is_marked=any(row.get("masked") for row in kept.rows))
+    notices.append(Notice(_("Watched until {day}").format(day=when(kept.now_ms + KEPT_MS)[:10])))
+    if sum(len(new.body.selectors) for new in changes.write if new.body.mode == KEEP) > room:
+        text = _("That is more than you may ask in a day. The rest waits for later days, or for your desk.")
+        notices.append(Notice(text, command="hamkor hits --agree"))
+    return result.with_notices(*notices)
 
 
 def drop_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult:
@@ -122,7 +155,8 @@ def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges
         return target.id not in ids or (any(map(is_named, target.body.selectors)) and not is_named(selector))
 
     room = count_room(papers, session.officer.name, kept.now_ms)
-    return withdraw(papers, list_standing(papers, kept.now_ms), is_wanted, room)
+    ended = [one for one in papers.targets.values() if one.id in ids and papers.until_ms(one) <= kept.now_ms]
+    return withdraw(papers, [*ended, *list_standing(papers, kept.now_ms)], is_wanted, room)
 
 
 def _is_kept(row: HitTargetRow, now_ms: int) -> bool:

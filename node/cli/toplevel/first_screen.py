@@ -24,6 +24,7 @@ from node.system.clock import wall_ms
 from node.system.suggested_commands import for_this_node
 from node.text.formatting import when
 from node.text.i18n import _
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.status import StatusAnswer
@@ -41,12 +42,13 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     from node.app.core.kept_entries import send_kept_entries
     from node.app.hits.news import read_hit_news
     from node.app.reading.freshness import check_freshness
-    from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
     from node.app.reading.reader import open_reading
     from node.app.teamwork.decisions import count_reviews_due
+    from node.app.teamwork.endings import list_endings, load_lapsing_alerts
     from node.app.teamwork.inbox import load_inbox
     from node.app.teamwork.news import certificate_notices
     from node.app.teamwork.waiting import ScreenLimits
+    from node.cli.views.endings import ending_lines
     from node.cli.views.gaps import doubt_lines
     from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
     from node.client.delivery import unsent_sentence
@@ -62,7 +64,8 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         status = send(node, StatusRequest())
         inbox = load_inbox(session, node, status, limits=limits)
         hits, review_due = read_hit_news(session, node), count_reviews_due(node, status)
-        notices += [*certificate_notices(session, node), *warn_of_lapsing_alerts(session, node)]
+        notices += certificate_notices(session, node)
+        endings = list_endings(load_lapsing_alerts(session, node), hits.ending)
     lines = _node_lines(session, status, stale_warning, silent_links)
     names = REASONS.keys() - {
         "stale" if not status["running"] else "",
@@ -75,7 +78,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         lines += hanging_lines("", warning, 2, red)
     if hits.rows:
         lines.append(red(with_command_at_edge(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
-    review_lines = [with_command_at_edge(f"{_('to review')}: {review_due}", "hamkor review", 0)] if review_due else []
+    review_lines = ending_lines(endings, review_due, list_limits.FIRST_ENDINGS, "hamkor news")
     lines += first_screen_lines(inbox, min(screen_height(), _LINES_MAX) - len(lines) - len(review_lines))
     lines += review_lines
     free_lines = screen_height() - len(lines) - 2  # news comes before hints; the time zone may be named below

@@ -12,7 +12,7 @@ from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchange
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.feed_cursor import is_same_place
 from node.api.request import Purpose, as_value
-from node.api.row_state import is_in_force
+from node.api.row_state import is_in_force, is_lapsed
 from node.api.table import spec_of
 from node.requests.backend import Backend
 from node.requests.feed.reader import FeedReader
@@ -72,7 +72,7 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
     answer: Wanted = {
         "targets": targets,
         "marked_left_out": sum(not alert["state"] for alert in masked),
-        "closed": sum(map(_has_lapsed, alerts.values())),
+        "closed": sum(map(is_lapsed, alerts.values())),
         "sealed_unread": page.sealed_unread,
         "cursor": cursor,
         "not_heard": node.desk.absent(),
@@ -83,12 +83,6 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
     marked = [alert for alert in alerts.values() if alert["marked"]]
     searched = {"searched": sum(not alert.get("sealed") for alert in marked), "searched_sealed": len(marked)}
     return node.desk.disclose(raw_request, as_value({**answer, **searched}))
-
-
-def _has_lapsed(alert: StateRow) -> bool:
-    """Return whether an alert would be in force, if its review were not overdue."""
-    reviewed: StateRow = {**alert, "cause": ""}
-    return alert["cause"] == "unreviewed" and is_in_force(reviewed)
 
 
 def _purpose_of(request: ChangesRequest | WantedRequest) -> Purpose:

@@ -218,6 +218,8 @@ def history(sources: Sources, request: records.HistoryRequest) -> records.Histor
         answer.update({"id": view["id"], "type": view["type"], "author": view["author"]})
         if "ended_ms" in view:
             answer["ended_ms"] = view["ended_ms"]
+        if "lapsed_ms" in view:
+            answer["lapsed_ms"] = view["lapsed_ms"]
         if "retracted" in view:
             answer["retracted"] = view["retracted"]
         if "followed_by" in view:

@@ -12,6 +12,7 @@ from ledger.hits.forms import list_compared, unique_selectors
 from ledger.hits.keeping import NamedSelectors, TargetChanges, follow_record
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.record_targets import RecordVersion, mark_of_reason, read_history, read_record, reason_for_mark
+from ledger.hits.renewal import list_undecided
 from node.api.calls.records import RecordAnswer
 from node.api.row_state import cause_in
 from node.requests.sealed.index import DecryptedIndex
@@ -66,6 +67,16 @@ class SourceRecords:
                 selector for selector in target.body.selectors if list_compared(selector) is None
             ]
         return self._misread[target.id]
+
+    def list_undecided(
+        self, papers: HitMessages, targets: Iterable[OwnTarget]
+    ) -> Iterator[tuple[OwnTarget, list[Selector]]]:
+        """Yield what `list_undecided` returns, without the selectors that a target's record no longer names."""
+        for target, selectors in list_undecided(papers, targets):
+            record = None if target.body.record is None else self.get(target.body.record)
+            named_forms = {selector.forms[0] for selector in (record.named.selectors if record else selectors)}
+            if wanted := [selector for selector in selectors if not named_forms.isdisjoint(selector.forms)]:
+                yield target, wanted
 
     def plan_changes(
         self, papers: HitMessages, targets: Sequence[OwnTarget], room: int, now_ms: int

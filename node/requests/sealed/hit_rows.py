@@ -15,10 +15,12 @@ from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.standing import TargetStatus, find_time_fault, get_target_status, list_target_statuses
 from ledger.records.view import describe_author
 from ledger.search.query_limits import check_query
+from ledger.search.reviews import MONTH_MS
 from node.api.arguments import Request, ids_in
 from node.api.calls.hits import (
     ID_DIGITS_MIN,
     PROGRESS,
+    EndingWatchRow,
     HitAgencyRow,
     HitApprovalRow,
     HitAskerRow,
@@ -92,6 +94,9 @@ def hits_view(
     }
     if request.get("review"):
         answer["misread"], answer["outdated"] = view.list_misread(), view.list_outdated()
+        answer["ending"] = view.list_ending()
+        if ends_ms := [*(row["until_ms"] for row in answer["ending"]), *map(papers.until_ms, view.standing)]:
+            answer["first_end_ms"] = min(ends_ms)
     return cast("dict[str, Value]", answer)
 
 
@@ -115,7 +120,7 @@ class _TargetView:
     ) -> None:
         self.key, self.records, self.grantees = key, records, set(papers.who.grantees(key))
         self._papers, self._author_of, self._now_ms, self._reveal = papers, author_of, now_ms, reveal
-        self._standing = [target for target in list_standing(papers, now_ms) if self.is_readable(target)]
+        self.standing = [target for target in list_standing(papers, now_ms) if self.is_readable(target)]
 
     def is_readable(self, target: OwnTarget) -> bool:
         return not self.grantees.isdisjoint(target.readers)
@@ -182,13 +187,11 @@ class _TargetView:
     def list_misread(self) -> list[MisreadRow]:
         """Return the standing targets that would miss what their text means, unless it has been kept again."""
         rows: list[MisreadRow] = []
-        for target in self._standing:
+        for target in self.standing:
             misread = [] if target.body.record else self.records.misread(target)  # a record's are replaced
             if not misread:
                 continue
-            neighbours = [
-                other for other in self._standing if other.readers == target.readers and not other.body.record
-            ]
+            neighbours = [other for other in self.standing if other.readers == target.readers and not other.body.record]
             watched_texts = {
                 selector.text
                 for other in neighbours
@@ -205,6 +208,27 @@ class _TargetView:
         plans = self.records.plan_changes(self._papers, targets, OFFICER_QUOTA, self._now_ms)
         return [record.hex() for record, changes in plans if changes.write or changes.drop]
 
+    def list_ending(self) -> list[EndingWatchRow]:
+        """Return the targets that end within a month or have ended, unless somebody has decided about them."""
+        papers = self._papers
+        ending = (target for target in papers.targets.values() if papers.until_ms(target) <= self._now_ms + MONTH_MS)
+        return [
+            {
+                "id": target.id.hex(),
+                "record": None if target.body.record is None else target.body.record.hex(),
+                "until_ms": papers.until_ms(target),
+                "selectors": [MASK if self.records.mark(target) else text for text in list_texts(selectors)],
+            }
+            for target, selectors in self.records.list_undecided(papers, filter(self._answers_for, ending))
+        ]
+
+    def _answers_for(self, target: OwnTarget) -> bool:
+        """Return whether a target is for this key to decide. The desk reads all, but decides only for who has left."""
+        owners = {*target.readers} - {self._papers.desk.circle}
+        author = self._papers.who.authority.of(target.author)
+        has_left = author is None or author.ended is not None
+        return self.is_readable(target) and (has_left or not owners or not self.grantees.isdisjoint(owners))
+
     def _list_keepers(self, target: OwnTarget) -> list[HitKeeperRow]:
         """Return the other targets of the same readers that keep one of this target's selectors.
 
@@ -212,7 +236,7 @@ class _TargetView:
         another desk's "call us", it says whom to call and nothing of the record.
         """
         rows: list[HitKeeperRow] = []
-        for other in self._standing:
+        for other in self.standing:
             if other is target or other.readers != target.readers or other.masks.keys().isdisjoint(target.masks):
                 continue
             if target.author == self.key or not self.records.mark(other):

@@ -65,6 +65,8 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
     ledger, chains = states.ledger, states.chains
     member = chains.outline_of(alert)
     keys: Validity = {}
+    if state.closed_ms is not None and member.relation != "cancels":
+        keys["lapsed_ms"] = state.closed_ms
     if (end := state.end) is not None:
         keys["end"] = {
             "id": end.step.op.hex(),

@@ -1,8 +1,9 @@
 """The cards on the first screen that show new hits. They are the same news as in `hamkor news`."""
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from node.api.calls.hits import HitTargetRow
+from node.api.calls.hits import EndingWatchRow, HitTargetRow
 from node.app.hits.news import HitNews, hash_news, mark_seen, read_hit_news
 from node.app.hits.summaries import AgencyAnswer, TargetText, agency_answers, has_call, target_text
 from node.client import Node
@@ -24,6 +25,7 @@ class HitCards(NamedTuple):
     cards: CutList[HitCard]
     askers: CutList[object]  # of the targets that have a card
     remarks: list[str]  # what else waits for this officer
+    ending: Sequence[EndingWatchRow]
 
 
 def hit_cards(call: PageCall, node: Node, now_ms: int) -> HitCards:
@@ -40,7 +42,9 @@ def hit_cards(call: PageCall, node: Node, now_ms: int) -> HitCards:
     ]
     askers = [asker for row in visible_rows for asker in row["askers"]]
     asker_count = sum(len(row["askers"]) for row in rows[: len(cards)])
-    return HitCards(CutList(cards, len(rows)), CutList(askers, asker_count), [notice.text for notice in news.notices])
+    return HitCards(
+        CutList(cards, len(rows)), CutList(askers, asker_count), [notice.text for notice in news.notices], news.ending
+    )
 
 
 def mark_hits_seen(call: PageCall, node: Node) -> None:

@@ -6,15 +6,18 @@ from typing import Final, NamedTuple
 
 from starlette.responses import Response
 
+from keys.errors import UsageError
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.kept_entries import send_kept_entries
+from node.app.core.results import WriteResult
 from node.app.forms.points import describe_vicinity
-from node.app.reading.lapsing_alerts import warn_of_lapsing_alerts
+from node.app.hits.summaries import target_text
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.app.teamwork.decisions import load_decisions
+from node.app.teamwork.endings import list_endings, load_lapsing_alerts
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
 from node.app.teamwork.signal_cards import reveal_marked
@@ -24,6 +27,7 @@ from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import type_label
+from node.text.notices import Notice
 from node.text.record_state import has_ended, listed_time_ms, sender_name
 from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
@@ -55,7 +59,7 @@ def now(call: PageCall) -> Response:
         cards = load_cards(call, node)
         marked_matches = reveal_marked(session, node, own_unit(session, status), [])
         hits = hit_cards(call, node, inbox.now_ms)
-        list_notices = [*call.shift.lapse_notices, *reader_list_notices(session, node, status, inbox)]
+        list_notices = reader_list_notices(session, node, status, inbox)
         decisions = load_decisions(node, call.shift.owner)
         shown_max = None if call.part("all") else list_limits.PAGE_DECISIONS
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
@@ -76,6 +80,7 @@ def now(call: PageCall) -> Response:
         decisions=decisions,
         unsettled=cut_list(decisions.unsettled, shown_max),
         procedures=cut_list(decisions.procedures, shown_max),
+        endings=cut_list(list_endings(call.shift.lapsing_alerts, hits.ending), shown_max),
         unfinished=_list_unfinished(call),
         describe_vicinity=describe_vicinity,
         seized=seized,
@@ -98,7 +103,7 @@ def _tidy_up(call: PageCall, node: Node, arrived: int) -> None:
     forget_erased_locally(call.session, node)  # it reads all that the key signed last, which may be a whole import
     for notice in send_kept_entries(call.session, node):
         notify(notice)
-    call.shift.lapse_notices = warn_of_lapsing_alerts(call.session, node)
+    call.shift.lapsing_alerts = load_lapsing_alerts(call.session, node)
     call.shift.cleaned_moment = moment
 
 
@@ -110,6 +115,23 @@ def mark_seen(call: PageCall) -> Response:
         mark_hits_seen(call, node)
     mark_read(call.session, status, inbox, up_to=call.number("cursor"))
     return call.go("/")
+
+
+def decide_watch(call: PageCall) -> Response:
+    """Renew or drop the targets of a row of the list of what ends by age."""
+    from node.app.hits import decisions  # imported late: it loads all the code for decryption
+
+    def decide() -> WriteResult:
+        session = call.session
+        with session.node() as node:
+            kept = decisions.find_kept_targets(session, node, [call.part("id")])
+            if not kept.rows:
+                raise UsageError("no watched target matches these words")
+            for row in kept.rows:
+                notify(Notice(target_text(row, kept.now_ms).head))
+            return (decisions.drop_targets if call.is_chosen("drop") else decisions.renew_targets)(session, node, kept)
+
+    return call.run(decide, lambda: "/")
 
 
 def _list_other_news(
@@ -170,4 +192,5 @@ def _list_unfinished(call: PageCall) -> list[tuple[str, TypedForm, str]]:
 ADDRESSES: Final[dict[str, Responder]] = {
     "GET /": now,
     "POST /seen": mark_seen,
+    "POST /watches/{id}": decide_watch,
 }

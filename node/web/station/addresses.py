@@ -16,7 +16,7 @@ ALLOWED: Final = frozenset({
     "GET /board", "GET /custody", "GET /review", "GET /handover", "GET /cases", "GET /network", "POST /network/check",
     "POST /find", "GET /found/{token}", "GET /found/{token}/new/{type}", "POST /found/{token}/ask",
     "POST /found/{token}/case", "POST /found/{token}/export", "POST /found/{token}/selected",
-    "POST /found/{token}/watch",
+    "POST /found/{token}/watch", "POST /watches/{id}",
     "POST /links", "GET /links/{token}", "POST /links/{token}", "POST /links/{token}/case",
     "POST /links/{token}/export",
     "GET /picture", "GET /picture/preview", "GET /picture/report", "POST /picture/export",

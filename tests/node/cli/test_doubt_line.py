@@ -54,7 +54,7 @@ def test_the_first_screen_warns_a_month_before_an_alert_lapses(office: Office, l
     later(55)
     assert "lapse" not in office.ok(0)
     later(65)
-    assert "alerts in force that lapse without a review: 1;" in office.ok(0)
+    assert office.ok(0).count("alert lapses on") == 1
 
 
 def test_only_hidden_records_that_could_be_in_the_answer_are_counted(office: Office, later: Later) -> None:
@@ -74,7 +74,7 @@ def test_the_page_warns_too(office: Office, later: Later, tmp_path: Path) -> Non
         served.window.send(
             "/enter", {"officer": office.cluster.officers[0].public.hex(), ":passphrase": SECRET.decode()}
         )
-        assert "alerts in force that lapse without a review: 1;" in served.window.get("/")
+        assert served.window.get("/").count("alert lapses on") == 1
 
 
 def test_no_overlap_is_not_claimed_while_the_key_is_locked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -2,7 +2,14 @@
 
 from node.api.incomplete import Claim
 from node.app.core.results import WriteResult
-from node.app.hits.decisions import approve, drop_targets, find_approvable, find_kept_targets
+from node.app.hits.decisions import (
+    approve,
+    drop_targets,
+    find_approvable,
+    find_kept_targets,
+    find_targets_to_renew,
+    renew_targets,
+)
 from node.app.hits.keeping import follow_outdated_records
 from node.app.hits.news import mark_seen
 from node.app.hits.queries import read_hits
@@ -31,19 +38,26 @@ def declare(parser: Parser) -> None:
         help=_("at the desk: approve pending requests, either all or those with these ids and agencies"),
     )
     acts.add_argument("--drop", action="store_true", help=_("remove the matching targets from the watch list"))
+    acts.add_argument(
+        "--renew",
+        action="store_true",
+        help=_("watch the matching targets for another 180 days; by default, all that are ending or have ended"),
+    )
     parser.add_argument("--limit", type=int, default=20)
     parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
     add_why(parser)
     add_key(parser)
 
 
-def hits(session: TerminalSession, *, words: list[str], agree: bool, drop: bool, limit: int) -> int:
-    """List, approve or drop targets. Exits with 1 if there is nothing to show, or nothing was signed."""
+def hits(
+    session: TerminalSession, *, words: list[str], agree: bool, drop: bool, limit: int, renew: bool = False
+) -> int:
+    """List, approve, drop or renew targets. Exits with 1 if there is nothing to show, or nothing was signed."""
     with session.node() as node:
         if agree:
             return _approve_waiting(session, node, words)
-        if drop:
-            return _drop_kept(session, node, words)
+        if drop or renew:
+            return _decide_kept(session, node, words, renews=renew)
         text, limit = " ".join(words), max(1, limit)
         answer = read_hits(session, node, words=text, limit=limit, review=True, with_marked=True)
         if followed := follow_outdated_records(session, node, answer):
@@ -86,13 +100,15 @@ def _approve_waiting(session: TerminalSession, node: Node, words: list[str]) -> 
     return _print_decision(session, node, approve(session, node, groups), _("approved"))
 
 
-def _drop_kept(session: TerminalSession, node: Node, words: list[str]) -> int:
-    watched_targets = find_kept_targets(session, node, words)
+def _decide_kept(session: TerminalSession, node: Node, words: list[str], *, renews: bool) -> int:
+    watched_targets = (find_targets_to_renew if renews else find_kept_targets)(session, node, words)
     if not watched_targets.rows:
         note(_("no watched target matches these words"))
         return 1
     if not session.json:
         say_lines(line for row in watched_targets.rows for line in target_lines(row, watched_targets.now_ms))
+    if renews:
+        return _print_decision(session, node, renew_targets(session, node, watched_targets), _("renewed"))
     return _print_decision(
         session, node, drop_targets(session, node, watched_targets), _("removed from the watch list")
     )

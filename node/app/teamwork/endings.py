@@ -1,0 +1,80 @@
+"""Lists what is about to end by age, or has ended so: alerts that lack a review, and watched targets.
+
+Each stays on the list until somebody renews it or ends it on purpose. No marked content is read.
+"""
+
+from collections.abc import Iterable, Iterator
+from typing import Literal, NamedTuple
+
+from ledger.search.reviews import day_of
+from node.api.calls.hits import EndingWatchRow
+from node.api.calls.upkeep import ReviewRequest
+from node.api.request import send
+from node.api.row_state import is_in_force, is_lapsed
+from node.app.core.officer_files import officer_of
+from node.app.core.session import Session
+from node.client import Node
+from node.system.clock import wall_ms
+from node.text.formatting import abbreviate_list
+from node.text.i18n import _
+from node.text.summaries import row_text
+
+
+class Ending(NamedTuple):
+    kind: Literal["alert", "watch"]
+    id: str  # of the alert; of the watched record, or else of the target
+    short: str
+    end_ms: int
+    what: str  # the alert's text, or the watched values
+
+    @property
+    def has_ended(self) -> bool:
+        return self.end_ms <= wall_ms()
+
+    @property
+    def sentence(self) -> str:
+        """When it ends or ended, and what that means."""
+        if self.kind == "watch":
+            text = _("NOT WATCHED since {day}") if self.has_ended else _("watched only until {day}")
+        elif self.has_ended:
+            text = _("alert LAPSED on {day}: searches do not find it")
+        else:
+            text = _("alert lapses on {day} without a review")
+        return text.format(day=day_of(self.end_ms))
+
+    @property
+    def renewing_command(self) -> str:
+        if self.kind == "watch":
+            return f"hamkor hits --renew {self.short}"
+        return f"hamkor review keep {self.short} --reason …"
+
+    @property
+    def ending_command(self) -> str:
+        return f"hamkor hits --drop {self.short}" if self.kind == "watch" else f"hamkor alert cancel {self.short}"
+
+
+def load_lapsing_alerts(session: Session, node: Node) -> list[Ending]:
+    """Return the alerts of the officer's agency that only the lack of a review ends, now or within a month."""
+    officer = officer_of(session)
+    rows = send(node, ReviewRequest(agency=officer[1].agency if officer else None, lapsing=True))["rows"]
+    return [
+        Ending("alert", row["id"], row["short"], row["closes_ms"], row_text(row))
+        for row in rows
+        if "closes_ms" in row and (is_in_force(row) or is_lapsed(row))
+    ]
+
+
+def list_endings(lapsing_alerts: Iterable[Ending], watches: Iterable[EndingWatchRow]) -> list[Ending]:
+    """Return one list of both. What ends or ended nearest to today is first, so that no old pile hides it."""
+    now_ms = wall_ms()
+    return sorted([*lapsing_alerts, *_describe_watches(watches)], key=lambda one: (abs(one.end_ms - now_ms), one.id))
+
+
+def _describe_watches(watches: Iterable[EndingWatchRow]) -> Iterator[Ending]:
+    """Yield one row for the targets of each record, and one for each target that has no record."""
+    by_id: dict[str, list[EndingWatchRow]] = {}
+    for watch in watches:
+        by_id.setdefault(watch["record"] or watch["id"], []).append(watch)
+    for id_, rows in by_id.items():
+        what = abbreviate_list([text for row in rows for text in row["selectors"]])
+        yield Ending("watch", id_, id_[:7], min(row["until_ms"] for row in rows), what)

@@ -1,0 +1,123 @@
+"""Nothing ends by age in silence: it is listed before and after, until somebody decides."""
+
+import re
+import time
+from pathlib import Path
+
+import pytest
+
+from keys.keyfile import read_owner
+from ledger.search.reviews import DAY_MS
+from node.home import open_home
+from tests.support.page_world import serving_home
+from tests.support.sealed_town import PASSPHRASE, town
+
+__all__ = ["town"]
+
+PLATE = "75A128BB"
+
+
+@pytest.fixture
+def later(monkeypatch):
+    """A function that puts the clock so many days ahead of the real one."""
+    real_ns = time.time_ns
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+    return lambda days: monkeypatch.setattr(time, "time_ns", lambda: real_ns() + days * DAY_MS * 10**6)
+
+
+def send_alert(town):
+    return town.json(f"alert send --to scc-hq --target {PLATE} --yes Stop", "Karimov")["ids"][0]
+
+
+def watch_record(town, fields="", readers="mia-hq"):
+    if "mia-hq" not in town.run("desk")[1]:
+        town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
+    return town.json(f"add vehicle plate={PLATE} {fields} --to {readers} --yes --hit", "Karimov")["ids"][0]
+
+
+def list_ending(town, by="Karimov"):
+    """Return the ids in the list, which the first screen and the news must agree on."""
+    ids = [ending["id"] for ending in town.json("news", by).get("endings", ())]
+    for screen in (town.run("")[1], town.run("news", by)[1]):
+        assert [id_ for id_ in ids if re.search(f"(renew|keep) {id_[:7]}", screen)] == ids
+    return ids
+
+
+@pytest.mark.parametrize("decision", ["review keep {} --reason wanted", "alert cancel {} found --yes"])
+def test_alert_is_listed_before_and_after_it_lapses_until_somebody_decides(town, later, decision):
+    alert = town.json(f"alert send --update {send_alert(town)} Armed --yes", "Karimov")["ids"][0]
+    for days, expected in ((400, []), (440, [alert]), (460, [alert]), (900, [alert])):
+        later(days)
+        assert list_ending(town) == expected
+    town.ok(decision.format(alert) + " --clock-is-right", "Karimov")
+    assert list_ending(town) == []
+
+
+def test_lapsed_alert_is_labelled_and_waits_for_nobody(town, later, monkeypatch):
+    alert = send_alert(town)
+    town.carry("mia-hq", "scc-hq")
+    later(460)
+    monkeypatch.setenv("HAMKOR_KEY", "Tosheva.key")
+    for line in ("alert list", f"show {alert}", f"history {alert}", "log", "news --since 2020-01", "review --all"):
+        assert "LAPSED" in town.ok(line, at="scc-hq"), line
+    assert "alert ack" not in town.ok("", at="scc-hq")
+
+
+@pytest.mark.parametrize("days", [170, 200])
+def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town, later, days):
+    record = watch_record(town)
+    later(140)
+    assert list_ending(town) == []
+    later(days)
+    assert list_ending(town) == [record]
+    town.ok("hits --renew --yes --clock-is-right", "Karimov")
+    assert list_ending(town) == []
+    standing = [row for row in town.json("hits", "Karimov")["rows"] if row["until_ms"] > time.time_ns() // 10**6]
+    assert [(row["selectors"], row["record"]) for row in standing] == [([PLATE], record)]
+    later(days + 190)
+    assert list_ending(town) == [record]
+
+
+@pytest.mark.parametrize(
+    "decision", ["hits --drop {} --yes", "retract {} mistake", f"hit {PLATE} --keep --why 'case 7' --wait 0"]
+)
+def test_other_decisions_take_an_ended_watch_off_the_list(town, later, decision):
+    record = watch_record(town)
+    later(200)
+    town.run(decision.format(record) + " --clock-is-right", "Karimov")
+    assert list_ending(town) == []
+
+
+def test_list_does_not_show_the_words_of_a_marked_record(town, later):
+    record = watch_record(town, "handling.tlp=AMBER")
+    later(200)
+    assert list_ending(town) == [record]
+    assert PLATE not in town.ok("") + town.run("news --json")[1]
+
+
+def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town, later, monkeypatch):
+    town.ok("desk --unit scc-hq --phone '+998 71 120 76 00' --yes", "scc")
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"add vehicle plate={PLATE} --to Aliyev --yes --hit", "Aliyev", "imt-4")
+    town.run("news", "Aliyev", "imt-4")
+    monkeypatch.setenv("HAMKOR_KEY", "Aliyev.key")
+    assert "a watch of yours" not in town.ok("", at="imt-4")
+    later(170)
+    assert "a watch of yours ends soon" in town.ok("", at="imt-4")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.live
+def test_page_renews_a_watch_and_an_alert(town, later):
+    record, alert, key = watch_record(town), send_alert(town), Path("Karimov.key").resolve()
+    later(460)
+    town.ok(f"comment {alert} today --clock-is-right", "Karimov")
+    with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
+        window = served.window
+        window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
+        assert sorted(re.findall(r'id="ending-(\w+)', window.get("/"))) == sorted([record[:7], alert[:7]])
+        assert PLATE in window.post(f"/watches/{record}", {"drop": "0"}).json["dialog"]
+        window.send(f"/watches/{record}", {"drop": "0", ":passphrase": PASSPHRASE}, press=["Yes"])
+        window.send(f"/r/{alert}/step/review", {"reason": "wanted", "erase": "0", ":passphrase": PASSPHRASE})
+        assert 'id="endings"' not in window.get("/")
