@@ -15,6 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests.bench import peers
+from tests.bench.aged import aged, updates
 from tests.bench.alerts import alerts
 from tests.bench.changes import changes
 from tests.bench.daily import daily
@@ -39,7 +40,8 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
-    "daily": daily, "lived": lived, "slow-link": slow_link, "library": library,
+    "daily": daily, "lived": lived, "slow-link": slow_link, "library": library, "aged": aged,
+    "updates": updates,
 }  # fmt: skip
 
 

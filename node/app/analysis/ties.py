@@ -245,9 +245,10 @@ def _find_matches(node: Node, request: FindRequest) -> tuple[list[SearchMatch], 
 
     If they are many, the alerts come first, so that they still fit on the chart.
     """
-    answer = send(node, request)
+    answer = send(node, FindRequest.parse({**request.fields(), "updates_max": list_limits.LATER_UPDATES}))
     matches = candidates = answer["hits"]
-    if (total := answer.get("total", len(matches))) > len(matches):
+    replaced_count = sum(len(match.get("replaced_updates", ())) for match in matches)  # they add no point and no tie
+    if (total := answer.get("total", len(matches)) - replaced_count) > len(matches):
         candidates = find_all(node, FindRequest.parse({**request.fields(), "unexpired_alerts": True}))["hits"]
     alerts = filter(is_alert_in_force, candidates) if total > list_limits.CHART_FIRST_MATCHES else ()
     return [*{match["id"]: match for match in (*alerts, *matches)}.values()], total

@@ -171,6 +171,7 @@ def _ended_error(alert: Target, cause: str) -> UsageError:
         "cancelled": f"hamkor alert cancel {alert.short} --undo",
         "retracted": f"hamkor retract {alert.short} --undo",
         "expired": f"hamkor fix {alert.short} valid_until=+1d",
+        "unreviewed": f"hamkor review keep {alert.short} --reason …",
     }
     hint = translatable("see: hamkor {command} --help", command="alert send")
     if cause in commands:
