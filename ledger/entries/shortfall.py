@@ -44,7 +44,9 @@ def measure_shortfall(ledger: Ledger, holdings: Sequence[PeerHolding]) -> Shortf
 
 
 def count_missing(ledger: Ledger, holding: PeerHolding) -> int:
-    """Return how many entries of a holding are not here, but would be taken."""
+    """Return how many entries of a holding are not here, but would be taken. A revoked node is not believed."""
+    if (source := ledger.authority.of(holding.source)) is not None and source.ended is not None:
+        return 0
     if holding.log is not None:
         return count_lacking(ledger, holding.log, holding.size)
     is_holding_back = ledger.room is not None and ledger.room.held

@@ -23,7 +23,7 @@ from protocol.codec import Value
 
 _NEEDING: Final = "needing"
 _ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "public_why", "follow", "user", "unread_for", "elsewhere"})
-_HINTS: Final = frozenset({"updates_max", "groups_exports"})  # a node that ignores one only gives a longer answer
+_HINTS: Final = frozenset({"updates_max", "groups_exports", "whole"})  # no answer becomes wrong without these
 
 
 class UnknownArgumentWarning(UserWarning):

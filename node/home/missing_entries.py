@@ -9,13 +9,13 @@ from keys.signing import PublicKey
 from ledger.entries.shortfall import PeerHolding
 from node.home.layout import Home
 
-_FILE_NAME: Final = "missing.json"
+HOLDINGS_FILE: Final = "missing.json"
 
 
 def load_holdings(home: Home) -> list[PeerHolding]:
     """Return what was saved. A missing or unreadable file gives an empty list; the next link tells it again."""
     try:
-        rows = json.loads((home.path / _FILE_NAME).read_text(encoding="utf-8"))
+        rows = json.loads((home.path / HOLDINGS_FILE).read_text(encoding="utf-8"))
         return [PeerHolding(_key(source), None if log is None else _key(log), int(size)) for source, log, size in rows]
     except (OSError, ValueError, TypeError, OverflowError, RecursionError):
         return []
@@ -24,10 +24,10 @@ def load_holdings(home: Home) -> list[PeerHolding]:
 def save_holdings(home: Home, holdings: Sequence[PeerHolding]) -> None:
     """Save the holdings, or remove the file if there are none. Raises OSError."""
     if not holdings:
-        delete_durably(home.path / _FILE_NAME)
+        delete_durably(home.path / HOLDINGS_FILE)
         return
     rows = [[source.hex(), None if log is None else log.hex(), size] for source, log, size in holdings]
-    replace_file(home.path / _FILE_NAME, (json.dumps(rows) + "\n").encode())
+    replace_file(home.path / HOLDINGS_FILE, (json.dumps(rows) + "\n").encode())
 
 
 def _key(text: str) -> PublicKey:

@@ -337,7 +337,9 @@ CASES = {
     "masked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
     "marked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
     "unlogged": Case("marked", leave_no_room_to_log, "no room to log|no_room_to_log|unlogged", exempt=READINGS),
-    "unreviewed": Case("plain", close_overdue, "until they are reviewed|overdue|closed|unreviewed", days_later=100),
+    "unreviewed": Case(
+        "plain", close_overdue, "until they are reviewed|overdue|closed|unreviewed|LAPSED", days_later=100
+    ),
     "sealed": Case(
         "for the officer",
         lambda world, patch: read_with_new_key(world, patch, "outsider"),

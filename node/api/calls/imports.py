@@ -139,6 +139,7 @@ class StickRequest(NodeRequest[None]):
     op = "stick"
     heard: bytes | None  # when each node was last heard, in ms
     held: bytes | None  # how many entries of each log another node holds
+    whole: Sequence[bytes] = ()  # the nodes of whose report this one now holds all that it would take
     met: bool = False  # the node has caught up and may sign; it answers once its receipts are written
 
 

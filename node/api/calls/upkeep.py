@@ -32,6 +32,7 @@ class ReviewRow(SummaryRow):
     kind: str
     due_ms: int
     closed: bool  # the review is so long overdue that searches leave the record out
+    message: NotRequired[str]  # of an alert
     closes_ms: NotRequired[int]  # when they begin to; only in the answer to a request with `lapsing`
 
 
@@ -50,6 +51,7 @@ class ReviewAnswer(SealedCoverage):
     now_ms: int
     months: dict[str, int]  # the default term of each type
     said: list[ReviewTermRow]
+    lists_lapsed: NotRequired[bool]  # with `lapsing`; an older node leaves out the alerts that have lapsed already
 
 
 class ReviewRequest(NodeRequest[ReviewAnswer]):

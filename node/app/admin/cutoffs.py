@@ -28,6 +28,7 @@ from node.client.holdings import fetch_holdings
 from node.home import Home
 from node.home.command_lines import command_for
 from node.home.lost_store import is_awaited
+from node.requests.handlers.outbox import UnsentEntries
 from node.system.clock import mono_ns
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
@@ -144,7 +145,8 @@ def _has_only_its_invitation(ledger: Ledger, home: Home, keys: Collection[Public
     if not home.key_path.exists() or any(home.path.glob("node.key.????????????")):  # `rekey` has kept an earlier key
         return False
     authority, me = ledger.authority, own_key(home)
-    if any(head.key != me and not authority.certifies(head.key) for head in ledger.heads):
+    written_here = {me, *(key for key, seqs in UnsentEntries(home, ledger).unconfirmed().items() if seqs.start == 0)}
+    if any(head.key not in written_here and not authority.certifies(head.key) for head in ledger.heads):
         return False
     own_certificate = authority.of(me)
     certificates = [authority.standings[key] for key in keys if key != me and authority.standings[key].act]

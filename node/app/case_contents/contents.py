@@ -62,7 +62,7 @@ class CaseContents:
 def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:
     """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
     members = load_members(session, node, case)
-    records = load_linked(session, node, members.ids)
+    records = load_linked(session, node, members.ids, with_lapsed=True)
     missing_count = len(members.ids) - node.coverage.unreviewed - len(records)
     node.coverage.claims(Claim.MATCHES)
     # The link from a marked member is hidden too, so have a search count the marked records.

@@ -110,7 +110,8 @@ def renew_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResul
         return DECLINED.with_notices(Notice(_("nothing was signed")))
     result = WriteResult(tuple(write_changes_of_targets(session, node, changes)))
     notices = describe_changes(changes, is_marked=any(row.get("masked") for row in kept.rows))
-    notices.append(Notice(_("Watched until {day}").format(day=when(kept.now_ms + KEPT_MS)[:10])))
+    if any(new.body.mode == KEEP for new in changes.write):  # a silent one waits for a second person
+        notices.append(Notice(_("Watched until {day}").format(day=when(kept.now_ms + KEPT_MS)[:10])))
     if sum(len(new.body.selectors) for new in changes.write if new.body.mode == KEEP) > room:
         text = _("That is more than you may ask in a day. The rest waits for later days, or for your desk.")
         notices.append(Notice(text, command="hamkor hits --agree"))

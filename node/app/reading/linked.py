@@ -8,6 +8,7 @@ from node.api.arguments import LIMIT_MAX
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.incomplete import Coverage
 from node.api.request import Purpose, RequestTarget, send
+from node.api.row_state import is_lapsed
 from node.app.core.session import Session
 
 
@@ -17,12 +18,16 @@ class RecordLookup(RequestTarget, Protocol):
     coverage: Coverage
 
 
-def load_linked(session: Session, node: RecordLookup, ids: Iterable[str]) -> list[StateRow]:
-    """Return the readable records with these ids. An id that is malformed is skipped."""
+def load_linked(
+    session: Session, node: RecordLookup, ids: Iterable[str], *, with_lapsed: bool = False
+) -> list[StateRow]:
+    """Return the readable records with these ids, and `with_lapsed` the lapsed alerts. A malformed id is skipped."""
     well_formed_ids = [id_ for id_ in ids if re.fullmatch("[0-9a-f]{64}", id_)]
     rows = [*load_states_by_id(node, well_formed_ids, session.purpose()).values()]
-    node.coverage.unreviewed = max(node.coverage.unreviewed, sum(row["cause"] == "unreviewed" for row in rows))
-    return [row for row in rows if row["state"] != "gone"]
+    hidden_ids = {row["id"] for row in rows if row["state"] == "gone" and not (with_lapsed and is_lapsed(row))}
+    unreviewed_count = sum(row["cause"] == "unreviewed" and row["id"] in hidden_ids for row in rows)
+    node.coverage.unreviewed = max(node.coverage.unreviewed, unreviewed_count)
+    return [row for row in rows if row["id"] not in hidden_ids]
 
 
 def load_states_by_id(

@@ -11,6 +11,7 @@ from keys.signing import PublicKey, SigningKey
 from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
+from ledger.entries.shortfall import count_lacking
 from node.api.calls.imports import StickRequest
 from node.api.calls.status import StatusRequest
 from node.api.submit import BATCH_MAX, naming, pending_runs, sign_batch, submit_answer
@@ -50,7 +51,12 @@ def words_request(ledger: Ledger, words: Mapping[PublicKey, Word], *, met: bool)
         for key, (size, _) in word.holding().items():
             held_sizes[key] = max(held_sizes.get(key, 0), min(size, ledger.heads.get(key).size))
     heard_ms = {node: word.time_ms for node, word in words.items()}
-    return StickRequest(met=met, heard=_pack_by_key(heard_ms), held=_pack_by_key(held_sizes))
+    whole = [
+        node
+        for node, word in words.items()
+        if not any(count_lacking(ledger, key, size) for key, (size, _) in word.holding().items())
+    ]
+    return StickRequest(met=met, whole=[*whole], heard=_pack_by_key(heard_ms), held=_pack_by_key(held_sizes))
 
 
 def _pack_by_key(numbers: Mapping[PublicKey, int]) -> bytes:

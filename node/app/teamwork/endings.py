@@ -1,6 +1,6 @@
 """Lists what is about to end by age, or has ended so: alerts that lack a review, and watched targets.
 
-Each stays on the list until somebody renews it or ends it on purpose. No marked content is read.
+Each stays on the list until somebody renews it or ends it on purpose.
 """
 
 from collections.abc import Iterable, Iterator
@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 from ledger.search.reviews import day_of
 from node.api.calls.hits import EndingWatchRow
 from node.api.calls.upkeep import ReviewRequest
-from node.api.request import send
+from node.api.request import Purpose, send
 from node.api.row_state import is_in_force, is_lapsed
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
@@ -26,6 +26,7 @@ class Ending(NamedTuple):
     short: str
     end_ms: int
     what: str  # the alert's text, or the watched values
+    is_masked: bool = False  # a marked alert was not read, so it may have expired long ago
 
     @property
     def has_ended(self) -> bool:
@@ -36,6 +37,10 @@ class Ending(NamedTuple):
         """When it ends or ended, and what that means."""
         if self.kind == "watch":
             text = _("NOT WATCHED since {day}") if self.has_ended else _("watched only until {day}")
+        elif self.is_masked and self.has_ended:
+            text = _("alert LAPSED on {day}, unless it had expired")
+        elif self.is_masked:
+            text = _("alert lapses on {day}, unless it has expired")
         elif self.has_ended:
             text = _("alert LAPSED on {day}: searches do not find it")
         else:
@@ -53,13 +58,16 @@ class Ending(NamedTuple):
         return f"hamkor hits --drop {self.short}" if self.kind == "watch" else f"hamkor alert cancel {self.short}"
 
 
-def load_lapsing_alerts(session: Session, node: Node) -> list[Ending]:
+def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[Ending]:
     """Return the alerts of the officer's agency that only the lack of a review ends, now or within a month."""
     officer = officer_of(session)
-    rows = send(node, ReviewRequest(agency=officer[1].agency if officer else None, lapsing=True))["rows"]
+    request = ReviewRequest(agency=officer[1].agency if officer else None, lapsing=True, **purpose)
+    answer = send(node, request)
+    if "lists_lapsed" not in answer:
+        node.coverage.add_older_answer(request.op)
     return [
-        Ending("alert", row["id"], row["short"], row["closes_ms"], row_text(row))
-        for row in rows
+        Ending("alert", row["id"], row["short"], row["closes_ms"], row_text(row), bool(row.get("masked")))
+        for row in answer["rows"]
         if "closes_ms" in row and (is_in_force(row) or is_lapsed(row))
     ]
 

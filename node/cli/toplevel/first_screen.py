@@ -65,7 +65,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         inbox = load_inbox(session, node, status, limits=limits)
         hits, review_due = read_hit_news(session, node), count_reviews_due(node, status)
         notices += certificate_notices(session, node)
-        endings = list_endings(load_lapsing_alerts(session, node), hits.ending)
+        endings = list_endings(load_lapsing_alerts(session, node, session.purpose()), hits.ending)
     lines = _node_lines(session, status, stale_warning, silent_links)
     names = REASONS.keys() - {
         "stale" if not status["running"] else "",

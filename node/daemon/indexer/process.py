@@ -134,7 +134,7 @@ class Indexing:
             try:
                 lifeline.tie(process.pid)
                 if self._key is not None:
-                    self._channel = IndexerChannel(daemon_end, self._key)
+                    self._channel, self._unanswered_at = IndexerChannel(daemon_end, self._key), None
                     with suppress(trio.BrokenResourceError):  # it has exited; the reason is reported below
                         await self._channel.start()
                 last_line = await self._read_progress(process)
@@ -262,13 +262,14 @@ class Indexing:
                 await self.indexed.next.wait()
         if self._channel is None:
             raise BusyError(self.failure or SILENT)
+        if question.get("op") != "read":  # only these put sealed records into answers
+            return await self._channel.ask(question)
         try:
             answer = await self._channel.ask(question)
         except BusyError:
             self._unanswered_at = trio.current_time()
             raise
-        if question.get("op") == "read":  # a question about its status is too easy to prove anything
-            self._unanswered_at = None
+        self._unanswered_at = None
         return answer
 
     def describe_silence(self) -> str:

@@ -1,5 +1,6 @@
 """The node's side of `hamkor stick` (`node/app/stick`): it stores other nodes' reports, and signs and decrypts."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from struct import Struct
@@ -31,6 +32,15 @@ def store_stick_reports(
     for key, size in _unpack_pairs(request.held, "held"):
         outbox.confirm(key, size)
     outbox.save()
+
+
+def list_settled_nodes(request: StickRequest, last_heard: Mapping[PublicKey, int]) -> list[PublicKey]:
+    """Return the nodes from which nothing is missing any more, whatever they have said on a link before.
+
+    Call it before `store_stick_reports`, since a report that is older than the last link settles nothing.
+    """
+    reports = _unpack_pairs(request.heard, "heard")
+    return [node for node, time_ms in reports if node in request.whole and time_ms >= last_heard.get(node, 0)]
 
 
 def _unpack_pairs(packed: bytes | None, name: str) -> list[tuple[PublicKey, int]]:

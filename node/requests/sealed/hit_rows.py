@@ -224,10 +224,11 @@ class _TargetView:
 
     def _answers_for(self, target: OwnTarget) -> bool:
         """Return whether a target is for this key to decide. The desk reads all, but decides only for who has left."""
-        owners = {*target.readers} - {self._papers.desk.circle}
-        author = self._papers.who.authority.of(target.author)
-        has_left = author is None or author.ended is not None
-        return self.is_readable(target) and (has_left or not owners or not self.grantees.isdisjoint(owners))
+        people, owners = self._papers.who, {*target.readers} - {self._papers.desk.circle}
+        author = people.authority.of(target.author)
+        has_officer = any(people.is_officer(key) for owner in owners for key in people.of(owner))
+        is_abandoned = not has_officer or author is None or author.ended is not None
+        return self.is_readable(target) and (is_abandoned or not self.grantees.isdisjoint(owners))
 
     def _list_keepers(self, target: OwnTarget) -> list[HitKeeperRow]:
         """Return the other targets of the same readers that keep one of this target's selectors.

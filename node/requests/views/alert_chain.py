@@ -121,7 +121,7 @@ def chain_members(chains: AlertChains, alert: Document) -> list[ChainMember]:
         {
             "id": member.record.hex(),
             "relation": member.relation,
-            "is_retracted": member.is_retracted,
+            "is_retracted": bool(member.is_retracted),
             "cause": "replaced" if member.record in replaced_ids else chains.cause_of_end(member),
             "follows": [earlier.hex() for earlier in predecessors[member.record]],
             "is_final": member.record in final_ids,

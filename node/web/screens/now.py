@@ -103,7 +103,7 @@ def _tidy_up(call: PageCall, node: Node, arrived: int) -> None:
     forget_erased_locally(call.session, node)  # it reads all that the key signed last, which may be a whole import
     for notice in send_kept_entries(call.session, node):
         notify(notice)
-    call.shift.lapsing_alerts = load_lapsing_alerts(call.session, node)
+    call.shift.lapsing_alerts = load_lapsing_alerts(call.session, node, {})  # it is kept, so nothing marked is read
     call.shift.cleaned_moment = moment
 
 

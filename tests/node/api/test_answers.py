@@ -39,6 +39,7 @@ from node.api.calls import (
     upkeep,
     writing,
 )
+from node.api.calls.program import ProgramRequest
 from node.api.request import follow, send
 from node.api.signed_reading import sign_reading
 from node.client.connection import open_node
@@ -263,6 +264,8 @@ class BusyLedger:
             imports.ImportRequest(path=str(self.network.folder / "acts.bundle")),
             imports.StickRequest(heard=b"", held=b""),
             heard.HeardRequest(),
+            heard.HoldingsRequest(),
+            ProgramRequest(),
             operating.UnlinkRequest(agency="ncdc", undo=True),
             status.StatusRequest(settle=True, with_sent=True),
         ]

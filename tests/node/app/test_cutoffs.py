@@ -127,6 +127,8 @@ def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_repl
     town.ok("invite -o new.inv")
     town.ok(f"setup new.inv --name mia-2 --agency mia --unit mia-hq {NODE}", "mia", "new")
     assert "never synced" in town.refused("revoke mia-hq --reason dead --yes", "mia", "new")
+    town.ok("add case title=Offline", "Yusupov", "new")
+    assert "never synced" in town.refused("revoke mia-hq --reason dead --yes", "mia", "new")
     town.carry("mia-hq", "new")
     assert town.json("revoke mia-hq --reason dead --yes", "mia", "new")["last"] is not None
 
@@ -163,3 +165,31 @@ def test_a_stopped_node_says_what_it_lacks_until_a_bundle_brings_it(town, record
     town.carry("scc-hq", "mia-hq")
     assert town.run("find Lochin")[0] == 0
     assert "INCOMPLETE" not in town.ok("backup copies")
+
+
+def test_a_stick_settles_a_total_that_a_revocation_has_made_unreachable(town):
+    town.carry("mia-hq", "scc-hq")
+    expect(None, 500)
+    Path("usb").mkdir()
+    assert town.run("find Denov")[0] == 9
+    for home in ("mia-hq", "scc-hq", "mia-hq"):
+        town.ok("stick usb", at=home)
+    assert town.run("find Denov")[0] == 1
+
+
+def test_a_revoked_node_is_no_longer_believed(town):
+    expect(None, 500)
+    town.ok("revoke scc-hq --all --reason stolen --yes", "scc")
+    assert town.run("find Denov")[0] == 1
+
+
+def test_a_node_that_is_restored_from_an_incomplete_copy_knows_what_it_lacks(town, records):
+    town.run("copy copied")
+    town.ok(f"restore copied --name mia-2 --agency mia --unit mia-hq {NODE} --yes", at="new")
+    assert town.run("find Denov", at="new")[0] == 9
+
+
+def test_an_officer_who_was_made_an_admin_revokes_with_the_same_key_file(town):
+    town.ok("certify Karimov --rank admin --yes", "mia")
+    town.ok(f"certify {town.card('Nazarov', 'mia', 'mia-hq')}", "Karimov")
+    assert "Nazarov" in town.ok("revoke Nazarov --reason left --yes", "Karimov")

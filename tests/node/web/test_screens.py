@@ -79,7 +79,8 @@ def test_screens_keep_to_their_requests_and_bytes(
         asked.clear()
         html = window.get(address)
         assert asked[0] == "who", "every screen begins with the officer's present certificate"
-        assert 0 < len(asked[1:]) <= most, (address, asked)
+        assert asked.count("program") <= 1, "whether the node was restarted is asked once"
+        assert 0 < len([op for op in asked[1:] if op != "program"]) <= most, (address, asked)
         assert len(html.encode()) <= (48 if address == "/picture" else 28) * 1024, address
         assert sum(len(static_files()[file][0]) for file in set(re.findall('/static/[^"]*', html))) <= 56 * 1024
 

@@ -53,7 +53,7 @@ class Worker:
         photo, parts["upload"] = (device.upload(f"{secret}.png", secret.encode()).json["token"] for _ in range(2))
         sealed = {"narrative": secret, ":readers": OFFICERS[self.short].name, ":file": photo}
         parts["r"] = self.go("/new/seizure", SEIZURE | sealed)
-        parts["sighting"] = parts["r"]
+        parts["sighting"] = parts["watches"] = parts["r"]
         parts["found"] = self.go("/find", {"words": secret})
         self.go(f"/found/{parts['found']}/watch", {"name": f"{secret}s"})
         parts["links"] = self.go("/links", {"entity": f"Vehicle:{PLATE}"})

@@ -13,6 +13,7 @@ RULES: Final = {  # each is loaded when it is needed, since a command writes one
     "evidence": (".evidence", "ExhibitRules"),
     "operation": (".operation", "OperationRules"),
     "person": (".person", "PersonRules"),
+    "retention": (".retention", "RetentionRules"),
     "rfi": (".request", "RequestRules"),
     "seizure": (".seizure", "SeizureRules"),
     "sop": (".addressed", "AddressedRules"),

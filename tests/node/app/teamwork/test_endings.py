@@ -106,6 +106,39 @@ def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town,
     assert "a watch of yours ends soon" in town.ok("", at="imt-4")
 
 
+def test_desk_is_told_of_a_watch_whose_unit_has_no_officer_left(town, later):
+    town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
+    town.run(f"hit {PLATE} --keep --why 'case 7' --wait 0", "Yusupov")
+    later(170)
+    assert list_ending(town) == []
+    town.ok("certify Yusupov --unit imt-8 --yes --clock-is-right", "mia")
+    assert len(list_ending(town)) == 1
+
+
+def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(town, later):
+    marked = f"add alert kind=alert status=actual to=scc-hq targets={PLATE} instruction=Stop handling.tlp=AMBER --yes"
+    expired, cancelled = (town.json(f"{marked} {more}", "Karimov")["ids"][0] for more in ("valid_until=+2d", ""))
+    town.ok(f"alert cancel {cancelled} found --yes", "Karimov")
+    later(440)
+    assert list_ending(town) == [expired]
+    assert "unless it has expired" in town.ok("")
+    assert "endings" not in town.json("news --why 'case 7'", "Karimov")
+
+
+def test_case_shows_its_lapsed_alert(town, later):
+    case = town.json("add case title=Burgut", "Karimov")["ids"][0]
+    town.ok(f"link {send_alert(town)} {case} --relation part_of", "Karimov")
+    later(460)
+    assert "LAPSED alert" in town.ok(f"show {case}")
+
+
+def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
+    send_alert(town)
+    later(280)
+    assert "lapse at once" not in town.ok("review terms alert --months 7 --clock-is-right", "Karimov")
+    assert "unless they were reviewed: 1" in town.ok("review terms alert --months 6 --clock-is-right", "Karimov")
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.live

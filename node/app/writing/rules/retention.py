@@ -1,0 +1,31 @@
+"""The rule for setting a review term: a shorter one takes old records out of searches at once."""
+
+from collections.abc import Iterator
+
+from ledger.search.reviews import DAY_MS, MONTH_MS, day_of, terms_of
+from node.api.calls.search import FindRequest
+from node.api.request import send
+from node.app.writing.change import RecordChange
+from node.app.writing.rules.common import RuleFinding, Rules
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.schema import type_names
+
+
+class RetentionRules(Rules):
+    def check(self, change: RecordChange) -> Iterator[RuleFinding]:
+        yield from super().check(change)
+        term = terms_of(change.type, change.after)
+        if term is None or term == terms_of(change.type, change.before) or term[0] not in type_names():
+            return
+        type_name, months, closed_days = term
+        day = day_of(max(0, self.now_ms - months * MONTH_MS - closed_days * DAY_MS))
+        words = f"type:{type_name} agency:{self.agency} until:{day}"
+        request = FindRequest(words=words, limit=1, total=True, unexpired_alerts=type_name == "alert")
+        if count := send(self.session, request).get("total", 0):
+            if type_name == "alert":
+                text = _("Alerts from {day} or earlier lapse at once on every node, unless they were reviewed: {count}")
+            else:
+                text = _("Records from {day} or earlier leave all searches at once, unless they were reviewed: {count}")
+            notice = Notice(text.format(day=day, count=count), command=f"hamkor find {words}", is_alarm=True)
+            yield RuleFinding(notice, question=_("Is that what you mean?"))
