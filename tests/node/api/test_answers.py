@@ -264,8 +264,6 @@ class BusyLedger:
             imports.ImportRequest(path=str(self.network.folder / "acts.bundle")),
             imports.StickRequest(heard=b"", held=b""),
             heard.HeardRequest(),
-            heard.HoldingsRequest(),
-            ProgramRequest(),
             operating.UnlinkRequest(agency="ncdc", undo=True),
             status.StatusRequest(settle=True, with_sent=True),
         ]
@@ -330,6 +328,8 @@ def test_every_answer_is_of_its_declared_type(ledger: BusyLedger) -> None:
             imports.StickKeyRequest(digest=bytes(32)),
             members.VisitRequest(),
             operating.PeersRequest(),
+            heard.HoldingsRequest(),
+            ProgramRequest(),
             operating.LinksRequest(up=True),
         ):
             checker.send(node, request)
