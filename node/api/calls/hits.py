@@ -74,6 +74,7 @@ class HitTargetRow(Maskable):
     readers: list[list[bytes | str]]  # [the agency's root key, unit, name]
     answers: list[HitAgencyRow]
     askers: list[HitAskerRow]
+    renewed: NotRequired[bool]  # it has ended, and other targets keep all its selectors
     kept_here: NotRequired[list[HitKeeperRow]]  # older nodes leave out this and "marked"
 
 

@@ -124,7 +124,7 @@ class Validity(TypedDict, total=False):
     follows: list[RelatedAlert]  # the alerts that it cancels or updates
     end: AlertEndRow
     rivals: list[str]  # other updates of the same alert, which are in force too
-    unattended: bool  # an alert is in force, and its agency was removed or can no longer read it
+    unattended: bool  # an alert is in force or has lapsed, and its agency was removed or can no longer read it
     handover: HandoverRow  # of a case that was ever transferred, or that continues another
 
 

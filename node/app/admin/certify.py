@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
 from pathlib import Path
+from typing import Final
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -25,6 +26,7 @@ from node.app.core.files import read_card, read_cards
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.enrolment.new_key import roles_of
+from node.app.reading.store import open_reader
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.client import open_node
 from node.home import Home
@@ -36,6 +38,8 @@ from protocol.correction import KIND as CORRECTION
 from protocol.correction import encode_correction
 from protocol.entry import EntryId
 from protocol.limits import REFS_MAX
+
+_PROMOTED_ENTRIES_MAX: Final = 1000  # at 160 bytes each, 25 such admins fit into an invitation
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,6 +127,8 @@ def plan_certificates(
     """
     before, charter = people.authority, session.home.charter()
     needed = find_needed(charter, people, signer, acts)
+    for act in needed:
+        _check_log_fits_invitations(session, before.of(act.subject), act)
     after = with_next_acts(charter, people, signer, needed)
     changes = [_describe_change(session, people, signer, act, is_needed=act in needed, correct=correct) for act in acts]
     leavers = [] if correct else _list_leavers(changes)
@@ -134,6 +140,21 @@ def plan_certificates(
     losing_standing = [standing for key, standing in standings if after.of(key) is None]
     writing_again = [standing for key, standing in standings if standing.ended and after.may_write(key)]
     return CertifyPlan(changes, losing_standing, writing_again, left_behind)
+
+
+def _check_log_fits_invitations(session: Session, present: Standing | None, act: Certify) -> None:
+    """Refuse to make an admin of a key that has written much. Every invitation would have a header of each entry."""
+    if present is None or present.rank == "admin" or act.rank != "admin":
+        return
+    with open_reader(session.home) as ledger:
+        count = ledger.heads.get(act.subject).size
+    if count > _PROMOTED_ENTRIES_MAX:
+        raise UsageError(
+            "{name} has written {count} entries with this key, and an admin's log goes into every invitation",
+            name=present.name,
+            count=count,
+            hint=translatable("make a separate key: hamkor officer new --role admin"),
+        )
 
 
 def _list_leavers(changes: Sequence[CertificateChange]) -> list[Standing]:

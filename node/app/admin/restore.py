@@ -8,6 +8,7 @@ delete what the first one left.
 """
 
 import re
+import shlex
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from itertools import count
@@ -32,8 +33,10 @@ from node.home.copies import newest_backup, read_origin, restore_files, settings
 from node.home.layout import SETTINGS, create_home, is_copy, write_settings
 from node.home.settings import Settings
 from node.home.unfinished import filling, list_parts
+from node.requests.readings.journal_copy import read_ends
 from node.system.accounts import group_of
 from node.text.i18n import _
+from node.text.notices import Notice
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +46,7 @@ class RestoreResult:
     entries: int
     warnings: tuple[str, ...]
     unfetched: UnfetchedFiles
+    notices: tuple[Notice, ...] = ()  # unlike the warnings, they report no damage
 
 
 def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, entries: int) -> RestoreResult:
@@ -53,19 +57,25 @@ def restore_node(session: Session, source: Home, path: Path, plan: NodePlan, ent
     with open_reader(source) as ledger:
         damage, unfetched = inspect_home(source, ledger)
         attached_files = ledger.attached()
+        has_readings = read_ends(ledger.storage)[2] > 1  # the first line of a journal is no reading
     if path.exists() and path.samefile(source.path):
         _adopt_copy(home, key)
     else:
         entries, warnings = _fill_home(source, home, key)
     with suppress(StorageError):  # the node tries again when it starts
         FileStore(home.files_path).delete_strays(lambda: attached_files)
+    notices = []
+    if has_readings and not path.samefile(source.path):
+        text = _("The old node had not logged its last readings yet. Keep the copy, which has them: {command}")
+        words = ["hamkor", "--home", str(source.path), "--charter", str(home.charter_path), "consultations"]
+        notices.append(Notice(text.format(command=shlex.join(words))))
     if damage.pieces:
         text = _("{count} pieces of attached files are damaged in the copy, and were left out")
         warnings.append(text.format(count=damage.pieces))
     if damage.has_damaged_notes:
         text = _("the list of imported rows, {path}, is damaged; put it back from an earlier copy, and keep those")
         warnings.append(text.format(path=path / NOTES_FILE))
-    return RestoreResult(entries, tuple(warnings), unfetched)
+    return RestoreResult(entries, tuple(warnings), unfetched, tuple(notices))
 
 
 def find_restored_node(session: Session, copy: Path, plan: NodePlan) -> Home | None:

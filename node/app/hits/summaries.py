@@ -149,6 +149,8 @@ def target_text(row: HitTargetRow, now_ms: int) -> TargetText:
     day = when(row["until_ms"])[:10]
     if row["mode"] == "once":
         state = _("asked {time}").format(time=moment(row["time_ms"], now_ms))
+    elif row.get("renewed"):
+        state = _("renewed")
     elif row["until_ms"] <= now_ms:
         state = _("not watched since {day}").format(day=day)
     else:

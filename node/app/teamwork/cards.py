@@ -96,4 +96,5 @@ def view_card(card: OfficerCard) -> CardView:
     fields = {**fields_of(card.state)}
     entry = CardEntry(id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row))
     is_masked = bool(row.get("masked"))
-    return CardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
+    view = CardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
+    return {**view, "cause": card.cause} if card.cause else view

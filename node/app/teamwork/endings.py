@@ -27,6 +27,7 @@ class Ending(NamedTuple):
     end_ms: int
     what: str  # the alert's text, or the watched values
     is_masked: bool = False  # a marked alert was not read, so it may have expired long ago
+    is_unattended: bool = False  # its agency can no longer review it, so another must send it anew
 
     @property
     def has_ended(self) -> bool:
@@ -45,13 +46,14 @@ class Ending(NamedTuple):
             text = _("alert LAPSED on {day}: searches do not find it")
         else:
             text = _("alert lapses on {day} without a review")
-        return text.format(day=day_of(self.end_ms))
+        sentence = text.format(day=day_of(self.end_ms))
+        return f"{sentence}; {_('nobody answers for it, so send it anew')}" if self.is_unattended else sentence
 
     @property
     def renewing_command(self) -> str:
         if self.kind == "watch":
             return f"hamkor hits --renew {self.short}"
-        return f"hamkor review keep {self.short} --reason …"
+        return "hamkor alert send" if self.is_unattended else f"hamkor review keep {self.short} --reason …"
 
     @property
     def ending_command(self) -> str:
@@ -59,14 +61,25 @@ class Ending(NamedTuple):
 
 
 def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[Ending]:
-    """Return the alerts of the officer's agency that only the lack of a review ends, now or within a month."""
-    officer = officer_of(session)
-    request = ReviewRequest(agency=officer[1].agency if officer else None, lapsing=True, **purpose)
+    """Return the alerts that only the lack of a review ends, now or within a month.
+
+    They are those of the officer's agency, and those that nobody answers for.
+    """
+    agency = officer[1].agency if (officer := officer_of(session)) else None
+    request = ReviewRequest(agency=agency, lapsing=True, **purpose)
     answer = send(node, request)
     if "lists_lapsed" not in answer:
         node.coverage.add_older_answer(request.op)
     return [
-        Ending("alert", row["id"], row["short"], row["closes_ms"], row_text(row), bool(row.get("masked")))
+        Ending(
+            "alert",
+            row["id"],
+            row["short"],
+            row["closes_ms"],
+            row_text(row),
+            is_masked=bool(row.get("masked")),
+            is_unattended=bool(row.get("unattended")) or agency not in (None, row["author"]["agency"]),
+        )
         for row in answer["rows"]
         if "closes_ms" in row and (is_in_force(row) or is_lapsed(row))
     ]

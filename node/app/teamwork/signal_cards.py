@@ -8,7 +8,7 @@ marked record says. `reveal_marked` then serves a reader who has one.
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
-from typing import Final, TypedDict
+from typing import Final, NotRequired, TypedDict
 
 from ledger.records.signals import rank_precedence
 from node.api.calls.rows import Author, Fields
@@ -63,6 +63,7 @@ class CardView(TypedDict):
     precedence: str
     masked: bool
     entries: list[CardEntry]  # the latest few, the oldest first
+    cause: NotRequired[str]  # of an alert that is no longer in force: why
 
 
 @dataclass(frozen=True, slots=True)

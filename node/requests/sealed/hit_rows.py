@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from functools import cached_property
 from typing import Final, cast
 
 from keys.errors import UsageError
@@ -122,6 +123,11 @@ class _TargetView:
         self._papers, self._author_of, self._now_ms, self._reveal = papers, author_of, now_ms, reveal
         self.standing = [target for target in list_standing(papers, now_ms) if self.is_readable(target)]
 
+    @cached_property
+    def _kept_forms(self) -> set[tuple[EntryId | None, str]]:
+        """The forms that are kept now, each with its record. No target tells what another record names."""
+        return {(target.body.record, form) for target in self.standing for form in target.masks}
+
     def is_readable(self, target: OwnTarget) -> bool:
         return not self.grantees.isdisjoint(target.readers)
 
@@ -173,8 +179,11 @@ class _TargetView:
             if fault := find_time_fault(self._papers, target, answer["agency"], self._now_ms):
                 answer["time_fault"] = fault
                 answer["progress"] = "done" if fault == "late" else "partly"
+        has_ended = target.is_kept and standing.until_ms <= self._now_ms
+        if has_ended and all((target.body.record, form) in self._kept_forms for form in target.masks):
+            row["renewed"] = True
         if not self.is_masked(target):
-            if target.body.record is None and not (target.is_kept and standing.until_ms <= self._now_ms):
+            if target.body.record is None and not has_ended:
                 row["kept_here"] = self._list_keepers(target)
             return row
         row["masked"] = True

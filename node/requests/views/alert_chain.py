@@ -23,6 +23,7 @@ from ledger.search.alert_outline import list_all_targets, relation_of
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
+from node.api.row_state import is_lapsed
 from node.requests.views.case_handovers import describe_handover
 from node.requests.views.rows import writer_row
 from protocol import list_limits
@@ -89,7 +90,8 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
         keys.setdefault("follows", []).append(row)
     if not state.cause and member.relation == "updates" and (rivals := chains.find_rival_updates(member)):
         keys["rivals"] = [rival.hex() for rival in rivals]
-    if not state.cause and member.relation != "cancels" and is_unattended(ledger, alert):
+    needs_owner = not state.cause or (is_lapsed(keys) and state.expired_ms is None and alert.retracted is None)
+    if needs_owner and member.relation != "cancels" and is_unattended(ledger, alert):
         keys["unattended"] = True
     return keys
 

@@ -193,3 +193,9 @@ def test_an_officer_who_was_made_an_admin_revokes_with_the_same_key_file(town):
     town.ok("certify Karimov --rank admin --yes", "mia")
     town.ok(f"certify {town.card('Nazarov', 'mia', 'mia-hq')}", "Karimov")
     assert "Nazarov" in town.ok("revoke Nazarov --reason left --yes", "Karimov")
+
+
+def test_a_key_with_a_long_log_does_not_become_an_admins(town, monkeypatch):
+    monkeypatch.setattr("node.app.admin.certify._PROMOTED_ENTRIES_MAX", 0)
+    town.ok("add case title=Burgut", "Karimov")
+    assert "goes into every invitation" in town.refused("certify Karimov --rank admin --yes", "mia")

@@ -1,5 +1,6 @@
 """A bundle or backup is one short line in the log of readings, and is shown for each record that it may have held."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,7 @@ from node.app.reading import bundles
 from node.text.i18n import _, speaking
 from protocol.body import Consultation
 from protocol.limits import CONSULTED_MAX
-from tests.support.sealed_town import town
+from tests.support.sealed_town import NODE, town
 
 __all__ = ["town"]
 
@@ -79,3 +80,15 @@ def test_readings_of_earlier_releases_keep_their_meaning(language):
     assert read_export(make_reading("backup", why, CONSULTED_MAX - 1), 9).latest_ms == -1
     assert read_export(make_reading("export", why, CONSULTED_MAX - 1), 9) is None
     assert read_export(make_reading("export", "a table for the ministry", CONSULTED_MAX), 9) is None
+
+
+def test_restore_says_how_to_list_the_readings_that_only_the_copy_has(town):
+    restore = f"restore {{}} --name mia-2 --agency mia --unit mia-hq {NODE} --yes"
+    town.ok("copy unread")
+    assert "last readings" not in town.ok(restore.format("unread"), at="first")
+    town.ok(f"show {add_marked(town, '01A111AA')} --why 'at the post'")
+    town.ok("copy read")
+    home, words = re.search(
+        "hamkor --home (read) (--charter .*consultations)", town.ok(restore.format("read"), at="second")
+    ).groups()
+    assert "at the post" in town.ok(words, at=home)

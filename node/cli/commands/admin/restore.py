@@ -22,6 +22,7 @@ from node.cli.commands.enrol.new_node import (
 )
 from node.cli.parsing.arguments import Parser, add_if_missing, runs
 from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import list_fetch_advice
 from node.home import Home, open_home
@@ -62,6 +63,7 @@ def restore(session: TerminalSession, *, copy: Path, plan: NodePlan, if_missing:
     restored = restore_node(session, source, path, plan, entries)
     home = open_home(path)
     _warn_of_settings(source.settings, home, plan)
+    print_notices(restored.notices)
     for warning in restored.warnings:
         alarm(warning)
     is_replaced = old_node is not None and old_node.ended is None and old_node.agency == plan.agency

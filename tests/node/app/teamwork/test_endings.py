@@ -74,6 +74,7 @@ def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town,
     assert list_ending(town) == []
     standing = [row for row in town.json("hits", "Karimov")["rows"] if row["until_ms"] > time.time_ns() // 10**6]
     assert [(row["selectors"], row["record"]) for row in standing] == [([PLATE], record)]
+    assert "not watched since" not in town.ok("hits", "Karimov")
     later(days + 190)
     assert list_ending(town) == [record]
 
@@ -123,6 +124,18 @@ def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(tow
     assert list_ending(town) == [expired]
     assert "unless it has expired" in town.ok("")
     assert "endings" not in town.json("news --why 'case 7'", "Karimov")
+
+
+@pytest.mark.parametrize("days", [440, 460])
+def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordinator_ends_it(town, later, days):
+    alert = town.json(f"alert send --to mia-hq --target {PLATE} --sealed --yes Stop", "Tosheva")["ids"][0]
+    later(days)
+    assert "endings" not in town.json("news", "Karimov")
+    town.ok("revoke Tosheva --reason left --yes --clock-is-right", "scc")
+    assert [ending["id"] for ending in town.json("news", "Karimov")["endings"]] == [alert]
+    assert "nobody answers for it, so send it anew" in town.ok("")
+    town.ok(f"alert cancel {alert} 'sent anew' --yes --clock-is-right", "Karimov")
+    assert "endings" not in town.json("news", "Karimov")
 
 
 def test_case_shows_its_lapsed_alert(town, later):
