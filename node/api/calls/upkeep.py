@@ -52,6 +52,7 @@ class ReviewAnswer(SealedCoverage):
     months: dict[str, int]  # the default term of each type
     said: list[ReviewTermRow]
     lists_lapsed: NotRequired[bool]  # with `lapsing`; an older node leaves out the alerts that have lapsed already
+    would_close: NotRequired[int]  # with `term_type`
 
 
 class ReviewRequest(NodeRequest[ReviewAnswer]):
@@ -61,3 +62,7 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
     agency: str | None = None  # "*" for all agencies; by default the node's own
     limit: int | None = None  # rows at most; "count" still counts all
     lapsing: bool = False  # instead, list the alerts that only the lack of a review ends, now or within a month
+    # A term that the agency considers for one type. The answer then says how many records it would close at once.
+    term_type: str = ""
+    term_months: int = 0
+    term_closed_days: int = 0

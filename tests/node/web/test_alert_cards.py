@@ -272,6 +272,8 @@ def test_typing_about_an_erased_record_is_dropped(units: Units, phone: Device) -
 def test_void_alert_gets_a_card(units: Units, phone: Device) -> None:
     """It comes last, since it revokes the sender's key."""
     alert = send(units, "Stop it", "--target=01A909BC")
+    until(lambda: "01A909BC" in cards(phone), HANGS_S, "its card")
     dismiss_all(phone)
     revoke(units, "karimov")
-    assert f"Alert {alert[:7]} is void" in cards(phone)
+    # A screen waits only briefly for the index, which has every entry of that key to take out.
+    until(lambda: f"Alert {alert[:7]} is void" in cards(phone), HANGS_S, "the card that it is void")

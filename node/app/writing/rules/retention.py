@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from ledger.search.reviews import DAY_MS, MONTH_MS, day_of, terms_of
-from node.api.calls.search import FindRequest
+from node.api.calls.upkeep import ReviewRequest
 from node.api.request import send
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding, Rules
@@ -20,12 +20,13 @@ class RetentionRules(Rules):
             return
         type_name, months, closed_days = term
         day = day_of(max(0, self.now_ms - months * MONTH_MS - closed_days * DAY_MS))
-        words = f"type:{type_name} agency:{self.agency} until:{day}"
-        request = FindRequest(words=words, limit=1, total=True, unexpired_alerts=type_name == "alert")
-        if count := send(self.session, request).get("total", 0):
+        request = ReviewRequest(
+            agency=self.agency, limit=1, term_type=type_name, term_months=months, term_closed_days=closed_days
+        )
+        if count := send(self.session, request).get("would_close", 0):
             if type_name == "alert":
                 text = _("Alerts from {day} or earlier lapse at once on every node, unless they were reviewed: {count}")
             else:
                 text = _("Records from {day} or earlier leave all searches at once, unless they were reviewed: {count}")
-            notice = Notice(text.format(day=day, count=count), command=f"hamkor find {words}", is_alarm=True)
+            notice = Notice(text.format(day=day, count=count), is_alarm=True)
             yield RuleFinding(notice, question=_("Is that what you mean?"))

@@ -152,6 +152,15 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     assert "unless they were reviewed: 1" in town.ok("review terms alert --months 6 --clock-is-right", "Karimov")
 
 
+def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
+    town.ok("add seizure seized_at='01.02.2020 10:00' region=UZ-SU 'items=opiy 5 g kukun' --yes", "Karimov")
+    town.ok("add seizure seized_at='09.02.2020 10:00' region=UZ-SU 'items=opiy 9 g kukun' --to mia-hq --yes", "Karimov")
+    assert "at once" not in town.ok("review terms seizure --months 12", "Karimov")
+    later(280)
+    assert "unless they were reviewed: 2" in town.ok("review terms seizure --months 6 --clock-is-right", "Karimov")
+    assert "at once" not in town.ok("review terms seizure --months 5 --clock-is-right", "Karimov")
+
+
 @pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.live
