@@ -11,8 +11,10 @@ from typing import Final
 from ledger.search.language import name_words
 from ledger.search.language.birth_dates import list_possible_births
 from ledger.search.language.folding import fold
+from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import (
     DIFFERENT,
+    LAST_LIKELY_BIRTH,
     PersonDescription,
     PersonVerdict,
     Sameness,
@@ -28,7 +30,6 @@ _SUREST: Final = PersonVerdict(Sameness.SAME, is_spelt_alike=True, is_dated=True
 _CHILD_WORDS: Final = name_words.SON | name_words.DAUGHTER
 _NAME_WORDS_MAX: Final = 5  # that are looked for in a text
 _BIRTH_CHARS: Final = 60  # after a name in a text, in which its date of birth may stand
-_LAST_LIKELY_BIRTH: Final = "2009"  # in a text, a later date without a word for "born" is that of some event
 
 
 def find_person(person: PersonDescription, records: Iterable[Mapping[str, object]]) -> PersonVerdict:
@@ -39,7 +40,7 @@ def find_person(person: PersonDescription, records: Iterable[Mapping[str, object
         return in_fields
     texts = (text for fields in records for text in _list_running_texts(fields))
     in_texts = [verdict for text in texts for verdict in _compare_with_text(person, text)]
-    if in_fields.is_namesake or in_fields.doubt in ("patronymic", "date_of_birth"):
+    if in_fields.is_namesake or in_fields.doubt in ("patronymic", "date_of_birth", "further_name"):
         # The text repeats the name of whom the field describes, unless it has a year of its own.
         in_texts = [verdict for verdict in in_texts if verdict.is_dated and in_fields.is_namesake]
     return _select_surest([in_fields, *in_texts])
@@ -48,7 +49,7 @@ def find_person(person: PersonDescription, records: Iterable[Mapping[str, object
 def list_persons(fields: Mapping[str, object]) -> Iterator[PersonDescription]:
     """Yield the persons in a record's fields. An alert's target is among them even if it is a plate or a phone."""
     for named in texts_holding(fields, "person", "own_name", "target"):
-        for text in _split_people(named.text):
+        for text in split_people(named.text):
             yield describe_field_text(fields, named._replace(text=text))
 
 
@@ -68,23 +69,6 @@ def _select_surest(verdicts: Iterable[PersonVerdict]) -> PersonVerdict:
         if verdict.rank > surest.rank:
             surest = verdict
     return surest
-
-
-def _split_people(text: str) -> list[str]:
-    """Split «Бобоев Рустам, Каримов Олим 1980» before each further whole name, so that the year stays with it."""
-    people: list[str] = []
-    for piece in re.split(r"[,;]| (?:и|va|and) ", text) if len(text.split()) > 3 else [text]:
-        if people and not (_has_whole_name(piece) and _has_whole_name(people[-1])):
-            people[-1] += f",{piece}" if piece.startswith(" ") else f", {piece}"
-        else:
-            people.append(piece)
-    return people if len(people) > 1 else [text]
-
-
-def _has_whole_name(text: str) -> bool:
-    if not any(map(name_words.is_surname, _WORD.findall(fold(text)))):  # which spares «1980 г.р.» a whole reading
-        return False
-    return any(name_words.is_surname(surname) for surname, _given_name in describe_person(text).readings)
 
 
 def _list_running_texts(fields: Mapping[str, object]) -> Iterator[str]:
@@ -108,14 +92,20 @@ def _compare_with_text(person: PersonDescription, text: str) -> Iterator[PersonV
     folded = fold(text)
     matches = [*_WORD.finditer(folded)]
     words = [match[0] for match in matches]
-    for sought in person.readings or [person.words[:_NAME_WORDS_MAX]]:
+    by_further_names = [(person.names[0], name) for name in person.names[2:]]
+    readings: list[tuple[str, ...]] = [*person.readings, *by_further_names]
+    for sought in readings or [person.words[:_NAME_WORDS_MAX]]:
         for start, end in _locate_name(sought, words):
             if name_words.CLAUSE_END.search(folded, matches[start].end(), matches[end - 1].start()):
                 continue
             name_end = _skip_patronymic(words, end)
             written = describe_person(" ".join(words[start:name_end]), may_be_declined=True)
             if person.readings:  # folded words no longer show which of them are the names
-                written = replace(written, readings=((words[start], words[end - 1]),))
+                nearby = [*words[max(0, start - 2) : start], *words[start + 1 : end - 1], *words[end : end + 2]]
+                further = [word for word in nearby if any(compare_words(name, word) for name in person.names)]
+                further += filter(name_words.is_given_name, words[start + 1 : end - 1] if end - start == 3 else ())
+                names = words[start], words[end - 1]
+                written = replace(written, readings=(names,), names=(*dict.fromkeys([*names, *further]),))
             verdict = compare_persons(person, replace(written, born=_read_birth(folded, matches[name_end - 1].end())))
             if len(sought) == 1 and verdict.sameness == Sameness.SAME:  # the text may go on with any given name
                 verdict = verdict._replace(sameness=Sameness.POSSIBLY, doubt="part_of_name")
@@ -138,11 +128,11 @@ def _locate_name(sought: Sequence[str], words: Sequence[str]) -> Iterator[tuple[
 
 
 def _may_stand_within_name(words: Sequence[str]) -> bool:
-    """Return whether these words may stand between a given name and its surname, as a patronymic does."""
+    """Return whether these words may stand between a given name and its surname: a patronymic, or a further name."""
     if len(words) != 1:
         return not words or words[-1] in _CHILD_WORDS
-    is_other_name = name_words.is_surname(words[0]) or name_words.is_given_name(words[0])
-    return words[0] in name_words.SECOND_HALVES or not (is_other_name or words[0] in name_words.CONJUNCTIONS)
+    is_other_person = name_words.is_surname(words[0]) or words[0] in name_words.CONJUNCTIONS
+    return words[0] in name_words.SECOND_HALVES or not is_other_person
 
 
 def _skip_patronymic(words: Sequence[str], end: int) -> int:
@@ -159,4 +149,4 @@ def _read_birth(folded: str, position: int) -> str:
     birth = next(list_possible_births(rest), None)
     if birth is None or birth.start:
         return ""
-    return birth.date if birth.is_stated or birth.year <= _LAST_LIKELY_BIRTH else ""
+    return birth.date if birth.is_stated or birth.year <= LAST_LIKELY_BIRTH else ""

@@ -16,6 +16,7 @@ from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_outline import AlertOutline
 from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
+from ledger.search.reviews import last_review
 from protocol.body import parse_step
 from protocol.codec import Value, encode
 from protocol.entry import Entry, EntryId
@@ -42,6 +43,9 @@ class ReturningAlert(NamedTuple):
 class Returns:
     records: list[ReturningValues] = field(default_factory=list)
     alerts: list[ReturningAlert] = field(default_factory=list)
+    # Alerts that nothing ends:
+    unreviewed: list[tuple[Document, Document]] = field(default_factory=list)  # now, and without a review that goes
+    detached: list[bytes] = field(default_factory=list)  # updates of an update that goes, which splits their chain
 
 
 def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Returns:
@@ -64,6 +68,19 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
                 alerts_before.append(before)
                 alerts_after[record] = after
     returns.alerts += _find_returning_alerts(ledger, index, alerts_before, alerts_after)
+    chains, chains_after = AlertChains(ledger, index), AlertChains(ledger, index, alerts_after)
+    for before in alerts_before:
+        outline, after = chains.outline_of(before), alerts_after[before.record]
+        if after is not None and last_review(after) != last_review(before):
+            has_ended = after.retracted is not None or chains_after.cause_of_end(AlertOutline.of(after))
+            returns.unreviewed += [] if has_ended else [(before, after)]
+        elif after is None and outline.relation == "updates":
+            later = (later.alert for later in chains.follow(before.record, before.agency) if later.is_binding)
+            staying = (alert for alert in later if alerts_after.get(alert.record, before) is not None)
+            latest = (
+                alert for alert in staying if alert.relation == "updates" and not chains_after.cause_of_end(alert)
+            )
+            returns.detached += (alert.record for alert in latest if alert.record not in returns.detached)
     return returns
 
 

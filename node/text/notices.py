@@ -12,7 +12,8 @@ from node.text.i18n import translate
 NoticeKind = Literal[
     "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field",
     "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
-    "not_in_force", "still_open", "taken_over", "no_officer",
+    "not_in_force", "still_open", "taken_over", "no_officer", "not_compared", "target", "text_left_out",
+    "updated_alert",
 ]  # fmt: skip
 
 
@@ -30,6 +31,7 @@ class Notice:
     kind: NoticeKind = field(default="", kw_only=True)
     records: tuple[str, ...] = field(default=(), kw_only=True)  # the ids of the other records that it is about
     is_detail: bool = field(default=False, kw_only=True, compare=False)  # it warns of nothing, so it may be folded away
+    is_cut_off: bool = field(default=False, kw_only=True)  # only programs get it; a person is told how many there are
 
     def with_advice(self) -> str:
         """Return the text followed by the command and the advice, as a terminal shows them."""

@@ -65,8 +65,19 @@ def describe_comparison(row: Mapping[str, object]) -> str:
         "date_of_birth": _("another date of birth"),
         "gender": _("may be a man or a woman"),
         "part_of_name": _("only part of the name"),
+        "further_name": _("a further given name"),
+        "text": _("only in the alert's text"),
+        "similar": _("a similar number"),
+        "country": _("may be of another country"),
+        "mention": _("not among its targets"),
     }
     return reasons.get(str(row.get("comparison")), _("similar spelling"))
+
+
+def alert_title(row: Mapping[str, object]) -> str:
+    """Return the heading of an alert in force that a look-up has found, by what the wanted list says."""
+    titles = {"possibly_wanted": _("Possibly wanted"), "known": _("Only mentioned in an alert")}
+    return titles.get(str(row.get("wanted")), _("Alert in force"))
 
 
 def people_text(people: Sequence[str], line: str) -> str:

@@ -33,6 +33,7 @@ from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import export, tables
 from tests.bench.thin import breaking, fleet, thin
+from tests.bench.wanted import wanted
 from tests.bench.years import years
 
 ROWS: dict[str, Callable[[Bench], None]] = {
@@ -41,7 +42,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
     "daily": daily, "lived": lived, "slow-link": slow_link, "library": library, "aged": aged,
-    "updates": updates,
+    "updates": updates, "wanted": wanted,
 }  # fmt: skip
 
 

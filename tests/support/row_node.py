@@ -40,7 +40,7 @@ class RowNode:
 
     def add_record(self, author, type_name, **fields):
         row = self.add_entry(author, type_name, **fields)
-        row.update(state="stands", cause="", links=[])
+        row.update(status="ok", state="stands", cause="", links=[])
         return row
 
     def add_step(self, author, record, type_name, **fields):

@@ -240,7 +240,7 @@ class SearchSuite:
 
     def test_tells_which_records_are_to_be_looked_at_again(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)
-        assert index.due(START_WALL_MS) == []
+        assert index.due(START_WALL_MS) == index.marked_alerts(START_WALL_MS) == []
         assert index.count_due(LATER_MS, "mia") == 1
         assert [one.record for one in index.due(LATER_MS, "mia")] == [office.first]
         assert index.count_due(LATER_MS, closed=True) > 0

@@ -87,8 +87,11 @@ class Officer:
         return rules_of(self.start_session(), type_name)
 
     def check(self, change: RecordChange) -> list[str]:
-        """Return all findings about a change, each as `describe_finding` does."""
-        return [describe_finding(finding) for finding in self.rules(change.type).check(change)]
+        """Return all findings about a change, each as `describe_finding` does. Clear targets are left out."""
+        findings = self.rules(change.type).check(change)
+        return [
+            describe_finding(finding) for finding in findings if finding.notice.kind != "target" or finding.question
+        ]
 
     def check_fix(self, record: str | Target, /, **values: Any) -> list[str]:
         return self.check(self.draft_fix(record, **values))

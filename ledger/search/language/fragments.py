@@ -59,14 +59,20 @@ def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
 
     `kinds` selects plates ("p"), phones ("t") and other numbers ("n").
     """
+    tokens, is_beginning = list_fragment_keys(text, kinds)
+    return [f'"{token}" *' if is_beginning else f'"{token}"' for token in tokens]
+
+
+def list_fragment_keys(text: str, kinds: str) -> tuple[list[str], bool]:
+    """Return the tokens that `fragment_terms` asks for, and whether a token matches if it only begins so."""
     key = compact_number(text).lower()
     if not _PART.fullmatch(key) or re.search(r"[.,:/]", text):  # an amount, a time or a date
-        return []
-    prefix_mark = "" if plates(text) == [key.upper()] else " *"  # A123BC77 is not a part of A123BC777
-    kinds = kinds.replace("t", "") if phone_written(text) else kinds
+        return [], False
+    is_beginning = plates(text) != [key.upper()]  # A123BC77 is not a part of A123BC777
+    kinds = kinds.replace("t", "") if "t" in kinds and phone_written(text) else kinds
     key = key.replace("o", "0")
-    prefixes = [prefix for kind in kinds for prefix in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
-    return [f'"{prefix}"{prefix_mark}' for prefix in prefixes]
+    tokens = [token for kind in kinds for token in (f"zq{kind}{key}", f"zqm{kind}{key}", f"zqe{kind}{key[::-1]}")]
+    return tokens, is_beginning
 
 
 def initial_tokens(text: str) -> list[str]:

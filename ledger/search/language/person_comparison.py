@@ -7,6 +7,7 @@
 | the same, and only one has a patronymic or a date of birth           | SAME              |
 | the same, and both have a patronymic or a whole date, which differ   | POSSIBLY          |
 | the same, but one has only initials or the surname, or lacks a -jon  | POSSIBLY          |
+| the same, but one has a further given name: «Ahmadi Mohammad Nasim»  | POSSIBLY          |
 | may be a man in the accusative, or his sister: «Каримова Азиза»      | POSSIBLY          |
 
 `describe_person` reads a text. `ledger/search/record_persons.py` applies the comparison to a whole record.
@@ -14,14 +15,14 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from functools import lru_cache
-from itertools import product
+from itertools import permutations, product
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.search.language import name_words
-from ledger.search.language.birth_dates import find_birth
+from ledger.search.language.birth_dates import find_birth, list_possible_births
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.person_names import NameWord, PersonName, read_person
@@ -33,9 +34,11 @@ _INITIAL: Final = re.compile(r"(?<![^\W\d_])(?:[^\W\d_]|Sh|Ch|Kh|Zh|Y[aoue])(?![
 _ALIKE_INITIALS: Final = ("aou", "hxkqg", "eiy", "jdz", "vw")  # Алим is Olim, and Джамшид is Jamshid
 _CACHED_PERSONS_MAX: Final = 64  # the records of one person repeat a few names, which are slow to read
 _PARTIAL_WORDS_MAX: Final = 3  # of a text that may be a part of a name
+_NAMES_MAX: Final = 4  # of one person, without the patronymic
+LAST_LIKELY_BIRTH: Final = "2009"  # in a text, a later date without a word for "born" is that of some event
 
 # Why two persons are only possibly the same. Programs get these words (docs/api.md).
-Doubt: TypeAlias = Literal["", "patronymic", "date_of_birth", "gender", "part_of_name"]
+Doubt: TypeAlias = Literal["", "patronymic", "date_of_birth", "gender", "part_of_name", "further_name"]
 
 
 class Sameness(IntEnum):
@@ -87,6 +90,8 @@ class PersonDescription:
     born: str = ""  # "1975", "1975-07" or "1975-07-05"
     initial: str = ""  # the first, folded
     may_be_declined: bool = False  # it is from a running text or an alert's target
+    names: tuple[str, ...] = ()  # the folded surname and given name, and then any further names
+    text: str = field(default="", compare=False)  # from which it was read
 
     @property
     def year(self) -> str:
@@ -98,6 +103,8 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
     """Read a text that names one person. `born` is a date of birth from another field. Cost: about 0.2 ms."""
     person = read_person(text)
     born_in_text, other_text = _split_off_birth(text)
+    if may_be_declined:
+        born_in_text = _find_birth_beside_name(text, person, LAST_LIKELY_BIRTH)
     name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
     initials = filter(str.istitle, _INITIAL.findall(text) if person.has_initials else ())
     return PersonDescription(
@@ -109,12 +116,22 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
         born=born or born_in_text,
         initial=fold(next(initials, "")),
         may_be_declined=may_be_declined,
+        names=tuple(word.folded for word in person.names),
+        text=text,
     )
+
+
+def describe_suspect(text: str, born: str = "") -> PersonDescription:
+    """Do as `describe_person`, for a comparison with the wanted. The year of a person's car must not hide an alert."""
+    person = describe_person(text, born)
+    if born or not person.born:
+        return person
+    return replace(person, born=_find_birth_beside_name(text, read_person(text), "9999"))
 
 
 def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonVerdict:
     """Return whether two persons are the same. Their order does not matter."""
-    verdict = _compare_names(one, other)
+    verdict = _judge_further_names(one, other, _compare_names(one, other))
     if verdict.sameness == Sameness.DIFFERENT:
         return DIFFERENT
     is_dated = bool(one.born and other.born)
@@ -147,6 +164,29 @@ def _split_off_birth(text: str) -> tuple[str, str]:
     return (birth.date, f"{folded[: birth.start]} {folded[birth.end :]}") if birth else ("", folded)
 
 
+def _find_birth_beside_name(text: str, person: PersonName, last_year: str) -> str:
+    """Return the date that has a word for "born", or else the one up to `last_year` that directly follows the name."""
+    folded = fold(text)
+    dates = [*list_possible_births(folded)]
+    births = [date for date in dates if date.is_stated] or [
+        date for date in dates if date.year <= last_year and _ends_with_name(folded[: date.start], person)
+    ]
+    return max((birth.date for birth in births), key=len) if len({birth.year for birth in births}) == 1 else ""
+
+
+def _ends_with_name(folded: str, person: PersonName) -> bool:
+    words = words_of(folded)
+    if not words or not words[-1].isalpha():
+        return False
+    if not person.pairs:  # a nickname, or a surname with initials
+        return sum(map(_may_be_name, words)) == 1
+    typed = [word.typed for word in (*(word for pair in person.pairs for word in pair), *person.fathers)]
+    last = words[-1]
+    is_further_name = _is_given_name_in(last, [word.folded for word in person.names]) or name_words.is_surname(last)
+    is_initial = len(last) == 1 and person.has_initials
+    return last in words_of(fold(" ".join(typed))) or is_further_name or is_initial
+
+
 def _find_contradiction(one: PersonDescription, other: PersonDescription) -> Doubt:
     """Return what two persons of one name and year disagree in. What only one of them states contradicts nothing."""
     shorter, longer = sorted((one.born, other.born), key=len)
@@ -164,6 +204,39 @@ def _compare_names(one: PersonDescription, other: PersonDescription) -> PersonVe
         return PersonVerdict(Sameness.SAME, is_spelt_alike=True)
     verdicts = [*_compare_one_way(one, other), *_compare_one_way(other, one)]
     return max(verdicts, key=lambda verdict: verdict.rank, default=DIFFERENT)
+
+
+def _judge_further_names(one: PersonDescription, other: PersonDescription, verdict: PersonVerdict) -> PersonVerdict:
+    """Return the verdict on two names, if either has more than a surname and one given name."""
+    shorter, longer = sorted((one, other), key=lambda person: len(person.names))
+    if not shorter.names or not 2 < len(longer.names) <= _NAMES_MAX:
+        return verdict
+    if verdict.sameness == Sameness.SAME:
+        lacking = [*_list_lacking_names(longer, shorter), *_list_lacking_names(shorter, longer)]
+        has_further_name = any(_is_given_name_in(word, longer.names) for word in lacking)
+        return verdict._replace(sameness=Sameness.POSSIBLY, doubt="further_name") if has_further_name else verdict
+    if verdict.sameness == Sameness.DIFFERENT and compare_names(shorter.names, longer.names):
+        lacking = _list_lacking_names(longer, shorter)
+        if not any(map(name_words.is_surname, lacking)):  # or the text names two people
+            return PersonVerdict(Sameness.POSSIBLY, "further_name")
+    return verdict
+
+
+def _is_given_name_in(word: str, names: Sequence[str]) -> bool:
+    """Return whether a word beside a name is surely a further given name. Any word is, after one such as Mohammad."""
+    follows_first_half = word in names[2:] and names[1] in name_words.FIRST_HALVES
+    return name_words.is_given_name(word) or word in name_words.SECOND_HALVES or follows_first_half
+
+
+def _list_lacking_names(person: PersonDescription, other: PersonDescription) -> list[str]:
+    """Return the names that the other person has in no form: not as the father's, nor joined as in Ahmadshah."""
+    theirs = [*other.names, *(father.name for father in other.fathers)]
+    joined = [pair for pair in permutations(person.names, 2) if _is_among("".join(pair), theirs)]
+    return [
+        word
+        for word in person.names
+        if not any(compare_words(word, their) for their in theirs) and not any(word in pair for pair in joined)
+    ]
 
 
 def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> Iterator[PersonVerdict]:

@@ -57,7 +57,8 @@ class PersonName(NamedTuple):
 
     `pairs` has the plausible readings, the likeliest first, and is empty unless the text has two names. `variants` are
     other ways in which the same names are written. `year` is "" unless the text has exactly one year.
-    `fathers` are its patronymics, in their plain form.
+    `fathers` are its patronymics, in their plain form. `names` has the two words of the likeliest pair, and any further
+    names that stand with them.
     """
 
     pairs: tuple[NamePair, ...] = ()
@@ -65,6 +66,7 @@ class PersonName(NamedTuple):
     year: str = ""
     has_initials: bool = False
     fathers: tuple[NameWord, ...] = ()
+    names: tuple[NameWord, ...] = ()
 
 
 def read_person(text: str) -> PersonName:
@@ -82,7 +84,8 @@ def read_person(text: str) -> PersonName:
         variants += [*run_variants, *(variant for pair in run_pairs for variant in _respell(pair, run))]
     year = years[0] if len(years) == 1 else ""
     fathers = tuple(father for run in runs for word in run for father in _read_as_father(word, pairs))
-    return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials, fathers)
+    names = _list_names(text, runs, pairs[0]) if pairs else ()
+    return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials, fathers, names)
 
 
 def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:
@@ -200,6 +203,16 @@ def _read_as_father(word: NameWord, pairs: Sequence[NamePair]) -> list[NameWord]
         return [] if pairs and word in pairs[0] else [word]
     forms = plain_forms(word.folded) if _DECLINED_PATRONYMIC.search(word.folded) else []
     return [NameWord(word.typed, form, "patronymic") for form in forms if name_words.PATRONYMIC.fullmatch(form)]
+
+
+def _list_names(text: str, runs: Sequence[list[NameWord]], pair: NamePair) -> tuple[NameWord, ...]:
+    """Return a pair's words and the further names beside them, but not the car in "Ergashev Bobur, Nexia"."""
+    run = next((run for run in runs if pair.surname in run and pair.given in run), [])
+    if len(run) <= 2:
+        return tuple(pair)
+    clause = next((part for part in text.split(",") if all(word.typed in part for word in pair)), text)
+    names = _drop_non_names([word for word in run if word.role == "name" and word.typed in clause])
+    return (*pair, *(word for word in names if word not in pair and not _read_as_father(word, ())))
 
 
 def _select_runs(runs: Sequence[list[NameWord]]) -> list[list[NameWord]]:

@@ -11,6 +11,7 @@ from ledger.search.language.selectors import plates
 _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
 _KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
+_UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
 _LENGTH_MIN, _LENGTH_MAX = 6, 13  # letters and digits, with those of a country
 
 
@@ -41,6 +42,19 @@ def plate_readings(text: str) -> list[str]:
         return [plate]
     zeros = [index for index, sign in enumerate(key) if sign == "0"] if len(key) <= _LENGTH_MAX else []
     return [] if key.isdigit() else list(filter(_is_plate, (f"{key[:at]}O{key[at + 1 :]}" for at in zeros)))
+
+
+def read_wanted_plates(text: str) -> list[str]:
+    """Return those of `plate_readings` for which a car is stopped. A Kyrgyz plate is not its Uzbek double."""
+    readings = plate_readings(text)
+    if len(readings) == 2 and _KYRGYZ.fullmatch(readings[0]):
+        is_kyrgyz = compact_number(text).count("KG") > min(readings, key=len).count("KG")
+        return [max(readings, key=len) if is_kyrgyz or not has_uzbek_shape(readings[0]) else readings[0]]
+    return readings
+
+
+def has_uzbek_shape(plate: str) -> bool:
+    return _UZBEK.fullmatch(plate) is not None
 
 
 def _guess_plate(key: str) -> str | None:

@@ -1,28 +1,131 @@
-"""Says what the target of an alert is, in the form in which search compares it."""
+"""Reads what the target of an alert is: plates, phones, other numbers and persons. Nothing else answers that."""
 
-from typing import Literal
+import re
+from functools import lru_cache
+from typing import Final, Literal, NamedTuple, TypeAlias
 
+from ledger.records.lookalikes import compact_number
 from ledger.search.language.labels import split_label
+from ledger.search.language.people_lists import split_people
+from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import read_person
 from ledger.search.language.phone_numbers import read_phone
-from ledger.search.language.plate_numbers import plate_readings
-from ledger.search.language.selectors import phones, plate_key, plates
+from ledger.search.language.plate_numbers import read_plate, read_wanted_plates
+from ledger.search.language.selectors import numbers, phones, plate_key, plates
 
-TargetKind = Literal["plate", "phone", "name", "other"]
+NumberKind: TypeAlias = Literal["plate", "phone", "number"]
+TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
+
+_CLAUSE_END: Final = re.compile(r"[,;()]")
+_LETTER_O: Final = re.compile("[oOоО]")
+_KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
+_WORD: Final = re.compile(r"[^\W\d]{4}")  # no group of a number has so many letters, unless it is a VIN
+_NUMBER_CHARS_MAX: Final = 24
+_CACHED_TARGETS_MAX: Final = 4096
+
+
+class NumberReading(NamedTuple):
+    kind: NumberKind
+    value: str  # in the form in which it is compared
+
+    @property
+    def token(self) -> str:
+        """What the search index and the wanted list keep it under: see `ledger/search/index_terms.py`."""
+        prefix = {"plate": "zqp", "phone": "zqt", "number": "zqn"}[self.kind]
+        return prefix + self.value.lower().lstrip("+")
+
+
+class UnderstoodTarget(NamedTuple):
+    """All that one target names. It may name nothing that is understood, such as "a white truck"."""
+
+    numbers: tuple[NumberReading, ...]
+    persons: tuple[PersonDescription, ...]  # each with a surname and a given name
+    is_ambiguous: bool  # it is one plate or phone, and `numbers` are its possible readings
+
+
+@lru_cache(_CACHED_TARGETS_MAX)
+def read_target(text: str) -> UnderstoodTarget:
+    """Read a target, which is typed freely. Cost: about 0.3 ms if it has words."""
+    if whole := _read_whole_number(text):
+        return UnderstoodTarget(whole, (), is_ambiguous=len(whole) > 1)
+    persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
+    return UnderstoodTarget(
+        find_numbers(text), tuple(person for person in persons if person.readings), is_ambiguous=False
+    )
+
+
+def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
+    """Return the `numbers` of `read_target`, which is quicker."""
+    return _read_whole_number(text) or find_numbers(text)
 
 
 def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
-    """Return (kind, value) for everything that a target may mean. What cannot be read is "other", and never dropped.
+    """Return `read_target` as (kind, value) for programs. What is not understood is "other", and never dropped.
 
     >>> read_alert_target("01 а 777 вс"), read_alert_target("Каримов Олим, tel. 90 123 45 67")
     ([('plate', '01A777BC')], [('phone', '+998901234567'), ('name', 'karimov olim')])
     """
-    if readings := plate_readings(text):
-        return [("plate", plate) for plate in readings]
-    if numbers := read_phone(text).numbers:
-        return [("phone", number) for number in numbers]
-    targets: list[tuple[TargetKind, str]] = [("plate", plate) for plate in plates(text)]
-    targets += [("phone", number) for number in phones(text)]
-    targets += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in read_person(text).pairs]
-    compact = plate_key(split_label(text).value)  # such as a foreign plate of an unknown shape
-    return targets or [("other", compact or " ".join(text.split()))]
+    reading = read_target(text)
+    if not reading.persons and all(number.kind == "number" for number in reading.numbers):
+        return [("other", plate_key(split_label(text).value) or " ".join(text.split()))]
+    rows: list[tuple[TargetKind, str]] = [
+        ("other" if kind == "number" else kind, value) for kind, value in reading.numbers
+    ]
+    for part in split_people(text) if reading.persons else ():
+        rows += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in read_person(part).pairs]
+    return [*dict.fromkeys(rows)]
+
+
+def find_numbers(text: str) -> tuple[NumberReading, ...]:
+    """Return the plates, phones and other numbers in a running text."""
+    if not any(map(str.isdigit, text)):
+        return ()
+    found = [NumberReading("plate", plate) for plate in _find_plates(text)]
+    found += [NumberReading("phone", phone) for phone in phones(text)]
+    known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
+    others = [*dict.fromkeys([*numbers(text), *numbers(text.upper())])]
+    for number in others:
+        spelling = number.replace("KG", "").replace("0", "O")
+        is_known = any(spelling in value or value in spelling for value in known)
+        if not is_known:
+            found.append(NumberReading("number", number))
+    return tuple(dict.fromkeys(_drop_parts(text, found)))
+
+
+def _drop_parts(text: str, found: list[NumberReading]) -> list[NumberReading]:
+    """Keep only the longest reading of each number: AA1234567 and not 1234567. A word is no part of a number."""
+    solid = {compact_number(word) for word in text.split()}
+    values = [value for kind, value in found if kind == "number" and (value in solid or not _WORD.search(value))]
+    longest = {value for value in values if not any(value != other and value in other for other in values)}
+    return [reading for reading in found if reading.kind != "number" or reading.value in longest]
+
+
+def _find_plates(text: str) -> list[str]:
+    """Return the plates in a text, also those that have the letter O for a zero, or KG beside them."""
+    kyrgyz = {compact_number(match[1] or match[2]) for match in _KYRGYZ_LETTERS.finditer(text.upper())}
+    found = [
+        read for plate in plates(text) for read in (read_wanted_plates(f"KG{plate}") if plate in kyrgyz else [plate])
+    ]
+    for piece in (*_CLAUSE_END.split(text), *text.split()) if _LETTER_O.search(text) else ():
+        if len(piece) <= _NUMBER_CHARS_MAX and _LETTER_O.search(piece) and (plate := read_plate(piece)):
+            found += [] if plate in kyrgyz else [plate]
+    return found
+
+
+def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
+    """Return the readings of a text that is one plate, phone or other number, perhaps after a label."""
+    if not any(map(str.isdigit, text)):
+        return ()
+    label, value = split_label(text)
+    if label != "number":
+        if readings := read_wanted_plates(text):
+            return tuple(NumberReading("plate", plate) for plate in readings)
+        if readings := [*read_phone(text).numbers]:
+            return tuple(NumberReading("phone", phone) for phone in readings)
+    compact = compact_number(value)
+    has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in value.split())  # MSKU 1234567 has none
+    is_one_number = compact.isascii() and len(compact) <= _NUMBER_CHARS_MAX and not has_word
+    if is_one_number and (label == "number" or not (plates(value) or phones(value))) and "," not in value:
+        is_plausible = plate_key(value) or len(compact) > 12  # such as a foreign plate of an unknown shape, or a VIN
+        return (NumberReading("number", compact),) if is_plausible else ()
+    return ()

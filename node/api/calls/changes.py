@@ -44,6 +44,9 @@ class ChangedRecord(TypedDict):
     until_ms: NotRequired[int]  # it will then expire or be closed to searches, and will come again
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
     handover: NotRequired[HandoverRow]  # of a case. The feed leaves it out, since it changes with other records
+    # Only for an alert in force that a look-up has found: see `SearchMatch`.
+    wanted: NotRequired[str]
+    comparison: NotRequired[str]
 
 
 class _FeedAnswer(TypedDict):

@@ -120,6 +120,8 @@ class ReturningAnswer(SealedCoverage):
     alerts: list[ReturningAlertRow]
     ends: list[str]  # those of the request's ids that end an alert
     unexamined: int  # sealed entries that would go, and that were not decrypted
+    lapsing: NotRequired[list[str]]  # alerts in force that would lapse at once, since their review would go
+    detached: NotRequired[list[str]]  # updates in force that would no longer belong to the alerts before them
 
 
 class ReturningRequest(NodeRequest[ReturningAnswer]):

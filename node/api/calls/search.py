@@ -29,7 +29,9 @@ class SearchMatch(EntryView):
     step_arrival: NotRequired[int]  # of the latest step in "matched"; the match is ranked by it
     alike: NotRequired[bool | None]  # it matches only by a similar spelling, or by its person
     # If the query is one person: "same" if the record words that person otherwise, or a `Doubt` about who it is.
+    # Beside "wanted": a `WantedDoubt`, or "mention" if the alert does not want what its words were found for.
     comparison: NotRequired[str]
+    wanted: NotRequired[str]  # of an alert in force, set by a look-up: "wanted", "possibly_wanted" or "known"
     # The words are not in its present fields, but in an "earlier" value, a "proposal", or a side of a "conflict".
     only_in: NotRequired[str]
     conflicts: NotRequired[dict[str, list[FieldVersion]]]
@@ -102,6 +104,11 @@ class FindRequest(NodeRequest[FindAnswer]):
     # If more matches than this are updates that were replaced in turn, they get no rows: see "replaced_updates".
     updates_max: int | None = None
     counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
+    # With `unexpired_alerts`: the answer is for a comparison with the wanted list, so it has no masked rows. It counts
+    # in "marked_left_out" the alerts that may be in force. An older node ignores these three, and lists more.
+    is_wanted_list: bool = False
+    wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
+    only_marked: bool = False
 
 
 class IndexLag(TypedDict):

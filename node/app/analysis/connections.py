@@ -96,13 +96,19 @@ def load_connections(
             return None
         leads = _list_associates(subject, naming)
         leads += _list_their_names(search, leads)
-        # A year of birth or a patronymic among the typed words hides the alerts that lack it.
-        if subject.kind == "Person" and _has_unlisted_alert(matches, listed):
-            leads.append(SubjectLead(subject, Likeness.SAME))
         alerts = find_linked_records(search, leads, only_alerts=True, filters=query.filters)
         followed = replace(followed, gaps=search.list_gaps())
     best = keep_best([*followed.alerts, *alerts])
-    return Connections(followed, [alert for alert in best if alert.lead.associate or alert.lead.is_own])
+    return Connections(followed, [alert for alert in best if alert.lead.associate])
+
+
+def add_own_alerts(connections: Connections | None, alerts: Sequence[LinkedRecord[SearchMatch]]) -> Connections | None:
+    """Add the alerts that want the subject itself. The typed words may miss them, as by a year or a further name."""
+    if not alerts:
+        return connections
+    connections = connections or Connections(FollowedNames(), ())
+    best = keep_best([*alerts, *connections.alerts])
+    return Connections(connections.followed, [alert for alert in best if alert.lead.associate or alert.lead.is_own])
 
 
 def load_states(session: Session, node: Node, records: Sequence[LinkedRecord[EntryView]]) -> dict[str, StateRow]:
@@ -151,10 +157,6 @@ def _load_subject(
     group = load_groups(search, [subject]).get(subject)
     is_name = group is not None or bool(_list_own_records(search, query, sample))
     return _find_every_match(search, subject) if is_name else [], group
-
-
-def _has_unlisted_alert(matches: Sequence[PersonRow], listed: Sequence[PersonRow]) -> bool:
-    return bool({match["id"] for match in matches if match["type"] == "alert"} - {row["id"] for row in listed})
 
 
 def _has_all_matches(known: AllMatches, query: SubjectQuery) -> bool:

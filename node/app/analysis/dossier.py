@@ -33,6 +33,7 @@ from node.app.subjects.identity import (
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.other_names import FollowedNames
 from node.app.subjects.sightings import judge_sightings, load_sightings
+from node.app.subjects.wanted import grade_match, label_alert
 from node.client import Node
 from node.text.labels import code_label
 from node.text.record_state import event_and_writing_days, is_alert_in_force, sender_name
@@ -104,6 +105,12 @@ class Dossier:
         return [alert for alert in self.led_alerts if alert.row["id"] not in own_ids]
 
     @property
+    def is_wanted(self) -> bool:
+        """Whether the wanted list has it, or certainly has another name of the person."""
+        is_under_other_name = any(alert.is_certain and not alert.is_disputed for alert in self.followed.alerts)
+        return is_under_other_name or any(alert.row.get("wanted") == "wanted" for alert in self.alerts)
+
+    @property
     def sure_events(self) -> list[SubjectEvent]:
         """The events that have more than a similar name or number."""
         return [event for event in self.events if event.likeness > Likeness.SIMILAR]
@@ -148,12 +155,18 @@ def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: 
     if dossier is None:
         return None
     dossier = _add_sightings(session, node, dossier)
+    wanting = {row["id"]: SubjectEvent(row, grade_match(match)) for row, match in lookup.wanting}
+    dossier = replace(
+        dossier, alerts=[*wanting.values(), *(one for one in dossier.alerts if one.row["id"] not in wanting)]
+    )
     if dossier.subject.kind != "Person" or dossier.sure_events:
         return dossier
     # The screen will say that the person is not on record, although a namesake is.
     near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
     alerts = {row["id"]: SubjectEvent(row, Likeness.SIMILAR) for row in near if is_alert_in_force(row)}
-    return replace(dossier, alerts=[*alerts.values()])
+    for alert in alerts.values():
+        label_alert(alert.row, None)
+    return replace(dossier, alerts=[*wanting.values(), *(one for id_, one in alerts.items() if id_ not in wanting)])
 
 
 def _add_sightings(session: Session, node: Node, dossier: Dossier) -> Dossier:

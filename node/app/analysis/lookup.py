@@ -6,7 +6,7 @@ each passes a function that makes its list. What is found beyond that list is de
 
 import re
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar, cast
 
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
@@ -20,6 +20,7 @@ from node.text.notices import Notice
 
 if TYPE_CHECKING:
     from node.app.analysis.connections import Connections
+    from node.app.subjects.wanted import WantingAlert
 
 _Listing = TypeVar("_Listing")
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
@@ -50,6 +51,7 @@ class Lookup(NamedTuple, Generic[_Listing]):
     older_alerts: Sequence[SearchMatch]  # matching alerts in force that are cut off the list
     why_empty: Sequence[Notice]
     connections: "Connections | None"  # if the words are a plate, phone or person that a record names
+    wanting: "Sequence[WantingAlert]" = ()  # what the wanted list says. The rows of the alerts above are labelled by it
 
 
 def look_up(
@@ -62,9 +64,30 @@ def look_up(
     absent_words = _list_absent_words(query, matches)
     why_empty = _explain_empty(session, node, matches, absent_words)
     connections = _load_connections(session, node, query, matches, absent_words)
+    found = [*matches.rows, *(matches.all_matches.rows if matches.all_matches else ()), *partial_matches, *older_alerts]
+    found += matches.search.matches if matches.search else ()
+    wanting: Sequence[WantingAlert] = ()
+    if _may_be_wanted(query, found):
+        from node.app.analysis.connections import add_own_alerts  # imported late: see `_FILTER`
+        from node.app.analysis.wanted_alerts import compare_look_up
+
+        wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found))
+        partial_ids = {match["id"] for match in partial_matches}
+        connections = add_own_alerts(
+            connections, [alert for alert in own_alerts if alert.row["id"] not in partial_ids or not alert.has_doubt]
+        )
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
-    return Lookup(query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections)
+    return Lookup(
+        query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections, wanting
+    )
+
+
+def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:
+    """Return False if the list surely has nothing to say. The words of a number find every alert that wants it."""
+    words = _FILTER.sub("", query)
+    has_alerts = any(row["type"] == "alert" for row in found)
+    return bool(_MAY_BE_NAME.search(words)) or (has_alerts and any(map(str.isdigit, words)))
 
 
 def list_latest(

@@ -1,9 +1,9 @@
-"""Finds the alerts in force of a case: those in it, those sent from its records, and those on its plates."""
+"""Finds the alerts in force of a case: those in it, those sent from its records, and those that want what they name."""
 
 from collections.abc import Iterator, Sequence
 from typing import Final, TypeAlias
 
-from node.api.calls.rows import EntryView
+from ledger.search.wanted_list import list_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.row_state import is_in_force
@@ -11,11 +11,11 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
-from node.app.subjects.identity import Subject, mentions_in
+from node.app.subjects.wanted import load_wanted
 from node.client import Node
 
 CaseAlert: TypeAlias = StateRow | SearchMatch
-_BATCH_SIZE: Final = 200  # the ids or plates of one search
+_BATCH_SIZE: Final = 200  # the ids of one search
 
 
 def find_case_alerts(
@@ -32,8 +32,8 @@ def find_case_alerts(
     alerts += load_linked(session, node, later_ids)
     with open_discreet_search(session, node) as search:
         for is_secret in (False, True):
-            own_records = [row for row in records if search.is_secret(row) == is_secret]
-            alerts += _find_on_plates(search, _list_plates(own_records), is_secret=is_secret)
+            own_records = [row for row in records if row["type"] != "alert" and search.is_secret(row) == is_secret]
+            alerts[:0] = _find_wanting(search, own_records, is_secret=is_secret)  # a tied alert's own row replaces it
         gaps = search.list_gaps()
     in_force = {alert["id"]: alert for alert in alerts if is_in_force(alert) and not alert.get("masked")}
     return sorted(in_force.values(), key=lambda alert: (alert["time_ms"], alert["id"])), gaps
@@ -49,25 +49,7 @@ def _find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> 
                 yield alert
 
 
-def _list_plates(records: Sequence[EntryView]) -> list[Subject]:
-    mentions = (mention for row in records for mention in mentions_in(row["fields"], ("Vehicle",)))
-    return [*dict.fromkeys(mention.subject for mention in mentions)]
-
-
-def _find_on_plates(search: DiscreetSearch, plates: Sequence[Subject], *, is_secret: bool) -> Iterator[SearchMatch]:
-    """Yield the alerts that name one of these plates now. The node is not told of a plate that is a secret from it."""
-    for start in range(0, len(plates), _BATCH_SIZE):
-        batch = plates[start : start + _BATCH_SIZE]
-        queries = [plate.safe_query for plate in batch]
-        request = FindRequest(words="type:alert", any_words=queries, unexpired_alerts=True, earlier=False)
-        answer = find_all(search.for_words(is_secret=is_secret), request.with_purpose(search.session.purpose()))
-        for alert in answer["hits"]:
-            # The search also finds similar plates.
-            if alert["status"] == "ok" and any(plate.is_mentioned_in(_list_versions(alert)) for plate in batch):
-                yield alert
-
-
-def _list_versions(alert: SearchMatch) -> list[dict[str, object]]:
-    """Return an alert's fields, and each value of those that are in conflict."""
-    conflicts = alert.get("conflicts", {})
-    return [alert["fields"], *({name: side.get("value")} for name, sides in conflicts.items() for side in sides)]
+def _find_wanting(search: DiscreetSearch, records: Sequence[StateRow], *, is_secret: bool) -> list[SearchMatch]:
+    """Return the alerts that want what these records name, or possibly do."""
+    sought = {one for row in records for _text, readings in list_sought(row["fields"]) for one in readings}
+    return [alert.row for alert in load_wanted(search, sought, is_secret=is_secret).compare(sought)]

@@ -45,7 +45,9 @@ class PrivateSearch:
             sealed_rows = self._view.decrypted_rows(request, answer)
             note_or_hide(self._session, self._node, self._view, request, sealed_rows)
         plain_rows = [row for row in content_rows(op, answer) if not any(row is other for other in sealed_rows)]
-        if marked_ids := hide_or_collect(request, plain_rows):
+        marked_ids = hide_or_collect(request, plain_rows)
+        has_compared = request.get("is_wanted_list") and isinstance(answer, dict) and answer.get("searched")
+        if marked_ids or has_compared:
             log_reading(self._session, self._node, marked_ids, self._session.purpose())
         return answer
 

@@ -53,6 +53,13 @@ def describe_voiding(session: Session, request: ReturningRequest) -> list[Notice
         Notice(text.format(id=short), advice.format(command=f"hamkor alert cancel {short}"), is_alarm=True)
         for short in (alert["id"][:7] for alert in answer["alerts"])
     ]
+    text = _("alert {id} would lapse at once, because its review would be void")
+    advice = _("An officer can keep it in force: {command}")
+    for short in (id_[:7] for id_ in answer.get("lapsing", ())):
+        command = f"hamkor review keep {short} --reason …"
+        alerts.append(Notice(text.format(id=short), advice.format(command=command), is_alarm=True))
+    text = _("update {id} would stay in force by itself: cancelling the alerts before it would no longer end it")
+    alerts += (Notice(text.format(id=id_[:7]), is_alarm=True) for id_ in answer.get("detached", ()))
     return [*describe_returning_values(answer), *alerts]
 
 

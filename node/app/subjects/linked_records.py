@@ -4,21 +4,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, Generic, TypeVar
 
-from ledger.records.field_values import names
-from ledger.search.language.folding import fold
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
-from node.app.reading.linked import RecordLookup
 from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
 from node.app.subjects.person_groups import OtherName
 from node.app.subjects.person_ties import PersonTie
+from node.app.subjects.wanted import grade_match, load_wanted, to_sought
 from node.text.i18n import _
 from node.text.notices import Notice, NoticeKind
-from node.text.record_state import is_alert_in_force, is_current_match, sender_name
-from node.text.summaries import row_text
+from node.text.record_state import is_current_match, sender_name
+from node.text.summaries import alert_title, row_text
 
 _BATCH_TARGETS: Final = 100  # whose records one search finds
 _EXAMINED_MAX: Final = 2000  # matches of one search. Anybody can enter a common word as a person's name
@@ -122,7 +120,7 @@ class LinkedRecord(Generic[_Row_co]):
         if self.is_disputed:
             return _("Alert in force under a disputed name")
         if self.lead.associate is None:
-            return _("Alert in force under another name") if self.lead.name else _("Alert in force")
+            return _("Alert in force under another name") if self.lead.name else alert_title(self.row)
         titles = {
             "Vehicle": _("Alert in force on a linked vehicle"),
             "Phone": _("Alert in force on a linked phone"),
@@ -141,7 +139,14 @@ class LinkedRecord(Generic[_Row_co]):
             return "linked"
         if self.is_disputed:
             return "known"
-        return "possibly_wanted" if self.is_uncertain else "wanted"
+        if self.lead.is_own:
+            return "possibly_wanted" if self.has_doubt else "wanted"
+        return "possibly_wanted" if self.is_uncertain or self.has_doubt else "wanted"
+
+    @property
+    def has_doubt(self) -> bool:
+        """Whether the record is an alert that only possibly wants the lead's target."""
+        return self.row.get("wanted") == "possibly_wanted"
 
 
 def find_linked_records(
@@ -156,7 +161,8 @@ def find_linked_records(
         part = [lead for lead in leads if lead.is_secret == is_secret and lead.target.safe_query.strip()]
         for start in range(0, len(part), _BATCH_TARGETS):
             batch = part[start : start + _BATCH_TARGETS]
-            for row in filter(_is_standing, _find_candidates(search, batch, filters, only_alerts=only_alerts)):
+            records += _find_alerts(search, batch, filters, is_secret=is_secret)
+            for row in () if only_alerts else filter(_is_standing, _find_candidates(search, batch, filters)):
                 records += _match_leads(row, batch)
     return keep_best(records)
 
@@ -174,35 +180,39 @@ def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Ro
     return [*by_id.values()]
 
 
-def _find_candidates(
-    search: DiscreetSearch, leads: Sequence[SubjectLead], filters: str, *, only_alerts: bool
-) -> list[SearchMatch]:
-    """Return the records that have the words of some target. The leads are either all secret, or none is."""
-    purpose, is_secret = search.session.purpose(), leads[0].is_secret
-    words = filters or ("type:alert" if only_alerts else _ANY_RECORD)
+def _find_alerts(
+    search: DiscreetSearch, leads: Sequence[SubjectLead], filters: str, *, is_secret: bool
+) -> list[LinkedRecord[SearchMatch]]:
+    """Return the alerts that want the target of a lead. A similar number, or a part of a name, leads too far."""
+    alerts = load_wanted(search, [to_sought(lead.target) for lead in leads], is_secret=is_secret)
+    linked = [
+        LinkedRecord(row, lead, grade_match(match))
+        for lead in leads
+        for row, match in alerts.compare([to_sought(lead.target)])
+        if match.doubt not in ("similar", "part_of_name")
+    ]
+    if not (filters and linked):
+        return linked
+    request = FindRequest(words=filters, unexpired_alerts=True, any_words=[lead.target.safe_query for lead in leads])
+    passing = find_all(search.for_words(is_secret=is_secret), request.with_purpose(search.session.purpose()))["hits"]
+    passing_ids = {row["id"] for row in passing}
+    return [record for record in linked if record.row["id"] in passing_ids]
+
+
+def _find_candidates(search: DiscreetSearch, leads: Sequence[SubjectLead], filters: str) -> list[SearchMatch]:
+    """Return the latest records that have the words of some target. The leads are either all secret, or none is."""
     queries = [lead.target.safe_query for lead in leads]
-    request = FindRequest(words=words, any_words=queries, unexpired_alerts=only_alerts, links=True, **purpose)
-    node = search.for_words(is_secret=is_secret)
-    rows = find_all(node, request)["hits"] if only_alerts else _find_latest(search, node, request)
-    if search.lacks_plain_records(is_secret=is_secret):  # whoever asks for all alerts tells the node no name
-        rows += find_all(search.node, FindRequest(words=words, unexpired_alerts=True, links=True, **purpose))["hits"]
-    return rows
-
-
-def _find_latest(search: DiscreetSearch, node: RecordLookup, request: FindRequest) -> list[SearchMatch]:
-    """Return the matches of a search. If they are too many, return the latest and all alerts, and note the gap."""
-    answer = send(node, FindRequest.parse({**request.fields(), "limit": _EXAMINED_MAX, "total": True}))
-    if (total := answer.get("total", 0)) <= _EXAMINED_MAX:
-        return answer["hits"]
-    text = _("too many records match, so only the alerts and the latest were examined: {part}")
-    search.add_gap(text.format(part=f"{_EXAMINED_MAX}/{total}"))
-    return answer["hits"] + find_all(node, FindRequest.parse({**request.fields(), "unexpired_alerts": True}))["hits"]
+    request = FindRequest(words=filters or _ANY_RECORD, any_words=queries, links=True, limit=_EXAMINED_MAX, total=True)
+    answer = send(search.for_words(is_secret=leads[0].is_secret), request.with_purpose(search.session.purpose()))
+    if (total := answer.get("total", 0)) > _EXAMINED_MAX:
+        text = _("too many records match, so only the alerts and the latest were examined: {part}")
+        search.add_gap(text.format(part=f"{_EXAMINED_MAX}/{total}"))
+    return answer["hits"]
 
 
 def _is_standing(row: SearchMatch) -> bool:
-    if row["type"] == "alert":
-        return is_alert_in_force(row)
-    return is_current_match(row) and row.get("retracted") is None
+    """Return whether a match stands, and is no alert: only the wanted list answers for those."""
+    return row["type"] != "alert" and is_current_match(row) and row.get("retracted") is None
 
 
 def _match_leads(row: SearchMatch, leads: Sequence[SubjectLead]) -> Iterator[LinkedRecord[SearchMatch]]:
@@ -219,12 +229,11 @@ def _judge(row: SearchMatch, mentions: Sequence[Mention], lead: SubjectLead) -> 
     is_source = lead.name is not None and row["id"] == lead.name.member.record["id"]
     if is_source and lead.likeness > Likeness.SIMILAR:
         return Likeness.SAME
-    if lead.gives_only_alerts and row["type"] != "alert":
+    if lead.gives_only_alerts:
         return Likeness.OTHER
     likeness = judge_match(target, row, mentions)
     if likeness == Likeness.SIMILAR and target.kind != "Person":  # a similar number is another vehicle or phone
         return Likeness.OTHER
     if likeness == Likeness.IN_TEXT and lead.name is not None and " " not in target.key:
-        is_target = fold(target.name) in map(fold, names(row["fields"].get("targets")))
-        return Likeness.NAME_ONLY if is_target else Likeness.OTHER  # a text with one such word says nothing
+        return Likeness.OTHER  # a text with one such word says nothing
     return likeness

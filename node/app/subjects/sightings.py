@@ -10,9 +10,9 @@ from node.api.request import send
 from node.api.row_state import is_standing
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
-from node.app.subjects.alert_targets import find_target_of
 from node.app.subjects.events import event_time_ms
 from node.app.subjects.identity import Likeness, Subject
+from node.app.subjects.wanted import find_target_of, grade_match, to_sought
 from node.client import Node
 
 if TYPE_CHECKING:
@@ -37,8 +37,10 @@ def load_sightings_since(session: Session, node: Node, since_ms: int) -> list[En
 def judge_sightings(names: Sequence[Subject], sightings: Iterable[EntryView]) -> list[tuple[EntryView, Likeness]]:
     """Return those sightings whose target has one of a subject's names, each with how surely it is the subject."""
     targets = [(row, str(row["fields"].get("target", ""))) for row in sightings]
-    matches = {target: find_target_of(names, [target]) for target in {target for _row, target in targets} if target}
-    return [(row, match.likeness) for row, target in targets if (match := matches.get(target))]
+    sought, distinct_targets = [*map(to_sought, names)], {target for _row, target in targets if target}
+    matches = {target: find_target_of(sought, [target]) for target in distinct_targets}
+    graded = ((row, grade_match(match)) for row, target in targets if (match := matches.get(target)))
+    return [(row, likeness) for row, likeness in graded if likeness >= Likeness.SIMILAR]
 
 
 def _is_readable_alert(row: EntryView) -> bool:

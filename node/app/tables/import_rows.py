@@ -28,6 +28,7 @@ from node.app.tables.importing.preview_text import (
 )
 from node.app.tables.importing.refused_rows import save_refused_rows
 from node.app.tables.importing.signing import carry_out
+from node.app.tables.importing.updated_alerts import describe_updated_alerts
 from node.app.tables.limits import ROWS_MAX
 from node.app.tables.sheet import Sheet
 from node.text.i18n import _
@@ -97,6 +98,7 @@ def sign_plan(
         counts = replace(counts, new=written, known=counts.known + counts.new - written)
     reasons = [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
     notices = [*_set_aside_notices(plan), *reasons, *_refused_file_notices(plan)]
+    notices += describe_updated_alerts(plan.updates_of_gone, plan.updates_of_changed)
     notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]
     return ImportResult(
         written=written,

@@ -7,6 +7,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import expiry_ms, names
 from ledger.records.handling import handling_level, with_mark
+from ledger.search.reviews import asked_ms
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
 from node.app.writing.target import Target
@@ -57,6 +58,14 @@ def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:
     fields["tags"] = [*sorted({tag for alert in alerts for tag in alert.tags})]
     fields["links"] = _list_kept_links(alerts)
     return {name: value for name, value in fields.items() if value not in (None, [])}
+
+
+def without_past_review_day(handling: Value, now_ms: int) -> Value:
+    """Return the `handling` of an update. It renews its alert, so it must not be overdue from the start."""
+    due_ms = asked_ms(handling)
+    if not isinstance(handling, dict) or due_ms is None or due_ms > now_ms:
+        return handling
+    return {name: part for name, part in handling.items() if name != "review_at"} or None
 
 
 def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[str, Value]) -> Iterator[str]:

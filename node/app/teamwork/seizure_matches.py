@@ -12,18 +12,23 @@ from typing import Final, TypeAlias
 
 from ledger.records.field_values import time_ms
 from ledger.records.imported import IMPORT_FIELDS
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.selectors import plates
-from ledger.search.language.targets import read_alert_target
+from ledger.search.language.targets import read_target, read_target_numbers
+from ledger.search.wanted_list import Sought, WantedList, list_sought
 from node.api.calls.search import FindRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.states import StateRow
 from node.api.request import send
+from node.api.wanted_alerts import build_wanted_list, read_wanted_alert
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.subjects.alert_targets import find_target_of, list_alert_targets
-from node.app.subjects.identity import Subject, describe_likeness, mentions_in, read_subject
+from node.app.reading.discreet_search import open_discreet_search
+from node.app.subjects.identity import describe_likeness
+from node.app.subjects.wanted import grade_match, load_wanted
 from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener
+from node.text.summaries import describe_comparison
 from protocol import list_limits
 from protocol.codec import Value
 from protocol.field_meanings import texts_holding
@@ -65,8 +70,8 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
     if any(alert["marked"] for alert in alerts.values()):
         seizure_ids = {row["id"] for row in recent if not row["marked"]}
     if marked_ids := {row["id"] for row in recent if row["marked"]}:  # a search logs only those that it finds
-        subjects = {subject for alert in alerts.values() for subject in _list_wanted_subjects(alert)}
-        seizure_ids |= marked_ids & _search(listener, "seizure", subjects)
+        words = {words for alert in alerts.values() for words in _list_wanted_words(alert)}
+        seizure_ids |= marked_ids & _search(listener, "seizure", words)
     pairs = _match_all(session, listener.load_states(seizure_ids, is_shown=False).values(), [*alerts.values()])
     heard = _hear_pairs(session, listener, [*pairs])[0]
     return [signal for signal in heard if signal.entry["marked"] or signal.record["marked"]]
@@ -109,32 +114,34 @@ def _find_pairs(
 ) -> Iterator[_Pair]:
     """Yield the matches. A unit may have imported thousands of alerts, and then a search selects among them."""
     seizures = [seizure for seizure in seizures if _is_new(seizure) and not listener.has_written(seizure)]
-    subjects = {subject for seizure in seizures for subject in _list_subjects(seizure)}
-    if not subjects:
+    sought = {one for seizure in seizures for one in _list_sought(seizure)}
+    if not sought:
         return iter(())
     alert_ids = {*sent_ids}
-    if len(alert_ids) > len(subjects):
-        alert_ids &= _search(listener, "alert", subjects)
+    if len(alert_ids) > max(len(sought), list_limits.SOUGHT_BY_WORDS):
+        with open_discreet_search(session, listener.node) as search:
+            wanting = load_wanted(search, sought, is_secret=any(map(search.is_secret, seizures))).compare(sought)
+        alert_ids &= {id_ for alert in wanting for id_ in _list_chain_ids(listener, alert.row["id"])}
     return _match_all(session, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
 
 
-def _search(listener: Listener, type_name: str, subjects: Iterable[Subject]) -> set[str]:
-    """Return the ids of the records of a type that may name one of the subjects."""
+def _search(listener: Listener, type_name: str, queries: Iterable[str]) -> set[str]:
+    """Return the ids of the records of a type that have the words of any of these queries."""
     ids = set[str]()
-    for subject in (subject for subject in subjects if subject.safe_query.strip()):
-        words = f"type:{type_name} {subject.safe_query}"
-        request = FindRequest(words=words, brief_fields=["title"], **listener.purpose)
+    for query in queries:
+        request = FindRequest(words=f"type:{type_name} {query}", brief_fields=["title"], **listener.purpose)
         ids.update(match["id"] for match in find_all(listener.node, request)["hits"])
     return ids
 
 
 def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[StateRow]) -> Iterator[_Pair]:
+    """Yield the pairs that match. An alert may have been updated since, and `_hear_pair` compares its latest form."""
+    by_id = {alert["id"]: alert for alert in alerts}
+    wanted = WantedList(map(read_wanted_alert, alerts))
     for seizure in seizures:
-        earlier_alerts = [alert for alert in alerts if _wants_before(session, alert, seizure)]
-        subjects = _list_subjects(seizure) if earlier_alerts else []
-        for alert in earlier_alerts:
-            if find_target_of(subjects, list_alert_targets(alert)):
-                yield seizure["id"], alert["id"]
+        for match in wanted.compare(_list_sought(seizure)):
+            if _wants_before(session, by_id[match.alert], seizure):
+                yield seizure["id"], match.alert
 
 
 def _hear_pairs(session: Session, listener: Listener, pairs: Sequence[_Pair]) -> tuple[list[HeardSignal], list[_Pair]]:
@@ -159,24 +166,24 @@ def _hear_pair(
     seizure, alert, latest = states[pair[0]], states[pair[1]], in_force[pair[1]]
     if not _is_new(seizure) or listener.has_written(seizure) or not _wants_before(session, alert, seizure):
         return None
-    match = find_target_of(_list_subjects(seizure), list_alert_targets(latest))
+    match = next(iter(build_wanted_list([latest]).compare(_list_sought(seizure))), None)
     if match is None:
         return None
-    first_id, doubt = _find_first_id(listener, alert), describe_likeness(match.likeness)
+    first_id = _list_chain_ids(listener, alert["id"])[-1]
+    doubt = describe_comparison({"comparison": match.doubt}) if match.doubt else describe_likeness(grade_match(match))
     places = {seizure["id"][:16]: 0}
     return HeardSignal("seizure", latest, first_id, seizure, places, target=match.target, doubt=doubt)
 
 
-def _find_first_id(listener: Listener, alert: StateRow) -> str:
-    """Return the id of the alert with which a chain began."""
-    seen_ids = {alert["id"]}
-    while earlier_ids := sorted({earlier["id"] for earlier in alert.get("follows", ())} - seen_ids):
-        seen_ids.add(earlier_ids[0])
-        earlier = listener.load_states(earlier_ids[:1], is_shown=False).get(earlier_ids[0])
-        if earlier is None:
-            return earlier_ids[0]
-        alert = earlier
-    return alert["id"]
+def _list_chain_ids(listener: Listener, alert_id: str) -> list[str]:
+    """Return the ids of an alert and of those before it, back to the one with which its chain began."""
+    ids = {alert_id: None}
+    while alert := listener.load_states([alert_id], is_shown=False).get(alert_id):
+        if not (earlier_ids := {earlier["id"] for earlier in alert.get("follows", ())} - ids.keys()):
+            break
+        alert_id = min(earlier_ids)
+        ids[alert_id] = None
+    return [*ids]
 
 
 def _is_new(seizure: StateRow) -> bool:
@@ -188,21 +195,26 @@ def _is_new(seizure: StateRow) -> bool:
 
 def _wants_before(session: Session, alert: StateRow, seizure: StateRow) -> bool:
     """Return whether an alert was sent in earnest before a seizure was written. Many are sent because of one."""
-    drills = ("test",) if session.home.exercise else ("test", "exercise")
+    is_drill = alert["fields"].get("status") == "exercise" and not session.home.exercise
     is_made_from_it = any(link["to"] == seizure["id"] for link in alert["links"])
     is_earlier = alert["time_ms"] < seizure["time_ms"] and not is_made_from_it
-    return is_earlier and alert["fields"].get("status") not in drills
+    return is_earlier and not is_drill
 
 
-def _list_subjects(seizure: StateRow) -> list[Subject]:
+def _list_sought(seizure: StateRow) -> list[Sought]:
     """Return the plates, phones and persons in a seizure's fields, and the plates in its text."""
     in_text = [plate for _field, text in texts_holding(seizure["fields"], "prose") for plate in plates(text)]
-    subjects = [mention.subject for mention in mentions_in(seizure["fields"])]
-    return [*subjects, *(Subject("Vehicle", plate, name=plate) for plate in in_text)]
+    in_fields = [one for _text, readings in list_sought(seizure["fields"]) for one in readings]
+    return [*in_fields, *(Sought("plate", plate) for plate in in_text)]
 
 
-def _list_wanted_subjects(alert: StateRow) -> Iterator[Subject]:
-    for target in list_alert_targets(alert):
-        for kind, value in read_alert_target(target):
-            if subject := read_subject(value if kind in ("name", "phone") else f"plate:{value}"):
-                yield subject
+def _list_wanted_words(alert: StateRow) -> Iterator[str]:
+    """Yield queries that find the seizures which an alert may want."""
+    wanted = read_wanted_alert(alert)
+    for text in (*wanted.targets, *wanted.texts):
+        yield from (number.value for number in read_target_numbers(text))
+    for target in wanted.targets:
+        names = [person.names for person in read_target(target).persons]
+        yield from [f"{surname} {name}" for surname, *given_names in names for name in given_names] or filter(
+            str.isalpha, words_of(fold(target))[:1]
+        )

@@ -1,29 +1,30 @@
 """Reports that the target of an alert was seen or stopped. `node/app/writing/rules/sighting.py` has the rules."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from node.api.calls.search import FindRequest
-from node.app.core.interaction import notify
+from ledger.search.wanted_list import Sought, read_sought
+from node.app.core.interaction import agreed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
-from node.app.subjects.alert_targets import list_alert_targets, list_meant_targets
-from node.app.subjects.identity import read_subject
+from node.app.subjects.wanted import WantingAlert, describe_left_out, load_wanted
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
-from node.app.writing.target import target_of
+from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
-from node.text.record_state import is_alert_in_force, sender_name
-from node.text.summaries import row_text
+from node.text.record_state import sender_name
+from node.text.summaries import describe_comparison, row_text
 from protocol.codec import Value
+from protocol.compartment import Definition
 
 _ID: Final = re.compile("[0-9a-f]{4,64}")
+_NUMBER_CHARS_MAX: Final = 20
 
 
 def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -> WriteResult:
@@ -31,28 +32,99 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
 
     A plate such as 01a777bc is a possible id too, so the words are looked up first.
     """
-    alert_ids = _find_wanting_alerts(session, words)
-    if not alert_ids and _ID.fullmatch(words):
+    matches, left_out = _compare_with_wanted(session, words)
+    wanting = [alert for alert in matches if not alert.match.doubt]
+    if not wanting and _ID.fullmatch(words):
         return write_step(session, target_of(session, words, "alert"), "sighting", fields)
-    if not alert_ids:
+    for notice in [*(_describe_match(words, alert) for alert in matches), *left_out]:
+        notify(notice)
+    if not wanting:
         raise UsageError(
             "no alert in force that could be searched wants {target}; nothing was written",
             target=words,
             hint=translatable("give the alert's id instead; see: {command}", command="hamkor alert list"),
         )
-    alerts = [target_of(session, alert_id, "alert") for alert_id in alert_ids]
-    steps = [read_step(session, alert, "sighting", {"target": words, **fields}) for alert in alerts]
-    return write_changes(session, steps)
+    alerts = [target_of(session, alert.row["id"], "alert") for alert in wanting]
+    without_text = _list_alerts_without_text(session, alerts) if fields.get("text") else []
+    other_fields = {name: value for name, value in fields.items() if name != "text"}
+    steps = [
+        read_step(session, alert, "sighting", {"target": words, **(other_fields if alert in without_text else fields)})
+        for alert in alerts
+    ]
+    return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
 
 
-def _find_wanting_alerts(session: Session, words: str) -> list[str]:
-    """Return the ids of the alerts in force with this target, and say whose they are."""
-    if (subject := read_subject(words)) is None:
+def _compare_with_wanted(session: Session, words: str) -> tuple[list[WantingAlert], list[Notice]]:
+    """Return the alerts that want what the words name, or possibly do, and say which were left out."""
+    if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX:
+        return [], []
+    sought = read_sought(words) or [Sought("name", words)]
+    with open_reading(session) as node, open_discreet_search(session, node) as search:
+        alerts = load_wanted(search, sought)
+        left_out = describe_left_out(search, alerts)
+        if node.coverage.locked:
+            left_out.append(
+                Notice(_("your sealed records were NOT searched, because your key is locked"), kind="not_compared")
+            )
+    return alerts.compare(sought), left_out
+
+
+def _describe_match(words: str, alert: WantingAlert) -> Notice:
+    row = alert.row
+    if not alert.match.doubt:
+        return Notice(_("To {unit}, in reply to: {text}").format(unit=sender_name(row), text=row_text(row)))
+    text = _("Nothing is written on alert {id}, which only possibly wants {target} ({why}): {text}")
+    return Notice(
+        text.format(id=row["short"], target=words, why=describe_comparison(row), text=row_text(row)),
+        _("To report to it too: {command}").format(command=f"hamkor alert sighting {row['short']} …"),
+        is_alarm=True,
+        kind="possibly_wanted",
+        records=(row["id"],),
+    )
+
+
+def _list_alerts_without_text(session: Session, alerts: Sequence[Target]) -> list[Target]:
+    """Return the alerts that do not get the remark. If they differ in protection, only its writer can tell."""
+    if len({(alert.marked, _list_audiences(alert)) for alert in alerts}) == 1:
         return []
-    with open_reading(session) as node:
-        request = FindRequest(words=subject.safe_query, unexpired_alerts=True, **session.purpose())
-        in_force = filter(is_alert_in_force, find_all(node, request)["hits"])
-    alerts = [alert for alert in in_force if list_meant_targets(words, list_alert_targets(alert))]
-    for alert in alerts:
-        notify(Notice(_("To {unit}, in reply to: {text}").format(unit=sender_name(alert), text=row_text(alert))))
-    return [alert["id"] for alert in alerts]
+    if not session.is_answering:
+        return [*alerts]
+    notify(Notice(_("These alerts have different readers or marks. Each is told what happened, when and where.")))
+    question = _("Write your text on alert {id} from {unit} too? {readers}")
+    return [
+        alert
+        for alert in alerts
+        if not agreed(
+            question.format(id=alert.short, unit=alert.unit or alert.agency, readers=_describe_readers(alert)),
+            default=False,
+        )
+    ]
+
+
+def _list_audiences(alert: Target) -> frozenset[Definition]:
+    """Return for whom an alert is sealed, and with whom it was shared; nothing if every agency reads it."""
+    if alert.mine is None or alert.readers is None:
+        return frozenset()
+    audiences = alert.mine.courier.audiences(alert.record)
+    shared = (alert.mine.sealed.held.definitions[space] for space in (audiences.tells if audiences else ()))
+    return frozenset({alert.readers, *shared})
+
+
+def _describe_readers(alert: Target) -> str:
+    from node.requests.views.reader_names import compartment_text  # imported late: few alerts are sealed
+
+    readers = _("Every agency will read it.")
+    if alert.mine is not None:
+        names = sorted(compartment_text(alert.mine.sealed.held, audience) for audience in _list_audiences(alert))
+        readers = _("It is sealed for {readers}.").format(readers=", ".join(names))
+    return f"{readers} [{alert.marked}]" if alert.marked else readers
+
+
+def _describe_missing_text(alert: Target) -> Notice:
+    text = _("Your text was NOT written on alert {id}, since the alerts differ in readers or marks. {readers}")
+    return Notice(
+        text.format(id=alert.short, readers=_describe_readers(alert)),
+        _("To add it: {command}").format(command=f"hamkor comment {alert.short} …"),
+        kind="text_left_out",
+        records=(alert.record.hex(),),
+    )

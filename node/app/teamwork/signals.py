@@ -94,7 +94,7 @@ class HeardSignal:
         if entry.get("masked"):
             return masked_text(entry)
         if "question" in entry or self.kind == "seizure":
-            return row_text(entry) + (f" ({self.target}: {self.doubt})" if self.doubt else "")
+            return row_text(entry) + (f" ({': '.join(filter(None, (self.target, self.doubt)))})" if self.doubt else "")
         if self.kind == "comment":
             return str(entry["fields"].get("text", ""))
         if self.kind == "answer":

@@ -41,6 +41,8 @@ class TerminalPrompter(Prompter):
     def notify(self, notice: Notice) -> None:
         if (collected := command_notices.get()) is not None:
             collected.append(notice)
+        if notice.is_cut_off:
+            return
         if notice.is_alarm:
             alarm(notice.with_advice())
         else:

@@ -28,7 +28,7 @@ from node.text.record_state import (
     sender_name,
     state_sentences,
 )
-from node.text.summaries import detail_lines, row_marks, row_text
+from node.text.summaries import alert_title, detail_lines, row_marks, row_text
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -101,7 +101,8 @@ def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
         text += ("\n" if needs_own_line else "  ") + tail
     elif not (report or message_text(hit)) and width >= _TEXT_CHARS_MIN:
         text = fit(text, width)
-    warning = _("Alert in force").upper() if is_terminal and fields and is_alert_in_force(hit) else ""
+    is_warning = is_terminal and fields and is_alert_in_force(hit) and hit.get("wanted") != "known"
+    warning = alert_title(hit).upper() if is_warning else ""
     say_lines(row_lines(hit, start + text, now_ms, warning=warning))
     if not is_terminal:
         return

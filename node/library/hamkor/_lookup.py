@@ -1,5 +1,7 @@
 """Puts the answer to a look-up into the library's types."""
 
+from typing import cast
+
 from hamkor._results import Found, Partial, Record
 from hamkor._values import check_text
 from node.api.calls.search import SearchMatch
@@ -47,14 +49,19 @@ def to_record(state: StateRow) -> Record:
     record = change_of(state)
     if "handover" in state and state["state"] != "gone":
         record["handover"] = state["handover"]
+    if "wanted" in (match := cast("SearchMatch", state)):
+        record["wanted"], record["comparison"] = match["wanted"], match.get("comparison", "same")
     return record
 
 
 def _to_partial(match: SearchMatch) -> Partial:
-    return {
+    partial: Partial = {
         "id": match["id"],
         "type": match["type"],
         "fields": match["fields"],
         "words": match["fits"],
         "is_alert_in_force": is_alert_in_force(match),
     }
+    if "wanted" in match:
+        partial["wanted"], partial["comparison"] = match["wanted"], match.get("comparison", "same")
+    return partial

@@ -12,8 +12,9 @@ from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchange
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.feed_cursor import is_same_place
 from node.api.request import Purpose, as_value
-from node.api.row_state import is_in_force, is_lapsed
+from node.api.row_state import is_lapsed
 from node.api.table import spec_of
+from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets
 from node.requests.backend import Backend
 from node.requests.feed.reader import FeedReader
 from protocol.codec import Value
@@ -123,14 +124,11 @@ def change_of(row: StateRow) -> ChangedRecord:
 
 
 def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
-    """Yield the targets of an alert on which officers must act now. While officers disagree, all sides count."""
+    """Yield the targets that an alert has on the wanted list. No camera stops a car for an exercise."""
     fields = alert["fields"]
-    if alert.get("masked") or not is_in_force(alert) or fields.get("status") in ("exercise", "test"):
+    if not is_on_wanted_list(alert) or fields.get("status") == "exercise":
         return
-    versions = [fields.get("targets"), *(side.get("value") for side in alert["conflicts"].get("targets", ()))]
-    lists = [targets for targets in versions if isinstance(targets, list)]
-    texts = [text for targets in lists for text in targets if isinstance(text, str)]
-    for text in dict.fromkeys(texts):
+    for text in list_alert_targets(alert):
         for kind, value in read_alert_target(text):
             yield {
                 "kind": kind,

@@ -18,7 +18,9 @@ from ledger.search.language.person_comparison import Sameness
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.record_persons import find_person
+from ledger.search.wanted_list import Sought, select_candidates
 from node.api.calls.rows import REMARK_STEPS
+from node.api.wanted_alerts import build_wanted_list, is_on_wanted_list
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
 from node.requests.views.alert_chain import list_rival_updates, validity_of
@@ -55,6 +57,8 @@ _RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 def find(sources: Sources, request: FindRequest) -> FindAnswer:
     """Return the records that match a query, newest first, followed by any partial matches that were asked for."""
     query, authors = parse_search(sources, request)
+    if request.is_wanted_list:
+        return _find_wanted(sources, request, query)
     progress = sources.index.progress(sources.ledger)  # first, so that what arrives meanwhile is repeated, not missed
     cursor = progress.cursor
     after = request.after if request.after is not None and -1 <= request.after <= SEQ_MAX else -1
@@ -106,6 +110,39 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
     if fits and len(fits) > room:
         answer["more_partial"] = True
     return answer
+
+
+def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAnswer:
+    """Return the alerts for a comparison with the wanted list. Only those that match are logged as read."""
+    cursor = sources.index.cursor()
+    sought = [*map(Sought.unpack, request.wanting[: list_limits.SOUGHT_PER_REQUEST])]
+    if sought and (len(sought) <= list_limits.SOUGHT_BY_WORDS or not query.marked):
+        query = select_candidates(query, sought[: list_limits.SOUGHT_BY_WORDS])
+    marked_ids = {*sources.index.marked_alerts(sources.clock())}
+    hits = sources.searched.find(query, SEQ_MAX, None, -1)
+    hits = [replace(hit, alike=False, is_earlier=False, matched=()) for hit in hits]
+    if request.only_marked or not query.marked:
+        hits = [hit for hit in hits if (hit.id in marked_ids) == (request.only_marked and query.marked)]
+    states = sources.current_states(marked=query.marked)
+    rows, unreadable = _build_match_rows(
+        sources, request, query, states, _Preloader(sources, states).with_records(hits), {}
+    )
+    rows = [row for row in rows if is_on_wanted_list(row) and (query.marked or not row["marked"])]
+    if sought:
+        wanting_ids = {match.alert for match in build_wanted_list(rows).compare(sought)}
+        rows = [row for row in rows if row["id"] in wanting_ids]
+    return {
+        "format": 1,
+        "hits": rows,
+        "total": len(rows),
+        "not_heard": sources.absent(),
+        "cursor": cursor,
+        "unreadable": unreadable,
+        "sealed": cursor < sources.ledger.arrival() or bool(sources.index.sealed(0, 1)),
+        "marked_left_out": 0 if query.marked else len(marked_ids),
+        "searched": len(marked_ids) if query.marked else 0,
+        "closed": sources.reviews.closed(("alert",)),
+    }
 
 
 def _build_match_rows(

@@ -8,6 +8,7 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, slot_name
+from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
@@ -19,7 +20,7 @@ from protocol.entry import Entry
 _PAGE_ENTRIES = 256  # read at once
 
 
-def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> ReturningAnswer:
+def list_returning(ledger: Ledger, index: Index, request: ReturningRequest, now_ms: int) -> ReturningAnswer:
     """Return the values and alerts that return, and how many of the entries are sealed and so were not examined."""
     sealed_count, end_ids = 0, list[str]()
 
@@ -35,6 +36,12 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> R
             yield entry
 
     returns = find_returns(ledger, index, list_readable())
+    states = CurrentStates(ledger, index, now_ms)
+    lapsing = [
+        before.record.hex()
+        for before, after in returns.unreviewed
+        if [states.of_document("alert", alert).cause for alert in (before, after)] == ["", "unreviewed"]
+    ]
     rows_max = list_limits.RETURNING_ROWS if request.limit is None else max(0, request.limit)
     return {
         "rows": [
@@ -54,6 +61,8 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest) -> R
             {"id": alert.id.hex(), "agency": alert.agency, "cause": alert.cause, "elsewhere": alert.is_elsewhere}
             for alert in returns.alerts
         ],
+        "lapsing": lapsing,
+        "detached": [record.hex() for record in returns.detached],
         "ends": end_ids,
         "unexamined": sealed_count,
     }

@@ -77,7 +77,7 @@ class Dialogue(PagePrompter):
         return True
 
     def notify(self, notice: Notice) -> None:
-        lines = filter(None, map(str.strip, notice.text.splitlines()))
+        lines = filter(None, map(str.strip, () if notice.is_cut_off else notice.text.splitlines()))
         self._notices += (replace(notice, text=line) for line in lines)
 
     def ask_text(self, question: str, initial: str = "") -> str:

@@ -35,6 +35,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
 from node.text.notices import Notice
+from node.text.targets import describe_target
 from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
 from node.web.core.lines import answers_from, draft_texts, parse_line, spell_out_times
 from node.web.core.rendering import render
@@ -50,7 +51,7 @@ class _KnownSubject(NamedTuple):
     records: str  # a summary; "" if there are none
     address: str
     alerts: Sequence[SearchMatch]
-    other_names: Sequence[Notice] = ()  # what is on record under them
+    notices: Sequence[Notice] = ()  # what is on record under them
 
 
 def new(call: PageCall) -> Response:
@@ -138,6 +139,8 @@ def read_line(call: PageCall) -> Response:
     describe = describe_point if question.name in POINT_FIELDS else question.describe
     meanings = [shorten_ids(describe(value)) for _text, value in line.parts]
     lookups = {text: _look_up(call, question.about, text) for text in meanings if question.about}
+    if type_name == "alert" and question.name == "targets":
+        meanings = [". ".join(filter(None, describe_target(meaning))) for meaning in meanings]
     drugs = []
     if question.name == "record" and line.parts:
         seizures = dict(answer_menu(session, question, before))
@@ -267,10 +270,12 @@ def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
         prior = find_prior_records(call.session, about, text, node)
         if prior is None:
             return None
-        summary, alerts = prior
+        summary, alerts, left_out = prior
         with open_discreet_search(call.session, node) as search:
             other_names = describe_other_names(search, {text: alerts}) if about == "name" else []
-    return _KnownSubject(summary, f"/found/{call.shift.searches.add(text)}" if summary else "", alerts, other_names)
+    return _KnownSubject(
+        summary, f"/found/{call.shift.searches.add(text)}" if summary else "", alerts, [*other_names, *left_out]
+    )
 
 
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:

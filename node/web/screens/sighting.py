@@ -6,6 +6,7 @@ from typing import Final
 from starlette.responses import Response
 
 from ledger.records.field_values import names
+from ledger.search.wanted_list import Sought, read_sought
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import agreed
@@ -13,8 +14,8 @@ from node.app.core.results import WriteResult
 from node.app.forms.points import parse_point
 from node.app.forms.questions import step_questions
 from node.app.records.show import load_entry
-from node.app.subjects.alert_targets import find_target_of
 from node.app.subjects.identity import Subject, read_subject
+from node.app.subjects.wanted import find_target_of, to_sought
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step
@@ -77,18 +78,19 @@ def _find_looked_up(call: PageCall, words: str, targets: Sequence[str]) -> str:
     """Return the only target, or the one that a search was for; "" if the officer must choose."""
     if len(targets) == 1:
         return targets[0]
-    if (subject := read_subject(words)) is None:
-        return ""
-    match = find_target_of([subject], targets) or find_target_of(_list_other_names(call, subject, words), targets)
-    return match.target if match else ""
+    subject = read_subject(words)
+    match = find_target_of([to_sought(subject)] if subject else read_sought(words), targets)
+    if match is None and subject is not None:
+        match = find_target_of(_list_other_names(call, subject, words), targets)
+    return match.target if match and not match.doubt else ""
 
 
-def _list_other_names(call: PageCall, subject: Subject, words: str) -> list[Subject]:
+def _list_other_names(call: PageCall, subject: Subject, words: str) -> list[Sought]:
     if subject.person is None:
         return []
     with call.reading() as node:
         dossier = load_dossier(call.session, node, words)
-    return [name.subject for name in dossier.followed.group.undisputed_names] if dossier else []
+    return [to_sought(name.subject) for name in dossier.followed.group.undisputed_names] if dossier else []
 
 
 def _read_time(call: PageCall) -> str:

@@ -41,7 +41,6 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else counted
     group_sizes = {name or "other": _count_records(rows) for name, rows in groups.items() if rows}
-    is_wanted_otherwise = any(alert.is_certain and not alert.is_disputed for alert in dossier.followed.alerts)
     call.session.coverage.claims(Claim.ALL)  # the screen counts all records of the subject
 
     def cut(rows: Sequence[_Row], rows_max: int) -> CutList[_Row]:
@@ -65,7 +64,6 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         group_sizes=group_sizes,
         associates=cut(dossier.associates, list_limits.PAGE_ASSOCIATES),
         alerts=_load_alert_states(call, dossier),
-        is_wanted_otherwise=is_wanted_otherwise,
         linked_alerts=cut(dossier.further_alerts, list_limits.PAGE_OWED),
         photos=_list_photos(call, dossier),
         unknown=[notice.text for notice in search_result.alert_notices],

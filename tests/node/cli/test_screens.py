@@ -147,7 +147,7 @@ def test_plate_is_known_in_one_command_and_never_cut(look):
 
 def test_who_writes_hears_what_is_known_and_to_whom(desk):
     told = describe_prior_records(Session(home_option=desk.home.path), "plate", PLATE)
-    assert re.fullmatch(rf"{PLATE}: KNOWN: 1 alert .*\(unit-[01], unit-[01]\)", told), told
+    assert re.fullmatch(rf"{PLATE} is WANTED: 1 alert .*\(unit-[01], unit-[01]\)", told), told
 
 
 def test_change_is_told_as_a_person_says_it(look, desk):

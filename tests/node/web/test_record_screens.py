@@ -110,7 +110,7 @@ def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, wind
 def test_warning_is_never_folded(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "--target=30K555AA", "Armed driver")
     screen = window.get(window.send("/new/vehicle", {"plate": "30K555AA"}))
-    assert "30K555AA is also known: 1 alert" in part(screen, 'id="outcome"', "</div>").partition("<details")[0]
+    assert "30K555AA is WANTED: 1 alert" in part(screen, 'id="outcome"', "</div>").partition("<details")[0]
 
 
 def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:

@@ -8,6 +8,7 @@
 | any       | erased, closed or retracted  | withheld, unless an import retracted it                  |
 | is back   | retracted as gone            | restored, and then compared like one that stands         |
 | gone      | stands                       | with the whole source, retracted; otherwise it stays     |
+| any       | an alert that was updated    | left to the officer who updated it, with a notice        |
 """
 
 from collections import Counter
@@ -43,6 +44,7 @@ from node.app.tables.importing.options import ImportOptions, RowCounts, RowReaso
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow
 from node.app.tables.importing.spool import Spool
+from node.app.tables.importing.updated_alerts import find_updates_in_force
 from node.app.tables.rows.header_columns import UNCLEAR_MARK
 from node.app.tables.table_rows import ImportedRow, Table
 from node.client import Node
@@ -124,6 +126,9 @@ class ImportPlan:
         self.set_aside: list[RowWithRecord] = []
         self.disputes: list[RowWithRecord] = []  # the first rows that change what an officer has changed too
         self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
+        # The alerts that an officer has updated, each with its update, whose rows are gone or have changed.
+        self.updates_of_gone: dict[bytes, str] = {}
+        self.updates_of_changed: dict[bytes, str] = {}
         self.repeated = 0  # new rows that say the same as a record from another file
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
@@ -325,6 +330,9 @@ class ImportPlan:
             text = _("the row has changed, but its record is not sealed, so every agency could read the change")
             self._refuse(imported, Notice(text))
             return False
+        elif self.options.source and names and facts.target.cause == "replaced":
+            self.updates_of_changed[facts.record] = facts.target.successor or facts.record.hex()
+            self._add_known(row, facts.record, is_noted=True)
         elif self.options.source:
             try:
                 correction = self._correction_for(row, facts)._replace(notes_second_id=second_id)
@@ -409,7 +417,9 @@ class ImportPlan:
             self.handles |= {record: self._handles_before_key[record] for record in records - before_key.keys()}
         elif vanished and len(self._new) and not self.options.source:
             self._match_new_rows(node, vanished, self.origin_size)
-        self.gone = list(vanished)
+        if self.options.whole and self.options.type in ("alert", None):
+            self.updates_of_gone = find_updates_in_force(self._session, node, [*vanished])
+        self.gone = [record for record in vanished if record not in self.updates_of_gone]
 
     @staticmethod
     def _agrees(row: CheckedRow, facts: RecordFacts) -> bool:

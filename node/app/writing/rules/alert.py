@@ -1,7 +1,7 @@
 """The rules for writing alerts: a correction must reach the alert in force, and no ended alert returns by itself."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
@@ -35,6 +35,8 @@ class AlertRules(AddressedRules):
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)
+        if change.assigned.get("targets") and not (change.is_imported or change.position):
+            yield from explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
         from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
@@ -144,6 +146,17 @@ class AlertRules(AddressedRules):
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")
             advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} targets={','.join(named_plates)}")
             yield Notice(text.format(plates=", ".join(named_plates)), advice)
+
+
+def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:
+    """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
+    from node.text.targets import describe_target  # imported late: it loads the readers of names
+
+    for target in (target for target in targets if target not in known):
+        meaning, doubt = describe_target(target)
+        text = _("Target «{target}»: {meaning}.").format(target=target, meaning=meaning)
+        notice = Notice(f"{text} {doubt}".rstrip(), kind="target", is_detail=not doubt)
+        yield RuleFinding(notice, question=_("Is that what you mean?") if doubt else "", is_yes_usual=True)
 
 
 def warn_of_foreign_alert(session: Session, earlier: Target) -> Iterator[Notice]:

@@ -6,11 +6,11 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.field_values import time_ms
+from ledger.records.field_values import names, time_ms
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
-from node.app.subjects.alert_targets import join_targets, list_meant_targets
 from node.app.subjects.identity import read_subject
+from node.app.subjects.wanted import is_meant_target
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.rules.common import RuleFinding
@@ -31,7 +31,7 @@ def check_sighting(step: RecordChange, alert: Target, now_ms: int) -> Iterator[R
         yield RuleFinding.fault(UsageError("{field}: {time} is in the future", field=label("seen_at"), time=time))
     # Whether a marked alert wants a plate is part of its content.
     typed, targets = step.fields.get("target"), [] if alert.marked else _list_targets(alert)
-    if typed and targets and not list_meant_targets(str(typed), targets):
+    if typed and targets and not is_meant_target(str(typed), targets):
         text = _("{target} is not among the targets of alert {id}").format(target=typed, id=alert.short)
         yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
 
@@ -81,7 +81,8 @@ def _choose_target(session: Session, alert: Target) -> str:
 
 
 def _list_targets(alert: Target) -> list[str]:
-    return join_targets([alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))])
+    versions = [alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))]
+    return [*dict.fromkeys(target for targets in versions for target in names(targets))]
 
 
 def _warn_if_ended(alert: Target) -> Iterator[RuleFinding]:

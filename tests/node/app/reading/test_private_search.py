@@ -32,7 +32,7 @@ def test_a_sealed_alert_that_only_the_officer_reads_warns_as_a_plain_one_does(to
     add_known_plates(town)
     warned, said = list_warned(town, "")
     assert warned == ["plain", "for the officer", "for the node"]
-    assert f"{PLATES['for the officer']} is also known: 1 alert" in said
+    assert f"{PLATES['for the officer']} is WANTED: 1 alert" in said
 
 
 @pytest.mark.live

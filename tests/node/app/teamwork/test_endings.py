@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 from keys.keyfile import read_owner
-from ledger.search.reviews import DAY_MS
+from ledger.search.reviews import DAY_MS, day_of
 from node.home import open_home
+from node.system.clock import wall_ms
 from tests.support.page_world import serving_home
 from tests.support.sealed_town import PASSPHRASE, town
 
@@ -150,6 +151,40 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     later(280)
     assert "lapse at once" not in town.ok("review terms alert --months 7 --clock-is-right", "Karimov")
     assert "unless they were reviewed: 1" in town.ok("review terms alert --months 6 --clock-is-right", "Karimov")
+
+
+def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
+    town.ok(f"fix {send_alert(town)} handling.review_at={day_of(wall_ms() + 5 * DAY_MS)}", "Karimov")
+    later(21)
+    assert "reviewed: 1" in town.ok("review terms alert --months 12 --closed-days 10", "Karimov")
+
+
+def test_update_does_not_take_over_a_review_day_that_has_passed(town, later):
+    alert = send_alert(town)
+    town.ok("review terms alert --months 12 --closed-days 0", "Karimov")
+    town.ok(f"fix {alert} handling.review_at={day_of(wall_ms() + 5 * DAY_MS)}", "Karimov")
+    later(21)
+    town.ok(f"alert send --update {alert} 'Still wanted'", "Karimov")
+    assert PLATE in town.ok("wanted")
+
+
+def test_revocation_says_which_alert_lapses_without_its_review(town, later):
+    alert = send_alert(town)
+    later(460)
+    last = town.json("add case title=Burgut --clock-is-right", "Karimov")["ids"][0]
+    town.ok(f"review keep {alert} --reason needed", "Karimov")
+    assert f"alert {alert[:7]} would lapse at once" in town.ok(
+        f"revoke Karimov --last {last} --reason bad --yes --clock-is-right", "mia"
+    )
+
+
+def test_revocation_says_which_update_is_cut_off_its_chain(town):
+    first = town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Tosheva")["ids"][0]
+    last = town.json("add case title=Burgut", "Aliyev")["ids"][0]
+    town.ok(f"alert send --update {first} Second", "Aliyev")
+    latest = town.json(f"alert send --update {first} Third", "Tosheva")["ids"][0]
+    told = town.ok(f"revoke Aliyev --last {last} --reason bad --yes", "scc")
+    assert f"update {latest[:7]} would stay in force by itself" in told
 
 
 def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):

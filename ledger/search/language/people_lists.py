@@ -1,0 +1,24 @@
+"""Splits a text that names several people."""
+
+import re
+
+from ledger.search.language import name_words
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.person_comparison import describe_person
+
+
+def split_people(text: str) -> list[str]:
+    """Split «Бобоев Рустам, Каримов Олим 1980» before each further whole name, so that the year stays with it."""
+    people: list[str] = []
+    for piece in re.split(r"[,;]| (?:и|va|and) ", text) if len(text.split()) > 3 else [text]:
+        if people and not (_has_whole_name(piece) and _has_whole_name(people[-1])):
+            people[-1] += f",{piece}" if piece.startswith(" ") else f", {piece}"
+        else:
+            people.append(piece)
+    return people if len(people) > 1 else [text]
+
+
+def _has_whole_name(text: str) -> bool:
+    if not any(map(name_words.is_surname, words_of(fold(text)))):  # which spares «1980 г.р.» a whole reading
+        return False
+    return any(name_words.is_surname(surname) for surname, _given_name in describe_person(text).readings)

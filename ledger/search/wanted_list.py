@@ -1,0 +1,281 @@
+"""Answers "is this wanted?". Nothing else compares a plate, phone, number or person with an alert.
+
+| an alert in force has it                            | answer                               |
+|-----------------------------------------------------|--------------------------------------|
+| among its targets                                   | wanted                               |
+| in its own text, and has no target at all           | wanted                               |
+| only in its own text: the duty officer's phone, say | possibly wanted, with the doubt text |
+| as a similar number, or as possibly the same person | possibly wanted, with that doubt     |
+| only in a comment or a sighting                     | nothing                              |
+
+The list is given the alerts that a reader may read. It has an index, so that a comparison costs about the same
+however long the list is.
+"""
+
+import re
+from bisect import bisect_left
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import takewhile
+from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
+
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.fragments import fragment_tokens, list_fragment_keys
+from ledger.search.language.name_words import POLITE_ENDING
+from ledger.search.language.people_lists import split_people
+from ledger.search.language.person_comparison import Doubt, PersonDescription, PersonVerdict, Sameness, describe_suspect
+from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
+from ledger.search.language.same_name import sought_keys, word_keys
+from ledger.search.language.selectors import phone_written
+from ledger.search.language.targets import NumberKind, NumberReading, find_numbers, read_target
+from ledger.search.query import Query, any_of, make_sound_term
+from ledger.search.record_persons import find_person
+from protocol.field_meanings import FieldText, texts_holding
+
+# Why something is only possibly wanted. Programs get these words (docs/api.md).
+WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
+
+_DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
+_IMEI_DIGITS: Final = 14  # the 15th is a check digit, which many lists leave out
+_PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
+_NO_WORD: Final = '"zq"'
+_HOME_COUNTRY: Final = "UZ"
+_PACKED_CHARS_MAX: Final = 500
+_NAME_WORDS_MAX: Final = 24  # with their spellings
+
+
+class Sought(NamedTuple):
+    """A plate, phone, other number or person that is compared with the list."""
+
+    kind: NumberKind | Literal["name"]
+    value: str  # a number as it is compared, or the whole text that names a person
+    born: str = ""  # from another field than the name
+    doubt: WantedDoubt = ""  # why it may not be meant at all
+
+    def pack(self) -> str:
+        """Return it as a request has it."""
+        return f"{self.kind} {self.born} {self.value}"
+
+    @classmethod
+    def unpack(cls, packed: str) -> "Sought":
+        """Undo `pack`, apart from the doubt. Any other text gives something that is looked for in vain."""
+        kind, _space, rest = packed[:_PACKED_CHARS_MAX].partition(" ")
+        born, _space, value = rest.partition(" ")
+        if kind in get_args(NumberKind):
+            return cls(cast("NumberKind", kind), compact_number(value) or "0")
+        return cls("name", value, born if _DATE.fullmatch(born) else "")
+
+
+class WantedAlert(NamedTuple):
+    """An alert in force. While its officers disagree, it has the targets and texts of all sides."""
+
+    id: str
+    targets: Sequence[str]
+    texts: Sequence[str] = ()  # its own, without comments
+
+
+class WantedMatch(NamedTuple):
+    """An alert that wants something, or possibly does."""
+
+    alert: str
+    target: str  # as the alert has it; "" if only its text names what is sought
+    doubt: WantedDoubt = ""
+    person: PersonVerdict | None = None
+
+    @property
+    def kind(self) -> Literal["wanted", "possibly_wanted"]:
+        return "possibly_wanted" if self.doubt else "wanted"
+
+    @property
+    def rank(self) -> tuple[object, ...]:
+        """What orders the matches of one alert, from the weakest to the surest."""
+        return not self.doubt, bool(self.target), self.person.rank if self.person else ()
+
+
+class _Place(NamedTuple):
+    """One target of an alert, or with an empty `target`, its texts."""
+
+    position: int  # of the alert in the list
+    target: str
+
+
+class WantedList:
+    def __init__(self, alerts: Iterable[WantedAlert]) -> None:
+        self._alerts = [*alerts]
+
+    def compare(self, sought: Iterable[Sought]) -> list[WantedMatch]:
+        """Return the surest match of each alert with any of these, the certain ones first."""
+        matches = [match for one in sought for match in self._compare_one(one)] if self._alerts else []
+        surest: dict[str, WantedMatch] = {}
+        for match in sorted(matches, key=lambda match: match.rank, reverse=True):
+            surest.setdefault(match.alert, match)
+        return [*surest.values()]
+
+    def _compare_one(self, sought: Sought) -> Iterator[WantedMatch]:
+        if sought.kind == "name":
+            yield from self._compare_person(describe_suspect(sought.value, sought.born))
+            return
+        exact, parts, is_beginning = list_number_keys(sought)
+        for token in exact:
+            yield from (self._match(place, sought.doubt) for place in self._numbers.get(token, ()))
+        for part in parts:
+            for token in self._list_beginning_with(part) if is_beginning else [part]:
+                yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
+
+    def _match(self, place: _Place, doubt: WantedDoubt, person: PersonVerdict | None = None) -> WantedMatch:
+        alert = self._alerts[place.position]
+        is_beside_targets = not place.target and alert.targets
+        return WantedMatch(alert.id, place.target, doubt or ("text" if is_beside_targets else ""), person)
+
+    # -- numbers ----------------------------------------------------------------------------------
+
+    @cached_property
+    def _numbers(self) -> Mapping[str, list[_Place]]:
+        places = defaultdict(list)
+        for position, alert in enumerate(self._alerts):
+            for target in alert.targets:
+                for number in read_target(target).numbers:
+                    places[number.token].append(_Place(position, target))
+            for number in (number for text in alert.texts for number in find_numbers(text)):
+                places[number.token].append(_Place(position, ""))
+        return places
+
+    @cached_property
+    def _similar_numbers(self) -> Mapping[str, list[_Place]]:
+        similar: dict[str, list[_Place]] = defaultdict(list)
+        for token, places in self._numbers.items():
+            for part in (token, *fragment_tokens(token)):
+                similar[part] += places
+        return similar
+
+    @cached_property
+    def _sorted_parts(self) -> list[str]:
+        return sorted(self._similar_numbers)
+
+    def _list_beginning_with(self, part: str) -> Iterator[str]:
+        positions = range(bisect_left(self._sorted_parts, part), len(self._sorted_parts))
+        return takewhile(lambda token: token.startswith(part), map(self._sorted_parts.__getitem__, positions))
+
+    # -- persons ----------------------------------------------------------------------------------
+
+    @cached_property
+    def _names(self) -> Mapping[str, set[_Place]]:
+        """The places that have a word, under each of its `word_keys`."""
+        by_word: dict[str, set[_Place]] = defaultdict(set)
+        for position, alert in enumerate(self._alerts):
+            for target in alert.targets:
+                spellings = (word for person in read_target(target).persons for word in list_name_words(person))
+                for word in (*words_of(fold(target)), *spellings):
+                    by_word[word].add(_Place(position, target))
+            for word in words_of(fold(" ".join(alert.texts))):
+                by_word[word].add(_Place(position, ""))
+        places: dict[str, set[_Place]] = defaultdict(set)
+        for word in filter(str.isalpha, by_word):
+            for key in (word, *word_keys(word)):
+                places[key] |= by_word[word]
+        return places
+
+    def _compare_person(self, person: PersonDescription) -> Iterator[WantedMatch]:
+        for place in self._list_candidates(person):
+            alert = self._alerts[place.position]
+            verdict = find_person(person, [{"targets": [place.target]}]) if place.target else None
+            if verdict is None:  # a text that repeats a target's name means that person, with that year of birth
+                verdict = find_person(person, [{"targets": [*alert.targets], "instruction": [*alert.texts]}])
+            if verdict.sameness != Sameness.DIFFERENT:
+                yield self._match(place, verdict.doubt, verdict)
+
+    def _list_candidates(self, person: PersonDescription) -> list[_Place]:
+        """Return the places that have two of a person's names, or one if either side has no whole name."""
+        counts = Counter[_Place]()
+        for word in list_name_words(person):
+            keys = (word, *sought_keys(word))
+            counts.update(set[_Place]().union(*(self._names.get(key, ()) for key in keys)))
+        if not person.readings:
+            return [*counts]
+        return [place for place, count in counts.items() if count > 1 or place.target in self._short_targets]
+
+    @cached_property
+    def _short_targets(self) -> set[str]:
+        """The targets that may be a part of a name, such as a surname with initials."""
+        return {target for alert in self._alerts for target in alert.targets if not read_target(target).persons}
+
+
+def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
+    """Return the tokens of a number, those of the similar ones, and whether these may only be beginnings.
+
+    A plate of an unknown shape is read as just a number, so plates and numbers are compared with each other.
+    """
+    kinds: tuple[NumberKind, ...] = ("phone",) if sought.kind == "phone" else ("plate", "number")
+    exact = [NumberReading(kind, sought.value).token for kind in kinds]
+    if sought.kind == "phone" or (sought.kind == "number" and len(sought.value) < _PART_CHARS_MIN):
+        return exact, [], False
+    return exact, *list_fragment_keys(sought.value, "p" if sought.kind == "plate" else "ptn")
+
+
+def list_name_words(person: PersonDescription) -> list[str]:
+    """Return the folded words by which a person may agree with another."""
+    words = [*(word for reading in person.readings for word in reading), *person.names] or [*person.words]
+    return [*dict.fromkeys(form for word in words for form in (word, POLITE_ENDING.sub("", word)) if form)][
+        :_NAME_WORDS_MAX
+    ]
+
+
+def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
+    """Return a query for the alerts that may want one of these, by the keys that the list itself goes by."""
+    terms: list[str] = []
+    for one in sought:
+        if one.kind == "name":
+            terms += map(make_sound_term, list_name_words(describe_suspect(one.value)))
+        else:
+            exact, parts, is_beginning = list_number_keys(one)
+            terms += [*(f'"{token}"' for token in exact), *(f'"{part}"{" *" * is_beginning}' for part in parts)]
+    return replace(query, exact=_NO_WORD, coarse=any_of(terms) or _NO_WORD)  # only `coarse` is matched with all keys
+
+
+def list_sought(fields: Mapping[str, object]) -> Iterator[tuple[str, list[Sought]]]:
+    """Yield each text of a record's fields that names something which may be wanted, and what it is compared as."""
+    for named in texts_holding(fields, "plate", "phone", "number", "own_name", "person", "target"):
+        if readings := _read_field(fields, named):
+            yield named.text, readings
+
+
+def read_sought(words: str) -> list[Sought]:
+    """Return what typed words name. They are read as a target is, so that each finds the other."""
+    reading = read_target(words)
+    sought = [Sought(kind, value) for kind, value in reading.numbers]
+    if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
+        sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
+    return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons)]
+
+
+def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
+    text = named.text
+    match named.field.kind:
+        case "plate":
+            return _read_plate_field(text, str(fields.get("country") or _HOME_COUNTRY))
+        case "phone":
+            return [Sought("phone", phone)] if (phone := phone_written(text)) else read_sought(text)
+        case "number":
+            number = compact_number(text)
+            short = [Sought("number", number[:_IMEI_DIGITS])] if named.field.name == "imei" else []
+            return [Sought("number", number), *short] if number else []
+        case "own_name":
+            born = str(fields.get("date_of_birth") or "")
+            return [Sought("name", text, born if _DATE.fullmatch(born) else "")]
+        case "person":
+            return [Sought("name", part) for part in split_people(text)]
+        case _:
+            return read_sought(text)
+
+
+def _read_plate_field(text: str, country: str) -> list[Sought]:
+    """A record that calls its plate foreign is at most possibly about the Uzbek plate of the same digits."""
+    readings = read_wanted_plates(text) or [compact_number(text)]
+    if country == _HOME_COUNTRY or not has_uzbek_shape(readings[0]):
+        return [Sought("plate", plate) for plate in readings if plate]
+    kyrgyz = read_wanted_plates(f"KG {readings[0]}") if country == "KG" else []
+    foreign = [Sought("plate", plate) for plate in kyrgyz if plate not in readings]
+    return [*foreign, Sought("plate", readings[0], doubt="country")]

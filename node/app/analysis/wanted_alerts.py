@@ -1,0 +1,60 @@
+"""Says what the wanted list has to say about the words of a look-up, and about each alert that they find."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from ledger.search.language.selectors import numbers
+from ledger.search.query import split_query
+from ledger.search.wanted_list import Sought, read_sought
+from node.api.calls.search import SearchMatch
+from node.api.row_state import is_in_force
+from node.app.core.session import Session
+from node.app.reading.discreet_search import open_discreet_search
+from node.app.subjects.identity import Likeness, is_unlikely_name, read_subject
+from node.app.subjects.linked_records import LinkedRecord, SubjectLead
+from node.app.subjects.wanted import WantingAlert, grade_match, label_alert, load_wanted
+from node.client import Node
+from node.text.record_state import is_alert_in_force
+
+
+class WantedAnswer(NamedTuple):
+    alerts: list[WantingAlert]  # the certain ones first
+    own_alerts: list[LinkedRecord[SearchMatch]]  # the same, for a list that may lack them; none if it has filters
+
+
+def compare_look_up(session: Session, node: Node, query: str, found: Iterable[SearchMatch]) -> WantedAnswer:
+    """Compare a query with the list, and label the alerts in force among the rows that its words have found."""
+    parts, filters = split_query(query)
+    selectors = [f"{name}:{value}" for name, value in filters if name in ("plate", "phone")]
+    words = " ".join(word for word, _is_phrase in parts)
+    found_alerts = [row for row in found if row["type"] == "alert" and is_in_force(row) and not row.get("masked")]
+    has_filters = len(filters) > len(selectors)
+    sought = [one for selector in selectors for one in _read_selector(selector)] + read_sought(words)
+    is_certain = bool(selectors) or any(_is_surely_meant(one) for one in sought)
+    if not sought or ((has_filters or not is_certain) and not found_alerts):
+        return WantedAnswer([], [])
+    with open_discreet_search(session, node) as search:
+        alerts = load_wanted(search, sought).compare(sought)
+    alerts = [alert for alert in alerts if is_certain or alert.match.target or alert.match.person is None]
+    matches = {alert.row["id"]: alert.match for alert in alerts}
+    for row in found_alerts:
+        if row["id"] in matches or (is_certain and is_alert_in_force(row)):
+            label_alert(row, matches.get(row["id"]))
+    subject = None if has_filters else read_subject(selectors[0] if selectors and not words else words)
+    if subject is None:
+        return WantedAnswer(alerts, [])
+    lead = SubjectLead(subject, Likeness.SAME)
+    return WantedAnswer(alerts, [LinkedRecord(row, lead, grade_match(match)) for row, match in alerts])
+
+
+def _read_selector(selector: str) -> list[Sought]:
+    """After "plate:", a number of any shape is a plate."""
+    kind, _colon, value = selector.partition(":")
+    return [one._replace(kind="plate") if kind == "plate" else one for one in read_sought(value)]
+
+
+def _is_surely_meant(sought: Sought) -> bool:
+    """Return False for what may be ordinary words, an amount or an id. Any two words can be read as a name."""
+    if sought.kind == "name":
+        return read_subject(sought.value) is not None and not is_unlikely_name(sought.value)
+    return sought.kind != "number" or bool(numbers(sought.value))

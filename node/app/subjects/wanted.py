@@ -1,0 +1,155 @@
+"""Loads the wanted list as this officer may read it, for every command and screen that asks "is this wanted?".
+
+`ledger/search/wanted_list.py` compares. This file sees that only the alerts which match are logged as read, that the
+node learns no value which is a secret from it, and that whatever could not be compared is said.
+"""
+
+from collections.abc import Collection, Iterable, Sequence
+from typing import Final, NamedTuple
+
+from ledger.search.language.folding import fold
+from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch, read_sought
+from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.incomplete import FAULTS
+from node.api.request import Purpose, RequestTarget
+from node.api.wanted_alerts import build_wanted_list
+from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import DiscreetSearch
+from node.app.subjects.identity import Likeness, Subject, grade_verdict
+from node.text.coverage import summarize_doubts
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol import list_limits
+
+_DOUBT_CHARS_MAX: Final = 200
+
+
+class WantingAlert(NamedTuple):
+    """An alert that wants something, or possibly does. Its row says which, under "wanted" and "comparison"."""
+
+    row: SearchMatch
+    match: WantedMatch
+
+
+class LoadedAlerts:
+    """The part of the wanted list that can match what it was loaded for."""
+
+    def __init__(self, rows: Iterable[SearchMatch], marked_left_out: int = 0) -> None:
+        self.rows = {row["id"]: row for row in rows}
+        self.marked_left_out = marked_left_out
+        self._list = build_wanted_list(self.rows.values())
+
+    def compare(self, sought: Iterable[Sought]) -> list[WantingAlert]:
+        """Return each alert that wants one of these, the certain ones first."""
+        alerts = [WantingAlert(self.rows[match.alert].copy(), match) for match in self._list.compare(sought)]
+        for row, match in alerts:
+            label_alert(row, match)
+            if match.person is not None and not match.person.is_spelt_alike:
+                row["alike"] = True
+        return alerts
+
+
+class WantedReader:
+    """Loads the list for one command, which may compare many thousands of values in several turns."""
+
+    def __init__(self) -> None:
+        self._unmarked: LoadedAlerts | None = None
+
+    def load(self, search: DiscreetSearch, sought: Collection[Sought], *, is_secret: bool = False) -> LoadedAlerts:
+        """Return the alerts that may want these. `is_secret` says that the node must not learn them."""
+        purpose, packed = search.session.purpose(), [*dict.fromkeys(one.pack() for one in sought)]
+        if not packed:
+            return LoadedAlerts(())
+        if len(packed) > list_limits.SOUGHT_BY_WORDS:
+            unmarked = self._load_unmarked(search)
+            if not (purpose and unmarked.marked_left_out):
+                return unmarked
+            rows, left_out = [*unmarked.rows.values()], 0
+            for start in range(0, len(packed), list_limits.SOUGHT_PER_REQUEST):
+                batch = packed[start : start + list_limits.SOUGHT_PER_REQUEST]
+                answer = _ask(search.for_words(is_secret=is_secret), batch, purpose, only_marked=True)
+                rows, left_out = rows + answer["hits"], _count_left_out(answer)
+        else:
+            answer = _ask(search.for_words(is_secret=is_secret), packed, purpose)
+            rows, left_out = answer["hits"], _count_left_out(answer)
+        if search.lacks_plain_records(is_secret=is_secret):  # whoever asks for all alerts tells the node no name
+            unmarked = self._load_unmarked(search)
+            return LoadedAlerts([*unmarked.rows.values(), *rows], max(left_out, unmarked.marked_left_out))
+        return LoadedAlerts(rows, left_out)
+
+    def _load_unmarked(self, search: DiscreetSearch) -> LoadedAlerts:
+        if self._unmarked is None:
+            answer = _ask(search.node, (), {})
+            self._unmarked = LoadedAlerts(answer["hits"], _count_left_out(answer))
+        return self._unmarked
+
+
+def load_wanted(search: DiscreetSearch, sought: Collection[Sought], *, is_secret: bool = False) -> LoadedAlerts:
+    """Do `WantedReader.load` for a command that asks once."""
+    return WantedReader().load(search, sought, is_secret=is_secret)
+
+
+def describe_left_out(search: DiscreetSearch, alerts: LoadedAlerts) -> list[Notice]:
+    """Say which alerts in force may be missing from a comparison. That never depends on what they say."""
+    notices = []
+    if alerts.marked_left_out:
+        text = _("marked alerts that were NOT compared: {count}").format(count=alerts.marked_left_out)
+        advice = "" if search.session.purpose() else _("add --why TEXT to include them")
+        notices.append(Notice(text, advice, kind="not_compared"))
+    if doubts := summarize_doubts(search.node.coverage, FAULTS - {"locked", "clock"}, _DOUBT_CHARS_MAX):
+        notices.append(Notice(_("the wanted list {doubts}").format(doubts=doubts), kind="not_compared"))
+    return [*notices, *(Notice(gap, kind="not_compared") for gap in search.list_gaps())]
+
+
+def label_alert(row: SearchMatch, match: WantedMatch | None) -> None:
+    """Write into the row of an alert in force what the list says. Without a match, only its words were found."""
+    row["wanted"] = "known" if match is None else match.kind
+    if match is None or match.doubt:
+        row["comparison"] = "mention" if match is None else match.doubt
+    elif row.get("comparison", "same") != "same":
+        del row["comparison"]
+
+
+def to_sought(subject: Subject) -> Sought:
+    if subject.person is not None:
+        return Sought("name", subject.person.text, subject.person.born)
+    return Sought("plate" if subject.kind == "Vehicle" else "phone", subject.key)
+
+
+def grade_match(match: WantedMatch) -> Likeness:
+    """Return how surely an alert is about what it was compared with."""
+    if match.doubt == "text":
+        return Likeness.IN_TEXT
+    if match.person is None:
+        return Likeness.SIMILAR if match.doubt else Likeness.SAME
+    return Likeness.DOUBTFUL if match.doubt else grade_verdict(match.person)
+
+
+def find_target_of(sought: Iterable[Sought], targets: Sequence[str]) -> WantedMatch | None:
+    """Return the surest match with these targets of one alert, whether that is in force or not."""
+    return next(iter(WantedList([WantedAlert("", targets)]).compare(sought)), None)
+
+
+def is_meant_target(words: str, targets: Sequence[str]) -> bool:
+    """Return whether typed words are one of these targets: as it is written, or as the list compares them."""
+    if fold(words) in map(fold, targets):
+        return True
+    match = find_target_of(read_sought(words), targets)
+    return match is not None and not match.doubt
+
+
+def _ask(node: RequestTarget, packed: Sequence[str], purpose: Purpose, *, only_marked: bool = False) -> FindAnswer:
+    request = FindRequest(
+        words="type:alert",
+        unexpired_alerts=True,
+        is_wanted_list=True,
+        wanting=packed,
+        only_marked=only_marked,
+        links=True,
+    )
+    return find_all(node, request.with_purpose(purpose))
+
+
+def _count_left_out(answer: FindAnswer) -> int:
+    """A node that was not restarted after its upgrade lists those alerts, masked."""
+    return answer["marked_left_out"] + sum(bool(row.get("masked")) for row in answer["hits"])

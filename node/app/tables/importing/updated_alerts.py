@@ -1,0 +1,40 @@
+"""Finds the imported alerts that an officer has updated. The update is the officer's, so no feed changes or ends it."""
+
+from collections.abc import Mapping, Sequence
+
+from node.api.row_state import binding_successor, is_in_force
+from node.app.core.session import Session
+from node.app.reading.linked import load_states_by_id
+from node.app.reading.reader import ReadingNode
+from node.client import Node
+from node.text.i18n import _
+from node.text.notices import Notice
+
+
+def find_updates_in_force(session: Session, node: Node, records: Sequence[bytes]) -> dict[bytes, str]:
+    """Return the id of the update in force, for each of these alerts that has one. Nothing marked is read."""
+    reading = ReadingNode(session, node)
+    alerts = load_states_by_id(reading, map(bytes.hex, records), {}, is_shown=False)
+    successors = {id_: binding_successor(alert) for id_, alert in alerts.items() if alert["cause"] == "replaced"}
+    update_ids = {id_: successor["id"] for id_, successor in successors.items() if successor is not None}
+    updates = load_states_by_id(reading, update_ids.values(), {}, is_shown=False)
+    in_force_ids = {id_ for id_, update in updates.items() if is_in_force(update)}
+    return {bytes.fromhex(id_): update_id for id_, update_id in update_ids.items() if update_id in in_force_ids}
+
+
+def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, str]) -> list[Notice]:
+    """Name each update that the source no longer controls, although its row is `gone` or has `changed`."""
+    gone_text = _("The row of alert {id} is gone, but an officer's update stays in force: {update_id}")
+    changed_text = _("The row of alert {id} has changed, but an officer's update stays as it is: {update_id}")
+    kinds = ((gone, gone_text, "hamkor alert cancel"), (changed, changed_text, "hamkor alert send --update"))
+    return [
+        Notice(
+            text.format(id=record.hex()[:7], update_id=update_id[:7]),
+            command=f"{command} {update_id[:7]}",
+            is_alarm=True,
+            kind="updated_alert",
+            records=(update_id, record.hex()),
+        )
+        for updates, text, command in kinds
+        for record, update_id in updates.items()
+    ]

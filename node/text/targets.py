@@ -1,0 +1,57 @@
+"""Tells the sender of an alert how a target is understood (`ledger/search/language/targets.py`)."""
+
+import re
+from typing import Final, NamedTuple
+
+from ledger.search.language.birth_dates import list_possible_births
+from ledger.search.language.folding import fold
+from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.person_comparison import PersonDescription
+from ledger.search.language.selectors import phone_written
+from ledger.search.language.targets import UnderstoodTarget, read_target
+from node.text.i18n import _
+
+_LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
+
+
+class TargetDescription(NamedTuple):
+    text: str
+    doubt: str  # why the sender should look again; "" if it is clear
+
+
+def describe_target(target: str) -> TargetDescription:
+    """Say what a target is compared as."""
+    reading = read_target(target)
+    labels = {"plate": _("plate"), "phone": _("phone"), "number": _("number")}
+    is_usual_phone = reading.is_ambiguous and phone_written(target) is not None
+    numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers[: 1 if is_usual_phone else None]]
+    if reading.is_ambiguous and not is_usual_phone:
+        return TargetDescription(" / ".join(numbers), _("It can be read in several ways, and all of them are wanted."))
+    persons = [person for person in reading.persons if _looks_like_name(person) or not numbers]
+    if not numbers and not persons:
+        doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
+        return TargetDescription(_("only these words"), doubt)
+    return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), _find_doubt(reading, persons))
+
+
+def _describe_person(person: PersonDescription) -> str:
+    name = " ".join([person.name, *(father.typed for father in person.fathers)])
+    if person.born:
+        return _("person {name}, born {date}").format(name=name, date=person.born)
+    return _("person {name}, of any year of birth").format(name=name)
+
+
+def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> str:
+    for person in persons:
+        if not _looks_like_name(person):
+            return _("These words do not look like a name, but they are compared only with names.")
+        dates = [] if person.born else [*list_possible_births(fold(_LONG_NUMBER.sub(" ", person.text)))]
+        years = [date.year for date in dates if not any(date.year in number.value for number in reading.numbers)]
+        if years:
+            text = _("{year} is not taken for the year of birth. If it is that, write «born {year}».")
+            return text.format(year=years[0])
+    return ""
+
+
+def _looks_like_name(person: PersonDescription) -> bool:
+    return bool(person.fathers or person.born) or any(is_surname(word) or is_given_name(word) for word in person.names)

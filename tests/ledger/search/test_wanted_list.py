@@ -1,0 +1,83 @@
+"""How a target is read, and what the wanted list says of a plate, number or person."""
+
+import pytest
+
+from ledger.search.language.targets import read_alert_target, read_target
+from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
+
+
+def verdict(alert, **fields):
+    sought = [one for _text, readings in list_sought(fields) for one in readings]
+    return [match.doubt or "wanted" for match in WantedList([alert]).compare(sought)]
+
+
+@pytest.mark.parametrize(
+    ("target", "born"),
+    [
+        ("Ergashev Bobur 1980", "1980"),
+        ("Ergashev Bobur (1980), Nexia 2005", "1980"),
+        ("Каримов Олим Акмалович, 05.07.1975", "1975-07-05"),
+        ("Hamidov Olim Rustam o‘g‘li 1990", "1990"),
+        ("Ahmadi Mohammad Nasim 1981", "1981"),
+        ("1980 г.р. Каримов Олим", "1980"),
+        ("Каримов Олим, Термез, 1980 года рождения", "1980"),
+        ("Ergashev Bobur, Nexia 2005", ""),
+        ("Ergashev Bobur Nexia 2005", ""),
+        ("Султанов Дилшод, выехал 28.12.2025", ""),
+        ("Султанов Дилшод 28.12.2025", ""),
+    ],
+)
+def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, born):
+    assert [person.born for person in read_target(target).persons] == [born]
+
+
+@pytest.mark.parametrize(
+    ("target", "fields", "expected"),
+    [
+        ("O1M223MM", {"plate": "01M223MM"}, "wanted"),
+        ("белая Нексия, O1 M 223 MM", {"vehicles": ["01M223MM"]}, "wanted"),
+        ("B AB 1234", {"plate": "BAB1234"}, "wanted"),
+        ("01A777BC", {"plate": "777BC"}, "similar"),
+        ("01A777BC", {"plate": "01A777BC", "country": "TJ"}, "country"),
+        ("01 KG 123 ABC", {"plate": "01123ABC"}, None),
+        ("01123ABC", {"plate": "01KG123ABC"}, None),
+        ("Camry 01 123 ABC KG", {"plate": "01KG123ABC"}, "wanted"),
+        ("01KG123ABC", {"plate": "01123ABC", "country": "KG"}, "wanted"),
+        ("Каримов Олим, паспорт aa 1234567", {"number": "AA1234567"}, "wanted"),
+        ("VIN XWB3L32EDCA012345", {"vin": "XWB3L32EDCA012345"}, "wanted"),
+        ("IMEI 35-209900-176148", {"imei": "352099001761481"}, "wanted"),
+        ("ИНН 901234567", {"msisdn": "+998901234567"}, None),
+        ("90 123 45 67", {"phones": ["+998901234567"]}, "wanted"),
+        ("Ergashev Bobur, Nexia 2015", {"owner": "Ergashev Bobur 1980"}, "wanted"),
+        ("Ergashev Bobur 1980", {"owner": "Ergashev Bobur, Nexia 2005"}, "wanted"),
+        ("Ergashev Bobur 1991", {"names": [{"name": "Ergashev Bobur"}], "date_of_birth": "1980"}, None),
+        ("Бобоев Рустам, Каримов Олим 1980", {"owner": "BOBOEV RUSTAM 1975"}, "wanted"),
+        ("Ahmadi Mohammad Nasim 1981", {"owner": "Ahmadi Nasim 1981"}, "further_name"),
+        ("Ahmadi Mohammad Nasim", {"owner": "Ahmadi Mohammad"}, "further_name"),
+        ("Noorzai Farid 1979", {"owner": "Noorzai Ahmad Farid 1979"}, "further_name"),
+        ("Ahmadi Mohammad Nasim", {"owner": "Mohammad Nasim Ahmadi"}, "wanted"),
+        ("Ahmad Shah Noorzai", {"owner": "Noorzai Ahmadshah"}, "wanted"),
+        ("Каримов Олим Акмал", {"owner": "Каримов Олим Акмалович"}, "wanted"),
+        ("Каримов Олимжон", {"owner": "Каримов Олим"}, "part_of_name"),
+        ("Каримов О.", {"owner": "Karimov Olim"}, "part_of_name"),
+        ("Hamidov Olim Rustam o‘g‘li", {"owner": "Hamidov Rustam"}, None),
+        ("Шрам", {"aliases": ["Шрам"]}, "wanted"),
+    ],
+)
+def test_what_a_target_wants(target, fields, expected):
+    assert verdict(WantedAlert("a", [target]), **fields) == ([expected] if expected else [])
+
+
+@pytest.mark.parametrize("fields", [{"msisdn": "+998935550011"}, {"plate": "55L557LL"}, {"owner": "Bekov Timur"}])
+def test_text_is_a_doubt_beside_targets_and_certain_without_any(fields):
+    texts = ["Follows 55L557LL. Call Bekov Timur, tel. 93 555 00 11"]
+    assert verdict(WantedAlert("a", ["01A777BC"], texts), **fields) == ["text"]
+    assert verdict(WantedAlert("a", [], texts), **fields) == ["wanted"]
+
+
+def test_text_that_repeats_a_target_does_not_want_his_namesake():
+    assert verdict(WantedAlert("a", ["Bekov Timur 1991"], ["Detain Bekov Timur"]), owner="Bekov Timur 1960") == []
+
+
+def test_cameras_get_no_uzbek_double_of_a_kyrgyz_plate():
+    assert read_alert_target("01 KG 123 ABC") == [("plate", "01KG123ABC")]

@@ -1,0 +1,203 @@
+"""Every command that asks "is this wanted?" gives the wanted list's answer, and says what it could not compare."""
+
+import json
+import random
+import shlex
+
+import pytest
+
+import hamkor.testing
+from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
+from protocol import list_limits
+from tests.support.library_network import ALERT, SEIZURE, net, run, run_json
+from tests.support.sealed_town import town
+
+__all__ = ["net", "town"]
+
+# Each thing as a record's field has it, and as targets and texts may have it or something like it.
+THINGS = {
+    ("vehicles", "01M223MM"): ("01M223MM", "O1M223MM", "белая Нексия, 01 М 223 ММ"),
+    ("vehicles", "01123ABC"): ("01 123 ABC", "01 KG 123 ABC"),
+    ("vehicles", "34ABC123"): ("34 ABC 123",),
+    ("phones", "+998935550011"): ("93 555 00 11", "tel. +998 93 555-00-11"),
+    ("suspects", "Ergashev Bobur 1980"): ("Ergashev Bobur, Nexia 2015", "Эргашев Бобур 1991", "Эргашев Б."),
+    ("suspects", "Ahmadi Nasim 1981"): ("Ahmadi Mohammad Nasim 1981", "Nasim Ahmadi"),
+    ("suspects", "Hamidov Rustam"): ("Hamidov Olim Rustam o‘g‘li", "Хамидов Рустам Алиевич"),
+}
+SPELLINGS = [spelling for spellings in THINGS.values() for spelling in spellings]
+KINDS = ("wanted", "possibly_wanted")
+
+
+def kinds_by_alert(notices):
+    return {alert: notice.kind for notice in notices if notice.kind in KINDS for alert in notice.records}
+
+
+def send_random_alerts(client, draw):
+    """Return the alerts that must be on the list. Others are tests, are retracted, or only have a comment."""
+    alerts = []
+    for _ in range(8):
+        targets, text = draw.sample(SPELLINGS, draw.randint(0, 2)), f"Stop. Note: {draw.choice(SPELLINGS)}"
+        status = draw.choice(["actual"] * 5 + ["test"])
+        id_ = client.add("alert", ALERT | {"targets": targets or None, "instruction": text, "status": status}).id
+        client.step(id_, "comment", {"text": f"Checked and clean: {draw.choice(SPELLINGS)}"})
+        if draw.random() < 0.15:
+            client.retract(id_, "mistake")
+        elif status == "actual":
+            alerts.append(WantedAlert(id_, targets, [text]))
+    return alerts
+
+
+@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 30))])
+def test_all_outputs_agree_with_the_list(net, seed, monkeypatch):
+    client, draw = net.client("mia"), random.Random(seed)
+    alerts = send_random_alerts(client, draw)
+    cameras = next(client.wanted())
+    for number, (field, value) in enumerate(THINGS):
+        sought = [one for _text, readings in list_sought({field: [value]}) for one in readings]
+        matches = WantedList(alerts).compare(sought)
+        expected = {match.alert: match.kind for match in matches}
+        certain = {alert for alert, kind in expected.items() if kind == "wanted"}
+
+        found = client.find(value)
+        labelled = [*found, *found.partial, *(linked["record"] for linked in found.linked_alerts)]
+        own = {row["id"]: row["wanted"] for row in labelled if row.get("wanted") in KINDS}
+        assert own == expected, value
+
+        monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", draw.choice([0, 50]))  # the whole list, or a search
+        seizure = SEIZURE | {"vehicles": None, "seized_at": f"2026-03-{number + 1:02} 10:00", field: [value]}
+        written = client.add("seizure", seizure)
+        assert kinds_by_alert(written.notices) == expected, value
+
+        if field != "suspects":
+            listed = {target["alert"] for target in cameras if target["value"] == value}
+            assert listed == {match.alert for match in matches if match.target and not match.doubt}, value
+
+        case = client.add("case", {"title": f"Case {number}"}).id
+        run(net, "mia", "link", written.id, case, "--relation", "part_of")
+        story = run(net, "mia", "show", case)[1]
+        assert story.count("is still in force") == len(expected), value
+
+        signed = run_json(net, "mia", "alert", "sighting", value, "seen") if certain else {"ids": []}
+        assert len(signed["ids"]) == len(certain), value
+        assert certain or run(net, "mia", "alert", "sighting", value, "seen")[0] != 0
+
+
+def test_every_row_is_compared_and_only_the_print_is_cut(net, monkeypatch):
+    monkeypatch.setattr(list_limits, "WANTED_NOTICES", 2)
+    plates = [f"01A{number}BC" for number in range(100, 400)]
+    net.client("mia").add("alert", ALERT | {"targets": plates[-5:]})
+    table = net.folder / "cars.csv"
+    table.write_text("Гос. номер;Марка\n" + "".join(f"{plate};Nexia\n" for plate in plates))
+    _status, out, err = run(net, "mia", "import", table, "--yes", "--json")
+    assert [notice["kind"] for notice in json.loads(out)["notices"]].count("wanted") == 5
+    assert (err.count("is WANTED"), "Not shown: 3 more that are WANTED" in err) == (2, True)
+
+
+@pytest.mark.parametrize("by_words", [0, 50])
+def test_only_matching_marked_alerts_are_logged_as_read(net, monkeypatch, by_words):
+    monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", by_words)
+    marked = ALERT | {"handling": {"tlp": "AMBER"}}
+    wanting, other = (
+        net.client("mia").add("alert", marked | {"targets": [plate]}).id for plate in ("01A777BC", "Bekov Olim")
+    )
+    reader = hamkor.Client(net.home("mia"), key=net.key("mia"), why="post 3")
+    written = reader.add("vehicle", {"plate": "01A777BC", "owner": "Saidov Timur"})
+    assert kinds_by_alert(written.notices) == {wanting: "wanted"}
+    assert ["post 3" in run(net, "mia", "consultations", id_)[1] for id_ in (wanting, other)] == [True, False]
+
+
+def test_marked_alerts_that_are_left_out_are_counted_whatever_they_say(net):
+    client = net.client("mia")
+    marked = client.add("alert", ALERT | {"handling": {"tlp": "AMBER"}}).id
+
+    def left_out(plate):
+        return [
+            str(notice) for notice in client.add("vehicle", {"plate": plate}).notices if notice.kind == "not_compared"
+        ]
+
+    assert left_out("01A777BC") == left_out("30K555AA") == ["marked alerts that were NOT compared: 1"]
+    assert "NOT compared: 1" in run(net, "mia", "alert", "sighting", "01A777BC", "seen")[2]
+    assert run(net, "mia", "alert", "cancel", marked, "found")[0] == 0
+    assert left_out("30K556AA") == []
+
+
+def send_plain_and_sealed(town):
+    options = ("", "--sealed")
+    return [
+        town.json(f"alert send --to scc-hq --target 01A555AA --yes {more} Stop", "Karimov")["ids"][0]
+        for more in options
+    ]
+
+
+def test_text_of_a_script_goes_to_no_alert_if_their_readers_differ(town):
+    alerts = send_plain_and_sealed(town)
+    told = town.ok("alert sighting 01A555AA stopped --place Boysun 'Lochin is in the cab'", "Karimov")
+    for alert in alerts:
+        assert f"hamkor comment {alert[:7]}" in told.replace("--home mia-hq ", "")
+        assert ("Boysun" in town.page(alert, "Karimov"), "Lochin" in town.page(alert, "Karimov")) == (True, False)
+
+
+def test_text_goes_to_all_alerts_that_have_the_same_readers(town):
+    alerts = [
+        town.json("alert send --to scc-hq --target 01A555AA --yes Stop", by)["ids"][0] for by in ("Karimov", "Saidov")
+    ]
+    town.ok("alert sighting 01A555AA stopped 'Nothing found'", "Karimov")
+    assert all("Nothing found" in town.page(alert) for alert in alerts)
+
+
+def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
+    plain, sealed = send_plain_and_sealed(town)
+    monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
+    monkeypatch.setattr(
+        "node.cli.terminal.prompter.TerminalPrompter.agree", lambda _self, question, **_: plain[:7] not in question
+    )
+    town.ok("alert sighting 01A555AA stopped 'Lochin is in the cab'", "Karimov")
+    assert ["Lochin" in town.page(alert, "Karimov") for alert in (plain, sealed)] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("target", "meaning", "is_asked"),
+    [
+        ("O1M223MM", "plate 01M223MM.", False),
+        ("90 123 45 67", "phone +998901234567.", False),
+        ("паспорт AC 1239876", "number AC1239876.", False),
+        ("Ergashev Bobur 1980, белая Нексия 01A777BC", "plate 01A777BC; person Ergashev Bobur, born 1980.", False),
+        ("Ergashev Bobur, Nexia 2005", "of any year of birth. 2005 is not taken for the year of birth.", True),
+        ("белый грузовик", "These words do not look like a name", True),
+        ("070 123 4567", "phone +93701234567 / phone +996701234567.", True),
+        ("Nexia", "only these words.", True),
+    ],
+)
+def test_sender_sees_how_a_target_is_understood_and_is_asked_if_that_is_unclear(
+    town, monkeypatch, target, meaning, is_asked
+):
+    command = f"alert send --to scc-hq --target {shlex.quote(target)} Stop"
+    assert meaning in town.ok(command, "Karimov")
+    monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
+    monkeypatch.setattr(
+        "node.cli.terminal.prompter.TerminalPrompter.agree", lambda _self, question, **_: "you mean" not in question
+    )
+    assert (town.run(command, "Karimov")[0] != 0) == is_asked
+
+
+def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
+    client = net.client("mia")
+    rows = {number: ALERT | {"targets": [f"45J45{number}JJ"]} for number in (1, 2)}
+    client.feed("alert", rows, source="stolen cars", whole=True)
+    first = client.find("45J452JJ")[0]["id"]
+    update = run_json(net, "mia", "alert", "send", "--update", first, "Armed")["ids"][0]
+
+    def feed(rows):
+        fed = client.feed("alert", rows, source="stolen cars", whole=True, expect=1)
+        return (
+            fed.corrected,
+            fed.retracted,
+            [notice.records[0] for notice in fed.notices if notice.kind == "updated_alert"],
+        )
+
+    assert feed(rows) == (0, 0, [])
+    assert feed(rows | {2: ALERT | {"targets": ["45J459JJ"]}}) == (0, 0, [update])
+    assert feed({1: rows[1]}) == feed({1: rows[1]}) == (0, 0, [update])
+    assert "45J452JJ" in [target["value"] for target in next(client.wanted())]
+    run(net, "mia", "alert", "cancel", update, "found")
+    assert feed({1: rows[1]}) == (0, 1, [])
