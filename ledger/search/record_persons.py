@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Final
 
 from ledger.search.language import name_words
-from ledger.search.language.birth_dates import list_possible_births
+from ledger.search.language.birth_dates import is_certain_birth, list_possible_births
 from ledger.search.language.folding import fold
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import (
@@ -147,6 +147,6 @@ def _read_birth(folded: str, position: int) -> str:
     """Return the date of birth that directly follows a name, or ""."""
     rest = folded[position : position + _BIRTH_CHARS].lstrip(" ,(-–—")
     birth = next(list_possible_births(rest), None)
-    if birth is None or birth.start:
+    if birth is None or birth.start or not is_certain_birth(rest, birth):
         return ""
     return birth.date if birth.is_stated or birth.year <= LAST_LIKELY_BIRTH else ""

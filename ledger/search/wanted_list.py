@@ -29,8 +29,15 @@ from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import Doubt, PersonDescription, PersonVerdict, Sameness, describe_suspect
 from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
-from ledger.search.language.selectors import phone_written
-from ledger.search.language.targets import NumberKind, NumberReading, find_numbers, read_target
+from ledger.search.language.selectors import phone_written, plates
+from ledger.search.language.targets import (
+    IMEI_DIGITS,
+    NumberKind,
+    NumberReading,
+    complete_imei,
+    find_numbers,
+    read_target,
+)
 from ledger.search.query import Query, any_of, make_sound_term
 from ledger.search.record_persons import find_person
 from protocol.field_meanings import FieldText, texts_holding
@@ -39,7 +46,7 @@ from protocol.field_meanings import FieldText, texts_holding
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
-_IMEI_DIGITS: Final = 14  # the 15th is a check digit, which many lists leave out
+_MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
 _PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
@@ -210,6 +217,8 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
     """
     kinds: tuple[NumberKind, ...] = ("phone",) if sought.kind == "phone" else ("plate", "number")
     exact = [NumberReading(kind, sought.value).token for kind in kinds]
+    if complete_imei(sought.value[:IMEI_DIGITS]) == sought.value:
+        exact.append(NumberReading("number", sought.value[:IMEI_DIGITS]).token)
     if sought.kind == "phone" or (sought.kind == "number" and len(sought.value) < _PART_CHARS_MIN):
         return exact, [], False
     return exact, *list_fragment_keys(sought.value, "p" if sought.kind == "plate" else "ptn")
@@ -242,6 +251,19 @@ def list_sought(fields: Mapping[str, object]) -> Iterator[tuple[str, list[Sought
             yield named.text, readings
 
 
+def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
+    """Yield the plates in a record's running texts, and the numbers that stand beside a person's name."""
+    for _field, text in texts_holding(fields, "prose"):
+        yield from (Sought("plate", plate) for plate in plates(text))
+    for _field, text in texts_holding(fields, "person", "own_name"):
+        yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
+
+
+def list_all_sought(fields: Mapping[str, object]) -> list[Sought]:
+    """Return everything in a record that is compared with the list."""
+    return [*(one for _text, readings in list_sought(fields) for one in readings), *list_sought_in_texts(fields)]
+
+
 def read_sought(words: str) -> list[Sought]:
     """Return what typed words name. They are read as a target is, so that each finds the other."""
     reading = read_target(words)
@@ -259,9 +281,7 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "phone":
             return [Sought("phone", phone)] if (phone := phone_written(text)) else read_sought(text)
         case "number":
-            number = compact_number(text)
-            short = [Sought("number", number[:_IMEI_DIGITS])] if named.field.name == "imei" else []
-            return [Sought("number", number), *short] if number else []
+            return [Sought("number", number)] if (number := compact_number(text)) else []
         case "own_name":
             born = str(fields.get("date_of_birth") or "")
             return [Sought("name", text, born if _DATE.fullmatch(born) else "")]

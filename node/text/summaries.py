@@ -69,6 +69,7 @@ def describe_comparison(row: Mapping[str, object]) -> str:
         "text": _("only in the alert's text"),
         "similar": _("a similar number"),
         "country": _("may be of another country"),
+        "test": _("a test wants nothing"),
         "mention": _("not among its targets"),
     }
     return reasons.get(str(row.get("comparison")), _("similar spelling"))

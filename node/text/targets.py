@@ -4,13 +4,15 @@ import re
 from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
-from ledger.search.language.folding import fold
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_comparison import PersonDescription
+from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, read_target
 from node.text.i18n import _
 
+_UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
 _LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
 
 
@@ -25,6 +27,11 @@ def describe_target(target: str) -> TargetDescription:
     labels = {"plate": _("plate"), "phone": _("phone"), "number": _("number")}
     is_usual_phone = reading.is_ambiguous and phone_written(target) is not None
     numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers[: 1 if is_usual_phone else None]]
+    if _UNKNOWN_SIGN.search(target):
+        doubt = _("A * or ? does not stand for any sign, so this may never be matched.")
+        return TargetDescription(
+            "; ".join([*numbers, *map(_describe_person, reading.persons)]) or _("only these words"), doubt
+        )
     if reading.is_ambiguous and not is_usual_phone:
         return TargetDescription(" / ".join(numbers), _("It can be read in several ways, and all of them are wanted."))
     persons = [person for person in reading.persons if _looks_like_name(person) or not numbers]
@@ -36,6 +43,8 @@ def describe_target(target: str) -> TargetDescription:
 
 def _describe_person(person: PersonDescription) -> str:
     name = " ".join([person.name, *(father.typed for father in person.fathers)])
+    others = pair_other_surnames(read_person(person.text), person.text)
+    name += "".join(f" ({pair.surname.typed})" for pair in others)
     if person.born:
         return _("person {name}, born {date}").format(name=name, date=person.born)
     return _("person {name}, of any year of birth").format(name=name)
@@ -47,9 +56,18 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
             return _("These words do not look like a name, but they are compared only with names.")
         dates = [] if person.born else [*list_possible_births(fold(_LONG_NUMBER.sub(" ", person.text)))]
         years = [date.year for date in dates if not any(date.year in number.value for number in reading.numbers)]
+        if years and any(date.is_stated for date in dates):
+            return _("The year of birth is not certain, so it is not compared.")
         if years:
             text = _("{year} is not taken for the year of birth. If it is that, write «born {year}».")
             return text.format(year=years[0])
+        compared = {word for reading_words in person.readings for word in reading_words}
+        fathers = words_of(fold(" ".join(father.typed for father in person.fathers)))
+        unused = [word for word in re.findall(r"\w+", person.text) if word.istitle() and is_surname(fold(word))]
+        if unused := [word for word in unused if fold(word) not in {*compared, *fathers, *person.names}]:
+            return _("{word} is not compared. If it is another name, make it a target of its own.").format(
+                word=unused[0]
+            )
     return ""
 
 

@@ -30,6 +30,14 @@ _BEFORE: Final = re.compile(
 )
 _OTHER_EVENT_BEFORE: Final = re.compile(r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from) $")  # «в розыске с 2024»
 _OTHER_EVENT_AFTER: Final = re.compile(r"[ -]*(?:yil)?(?:dan|gacha)(?![a-z])")
+_ROUGH_BEFORE: Final = re.compile(  # «примерно 1980», or the end of «1980-1985»
+    rf"(?:(?<![a-z])(?:primerno|priblizitelno|predpolojitelno|okolo|prim|ok|taxminan|about|approx|around|circa|ca?)\.?|~"
+    rf"|{_YEAR} ?(?:[-–—/]|ili|yoki|or))[ (]*$"
+)
+_ROUGH_AFTER: Final = re.compile(
+    r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida))"
+)
+_FURTHER_WORD: Final = re.compile(r" *(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b)[a-z]{2}")
 _BIRTH_WORD: Final = re.compile(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
@@ -69,6 +77,15 @@ def list_possible_births(folded: str) -> Iterator[BirthDate]:
             continue
         if date := _read_date(match[0]):
             yield BirthDate(date, (before or match).start(), (after or match).end(), is_stated)
+
+
+def is_certain_birth(folded: str, birth: BirthDate) -> bool:
+    """Return False for a rough year, and for one that the next word gives to something else: «2005 года выпуска»."""
+    number = _DATE.search(folded, birth.start)
+    start, end = number.span() if number else (birth.start, birth.end)
+    is_rough = any(_ROUGH_BEFORE.search(folded, max(0, at - _CONTEXT_CHARS), at) for at in (birth.start, start))
+    is_rough = is_rough or any(_ROUGH_AFTER.match(folded, at) for at in (end, birth.end))
+    return not is_rough and (birth.is_stated or not _FURTHER_WORD.match(folded, birth.end))
 
 
 def is_birth_word(word: str) -> bool:

@@ -5,6 +5,7 @@ import re
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.person_comparison import describe_person
+from ledger.search.language.person_names import is_other_surname
 
 
 def split_people(text: str) -> list[str]:
@@ -20,5 +21,7 @@ def split_people(text: str) -> list[str]:
 
 def _has_whole_name(text: str) -> bool:
     if not any(map(name_words.is_surname, words_of(fold(text)))):  # which spares «1980 г.р.» a whole reading
+        return False
+    if is_other_surname(text):
         return False
     return any(name_words.is_surname(surname) for surname, _given_name in describe_person(text).readings)

@@ -22,10 +22,10 @@ from itertools import permutations, product
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.search.language import name_words
-from ledger.search.language.birth_dates import find_birth, list_possible_births
+from ledger.search.language.birth_dates import find_birth, is_certain_birth, list_possible_births
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
-from ledger.search.language.person_names import NameWord, PersonName, read_person
+from ledger.search.language.person_names import NameWord, PersonName, pair_other_surnames, read_person
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
 from ledger.search.language.sounds import respellings, spell_hard_signs
 
@@ -110,7 +110,7 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
     return PersonDescription(
         name=name,
         key=" ".join(sorted(words_of(_YO_OR_YE.sub("e", fold(name))))),
-        readings=tuple(dict.fromkeys(_list_readings(person))),
+        readings=tuple(dict.fromkeys(_list_readings(person, text))),
         words=tuple(filter(_may_be_name, words_of(other_text))),
         fathers=tuple(map(_read_father, person.fathers)),
         born=born or born_in_text,
@@ -171,6 +171,8 @@ def _find_birth_beside_name(text: str, person: PersonName, last_year: str) -> st
     births = [date for date in dates if date.is_stated] or [
         date for date in dates if date.year <= last_year and _ends_with_name(folded[: date.start], person)
     ]
+    if not all(is_certain_birth(folded, birth) for birth in births):
+        return ""
     return max((birth.date for birth in births), key=len) if len({birth.year for birth in births}) == 1 else ""
 
 
@@ -302,8 +304,8 @@ def _may_be_name(word: str) -> bool:
     return len(word) > 2 and word.isalpha() and word not in name_words.FILLERS
 
 
-def _list_readings(person: PersonName) -> Iterator[tuple[str, str]]:
-    for pair in (*person.pairs, *person.variants):
+def _list_readings(person: PersonName, text: str) -> Iterator[tuple[str, str]]:
+    for pair in (*person.pairs, *person.variants, *pair_other_surnames(person, text)):
         surnames, given_names = (
             [word.folded, *respellings(word.typed), *spell_hard_signs(word.typed)] for word in pair
         )

@@ -30,6 +30,11 @@ _INITIAL: Final = re.compile(r".|y[aoue]|[^aeiouy]{2}|dzh")
 _PERSIAN_SPELLING: Final = re.compile("oo|^moh.m|hoss")
 _ARTICLE: Final = re.compile(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
 _DECLINED_PATRONYMIC: Final = re.compile(r"ich.|[vw]n.")  # spares most words the rules for case endings
+_OTHER_SURNAME: Final = re.compile(  # alone in brackets, or after a word for a former name
+    rf"(?:\((?=[^\s()]+\))|\b(?:девичья(?: фамилия)?|в девичестве|урожд\w*|ранее|бывш\w*|по мужу|она? же|n[eé]e|aka"
+    rf"|formerly|qizlik familiyasi|avvalgi familiyasi)[.:]?\s)((?:[^\W\d_]|{_APOSTROPHE})+)",
+    re.IGNORECASE,
+)
 _TEXT_CHARS_MAX: Final = 400
 _LETTERS_MAX: Final = 40
 _UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
@@ -86,6 +91,19 @@ def read_person(text: str) -> PersonName:
     fathers = tuple(father for run in runs for word in run for father in _read_as_father(word, pairs))
     names = _list_names(text, runs, pairs[0]) if pairs else ()
     return PersonName(tuple(dict.fromkeys(pairs)), tuple(dict.fromkeys(variants)), year, has_initials, fathers, names)
+
+
+def is_other_surname(text: str) -> bool:
+    """Return whether a text is only a further surname of somebody who was named before it: «девичья Усманова»."""
+    return _OTHER_SURNAME.fullmatch(re.split(r"\d", text, maxsplit=1)[0].strip(" .")) is not None
+
+
+def pair_other_surnames(person: PersonName, text: str) -> list[NamePair]:
+    """Return the given name with each further surname in a person's text: «Юлдашева Дилноза (Ахмедова)»."""
+    words = (NameWord(typed, fold(typed)) for typed in _OTHER_SURNAME.findall(text) if person.pairs)
+    return [
+        NamePair(word, person.pairs[0].given) for word in words if is_surname(word.folded) and word not in person.names
+    ]
 
 
 def pair_keys(pair: NamePair, *, all_sounds: bool = False) -> list[str]:

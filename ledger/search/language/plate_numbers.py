@@ -48,8 +48,7 @@ def read_wanted_plates(text: str) -> list[str]:
     """Return those of `plate_readings` for which a car is stopped. A Kyrgyz plate is not its Uzbek double."""
     readings = plate_readings(text)
     if len(readings) == 2 and _KYRGYZ.fullmatch(readings[0]):
-        is_kyrgyz = compact_number(text).count("KG") > min(readings, key=len).count("KG")
-        return [max(readings, key=len) if is_kyrgyz or not has_uzbek_shape(readings[0]) else readings[0]]
+        return [readings[0] if has_uzbek_shape(readings[0]) else max(readings, key=len)]
     return readings
 
 
@@ -63,7 +62,11 @@ def _guess_plate(key: str) -> str | None:
         return None
     candidates = [key, *(match[1] for pattern in _WITH_COUNTRY if (match := pattern.fullmatch(key)))]
     exact = next(filter(_is_plate, candidates), None)
-    return exact or next(filter(None, map(_replace_letter_o, candidates)), None)
+    plate = exact or next(filter(None, map(_replace_letter_o, candidates)), None)
+    kyrgyz = _KYRGYZ.fullmatch(plate or "")
+    if kyrgyz and key.count("KG") > kyrgyz[0].count("KG"):  # without these letters it would be an Uzbek plate
+        return f"{kyrgyz[1]}KG{kyrgyz[3]}"
+    return plate
 
 
 def _is_plate(key: str) -> bool:

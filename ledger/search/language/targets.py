@@ -8,7 +8,7 @@ from ledger.records.lookalikes import compact_number
 from ledger.search.language.labels import split_label
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
-from ledger.search.language.person_names import read_person
+from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import read_phone
 from ledger.search.language.plate_numbers import read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
@@ -19,7 +19,10 @@ TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs g
 _CLAUSE_END: Final = re.compile(r"[,;()]")
 _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
-_WORD: Final = re.compile(r"[^\W\d]{4}")  # no group of a number has so many letters, unless it is a VIN
+_WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
+_SERIES: Final = re.compile(r"[A-Z]{2}\d+")
+_YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
+IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
 _CACHED_TARGETS_MAX: Final = 4096
 
@@ -59,6 +62,14 @@ def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     return _read_whole_number(text) or find_numbers(text)
 
 
+def complete_imei(number: str) -> str | None:
+    """Return 14 digits with the check digit that they would have as an IMEI, which many lists leave out."""
+    if len(number) != IMEI_DIGITS or not (number.isascii() and number.isdigit()):
+        return None
+    total = sum(sum(divmod(int(digit) * (1 + position % 2), 10)) for position, digit in enumerate(number))
+    return f"{number}{-total % 10}"
+
+
 def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
     """Return `read_target` as (kind, value) for programs. What is not understood is "other", and never dropped.
 
@@ -66,13 +77,16 @@ def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
     ([('plate', '01A777BC')], [('phone', '+998901234567'), ('name', 'karimov olim')])
     """
     reading = read_target(text)
-    if not reading.persons and all(number.kind == "number" for number in reading.numbers):
+    is_one_number = [number.kind for number in _read_whole_number(text)] == ["number"]
+    if is_one_number or not (reading.numbers or reading.persons):
         return [("other", plate_key(split_label(text).value) or " ".join(text.split()))]
     rows: list[tuple[TargetKind, str]] = [
         ("other" if kind == "number" else kind, value) for kind, value in reading.numbers
     ]
     for part in split_people(text) if reading.persons else ():
-        rows += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in read_person(part).pairs]
+        person = read_person(part)
+        pairs = (*person.pairs, *pair_other_surnames(person, part))
+        rows += [("name", f"{pair.surname.folded} {pair.given.folded}") for pair in pairs]
     return [*dict.fromkeys(rows)]
 
 
@@ -83,21 +97,24 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     found = [NumberReading("plate", plate) for plate in _find_plates(text)]
     found += [NumberReading("phone", phone) for phone in phones(text)]
     known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
-    others = [*dict.fromkeys([*numbers(text), *numbers(text.upper())])]
-    for number in others:
+    for number in _find_other_numbers(text):
         spelling = number.replace("KG", "").replace("0", "O")
-        is_known = any(spelling in value or value in spelling for value in known)
-        if not is_known:
+        if not any(spelling in value or value in spelling for value in known):
             found.append(NumberReading("number", number))
-    return tuple(dict.fromkeys(_drop_parts(text, found)))
+    return tuple(dict.fromkeys(found))
 
 
-def _drop_parts(text: str, found: list[NumberReading]) -> list[NumberReading]:
-    """Keep only the longest reading of each number: AA1234567 and not 1234567. A word is no part of a number."""
+def _find_other_numbers(text: str) -> list[str]:
+    """Return only the longest reading of each number: AA1234567, not 1234567. No word or label is a part of one."""
     solid = {compact_number(word) for word in text.split()}
-    values = [value for kind, value in found if kind == "number" and (value in solid or not _WORD.search(value))]
-    longest = {value for value in values if not any(value != other and value in other for other in values)}
-    return [reading for reading in found if reading.kind != "number" or reading.value in longest]
+    in_capitals = [value for value in numbers(text) if value in solid or not _WORD.search(value)]
+    in_any_case = [value for value in numbers(text.upper()) if value in solid or _SERIES.fullmatch(value)]
+    values = [
+        value
+        for value in dict.fromkeys([*in_capitals, *in_any_case])
+        if not (split_label(value).kind or _YEARS.fullmatch(value))
+    ]
+    return [value for value in values if not any(value != other and value in other for other in values)]
 
 
 def _find_plates(text: str) -> list[str]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import Final, TypeAlias
 
-from ledger.search.wanted_list import list_sought
+from ledger.search.wanted_list import list_all_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.row_state import is_in_force
@@ -51,5 +51,5 @@ def _find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> 
 
 def _find_wanting(search: DiscreetSearch, records: Sequence[StateRow], *, is_secret: bool) -> list[SearchMatch]:
     """Return the alerts that want what these records name, or possibly do."""
-    sought = {one for row in records for _text, readings in list_sought(row["fields"]) for one in readings}
+    sought = {one for row in records for one in list_all_sought(row["fields"])}
     return [alert.row for alert in load_wanted(search, sought, is_secret=is_secret).compare(sought)]

@@ -19,6 +19,7 @@ from node.text.i18n import _
 from node.text.labels import value_text
 from node.text.notices import Notice
 from node.text.record_state import sender_name
+from node.text.summaries import describe_comparison
 from node.text.tasks import describe_outstanding
 from protocol import list_limits
 
@@ -57,7 +58,9 @@ def _message_tasks(contents: CaseContents) -> Iterator[CaseTask]:
     for row in filter(units_owing, contents.questions):
         yield CaseTask(describe_outstanding(row, units_owing(row)), row["id"])
     for alert in contents.alerts:
-        yield CaseTask(_("An alert from {unit} is still in force").format(unit=sender_name(alert)), alert["id"])
+        doubt = f" ({describe_comparison(alert)})" if alert.get("wanted") == "possibly_wanted" else ""
+        text = _("An alert from {unit} is still in force").format(unit=sender_name(alert))
+        yield CaseTask(text + doubt, alert["id"])
 
 
 def _seizure_tasks(counted: Sequence[StateRow], exhibit_ids: Mapping[str, Sequence[str]]) -> Iterator[CaseTask]:

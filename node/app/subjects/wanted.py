@@ -104,8 +104,10 @@ def describe_left_out(search: DiscreetSearch, alerts: LoadedAlerts) -> list[Noti
 def label_alert(row: SearchMatch, match: WantedMatch | None) -> None:
     """Write into the row of an alert in force what the list says. Without a match, only its words were found."""
     row["wanted"] = "known" if match is None else match.kind
-    if match is None or match.doubt:
-        row["comparison"] = "mention" if match is None else match.doubt
+    if match is None:
+        row["comparison"] = "test" if row["fields"].get("status") == "test" else "mention"
+    elif match.doubt:
+        row["comparison"] = match.doubt
     elif row.get("comparison", "same") != "same":
         del row["comparison"]
 

@@ -12,10 +12,11 @@ from typing import Final, TypeAlias
 
 from ledger.records.field_values import time_ms
 from ledger.records.imported import IMPORT_FIELDS
+from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.selectors import plates
+from ledger.search.language.name_words import is_surname
 from ledger.search.language.targets import read_target, read_target_numbers
-from ledger.search.wanted_list import Sought, WantedList, list_sought
+from ledger.search.wanted_list import WantedList, list_all_sought
 from node.api.calls.search import FindRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.states import StateRow
@@ -31,7 +32,6 @@ from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener
 from node.text.summaries import describe_comparison
 from protocol import list_limits
 from protocol.codec import Value
-from protocol.field_meanings import texts_holding
 from protocol.schema import happened
 
 _IMPORT_LAG_MS: Final = 2 * 86_400_000  # a register that feeds the ledger at night reports yesterday's seizures
@@ -114,7 +114,7 @@ def _find_pairs(
 ) -> Iterator[_Pair]:
     """Yield the matches. A unit may have imported thousands of alerts, and then a search selects among them."""
     seizures = [seizure for seizure in seizures if _is_new(seizure) and not listener.has_written(seizure)]
-    sought = {one for seizure in seizures for one in _list_sought(seizure)}
+    sought = {one for seizure in seizures for one in list_all_sought(seizure["fields"])}
     if not sought:
         return iter(())
     alert_ids = {*sent_ids}
@@ -139,7 +139,7 @@ def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[
     by_id = {alert["id"]: alert for alert in alerts}
     wanted = WantedList(map(read_wanted_alert, alerts))
     for seizure in seizures:
-        for match in wanted.compare(_list_sought(seizure)):
+        for match in wanted.compare(list_all_sought(seizure["fields"])):
             if _wants_before(session, by_id[match.alert], seizure):
                 yield seizure["id"], match.alert
 
@@ -166,7 +166,7 @@ def _hear_pair(
     seizure, alert, latest = states[pair[0]], states[pair[1]], in_force[pair[1]]
     if not _is_new(seizure) or listener.has_written(seizure) or not _wants_before(session, alert, seizure):
         return None
-    match = next(iter(build_wanted_list([latest]).compare(_list_sought(seizure))), None)
+    match = next(iter(build_wanted_list([latest]).compare(list_all_sought(seizure["fields"]))), None)
     if match is None:
         return None
     first_id = _list_chain_ids(listener, alert["id"])[-1]
@@ -201,18 +201,13 @@ def _wants_before(session: Session, alert: StateRow, seizure: StateRow) -> bool:
     return is_earlier and not is_drill
 
 
-def _list_sought(seizure: StateRow) -> list[Sought]:
-    """Return the plates, phones and persons in a seizure's fields, and the plates in its text."""
-    in_text = [plate for _field, text in texts_holding(seizure["fields"], "prose") for plate in plates(text)]
-    in_fields = [one for _text, readings in list_sought(seizure["fields"]) for one in readings]
-    return [*in_fields, *(Sought("plate", plate) for plate in in_text)]
-
-
 def _list_wanted_words(alert: StateRow) -> Iterator[str]:
     """Yield queries that find the seizures which an alert may want."""
     wanted = read_wanted_alert(alert)
     for text in (*wanted.targets, *wanted.texts):
         yield from (number.value for number in read_target_numbers(text))
+    for word in (fold(word) for text in wanted.texts for word in text.split() if not word.islower()):
+        yield from (form for part in words_of(word) for form in (part, *plain_forms(part)) if is_surname(form))
     for target in wanted.targets:
         names = [person.names for person in read_target(target).persons]
         yield from [f"{surname} {name}" for surname, *given_names in names for name in given_names] or filter(

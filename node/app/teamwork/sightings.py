@@ -6,13 +6,14 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.wanted_list import Sought, read_sought
 from node.app.core.interaction import agreed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
-from node.app.subjects.wanted import WantingAlert, describe_left_out, load_wanted
+from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, load_wanted
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
@@ -32,9 +33,15 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
 
     A plate such as 01a777bc is a possible id too, so the words are looked up first.
     """
-    matches, left_out = _compare_with_wanted(session, words)
+    sought = (
+        [] if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX else read_sought(words) or [Sought("name", words)]
+    )
+    loaded, left_out = _load_wanted(session, sought)
+    matches = loaded.compare(sought)
     wanting = [alert for alert in matches if not alert.match.doubt]
     if not wanting and _ID.fullmatch(words):
+        for notice in left_out if any(one.kind in ("plate", "phone") for one in sought) else ():
+            notify(notice)
         return write_step(session, target_of(session, words, "alert"), "sighting", fields)
     for notice in [*(_describe_match(words, alert) for alert in matches), *left_out]:
         notify(notice)
@@ -47,18 +54,28 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     alerts = [target_of(session, alert.row["id"], "alert") for alert in wanting]
     without_text = _list_alerts_without_text(session, alerts) if fields.get("text") else []
     other_fields = {name: value for name, value in fields.items() if name != "text"}
-    steps = [
-        read_step(session, alert, "sighting", {"target": words, **(other_fields if alert in without_text else fields)})
-        for alert in alerts
-    ]
+    targets = _choose_targets(loaded, sought) if len(alerts) > 1 else {}
+    steps = []
+    for alert in alerts:
+        target = targets.get(alert.record.hex(), words)
+        stated = other_fields if alert in without_text else fields
+        steps.append(read_step(session, alert, "sighting", {"target": target, **stated}))
     return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
 
 
-def _compare_with_wanted(session: Session, words: str) -> tuple[list[WantingAlert], list[Notice]]:
-    """Return the alerts that want what the words name, or possibly do, and say which were left out."""
-    if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX:
-        return [], []
-    sought = read_sought(words) or [Sought("name", words)]
+def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:
+    """Return for each alert what it wants itself. The other typed words may be what only a sealed alert wants."""
+    targets: dict[str, str] = {}
+    for one in sought:
+        for row, match in loaded.compare([one]):
+            if not match.doubt:
+                name = (match.target or describe_suspect(one.value).name) if one.kind == "name" else ""
+                targets.setdefault(row["id"], name or one.value)
+    return targets
+
+
+def _load_wanted(session: Session, sought: Sequence[Sought]) -> tuple[LoadedAlerts, list[Notice]]:
+    """Return the alerts that may want these, and say which were left out."""
     with open_reading(session) as node, open_discreet_search(session, node) as search:
         alerts = load_wanted(search, sought)
         left_out = describe_left_out(search, alerts)
@@ -66,7 +83,7 @@ def _compare_with_wanted(session: Session, words: str) -> tuple[list[WantingAler
             left_out.append(
                 Notice(_("your sealed records were NOT searched, because your key is locked"), kind="not_compared")
             )
-    return alerts.compare(sought), left_out
+    return alerts, left_out
 
 
 def _describe_match(words: str, alert: WantingAlert) -> Notice:

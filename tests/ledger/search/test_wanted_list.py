@@ -3,12 +3,11 @@
 import pytest
 
 from ledger.search.language.targets import read_alert_target, read_target
-from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
+from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
 
 
 def verdict(alert, **fields):
-    sought = [one for _text, readings in list_sought(fields) for one in readings]
-    return [match.doubt or "wanted" for match in WantedList([alert]).compare(sought)]
+    return [match.doubt or "wanted" for match in WantedList([alert]).compare(list_all_sought(fields))]
 
 
 @pytest.mark.parametrize(
@@ -25,6 +24,16 @@ def verdict(alert, **fields):
         ("Ergashev Bobur Nexia 2005", ""),
         ("Султанов Дилшод, выехал 28.12.2025", ""),
         ("Султанов Дилшод 28.12.2025", ""),
+        ("Жураев Комил, 2005 года выпуска Нексия", ""),
+        ("Boltayev Erkin, 2003 yilda sudlangan", ""),
+        ("Zokirov Nodir 2008 Nexia", ""),
+        ("Назиров Карим 1980-1985 г.р.", ""),
+        ("Назиров Карим 1980 или 1981 г.р.", ""),
+        ("Назиров Карим 1980?", ""),
+        ("Valiyev Temur примерно 1980 г.р.", ""),
+        ("Valiyev Temur 1980 года, Термез", "1980"),
+        ("Valiyev Temur 1980 tel 901234567", "1980"),
+        ("Valiyev Temur 1980-07-05", "1980-07-05"),
     ],
 )
 def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, born):
@@ -61,6 +70,14 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Каримов Олимжон", {"owner": "Каримов Олим"}, "part_of_name"),
         ("Каримов О.", {"owner": "Karimov Olim"}, "part_of_name"),
         ("Hamidov Olim Rustam o‘g‘li", {"owner": "Hamidov Rustam"}, None),
+        ("Pulatov Rustam 1987", {"suspects": ["Pulatov Rustam, 2005 Nexia"]}, "wanted"),
+        ("Юлдашева Дилноза (Ахмедова) 1990", {"owner": "Ахмедова Дилноза 1990"}, "wanted"),
+        ("Каримова Нигора, девичья Усманова", {"owner": "Усманова Нигора"}, "wanted"),
+        ("Усманова Нигора", {"owner": "Каримова Нигора (Усманова)"}, "wanted"),
+        ("Каримов Олим, сообщить Усманову", {"owner": "Усманов Олим"}, None),
+        ("контейнер MSKU 1234565", {"number": "MSKU1234565"}, "wanted"),
+        ("01A777BC", {"transport": "Nexia 01 A 777 BC"}, "wanted"),
+        ("AA1234567", {"suspects": ["Nurov Ali 1980, паспорт AA1234567"]}, "wanted"),
         ("Шрам", {"aliases": ["Шрам"]}, "wanted"),
     ],
 )
@@ -81,3 +98,10 @@ def test_text_that_repeats_a_target_does_not_want_his_namesake():
 
 def test_cameras_get_no_uzbek_double_of_a_kyrgyz_plate():
     assert read_alert_target("01 KG 123 ABC") == [("plate", "01KG123ABC")]
+
+
+def test_no_label_and_no_range_of_years_is_a_number():
+    assert read_alert_target("Назиров Карим 1980-1985, tel 90 111 22 33") == [
+        ("phone", "+998901112233"),
+        ("name", "nazirov karim"),
+    ]

@@ -116,6 +116,7 @@ class ImportPlan:
         self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
         self._not_new: set[int] = set()  # the lines among those that turned out to have a record
         self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))
+        self.old_values = Spool[tuple[str, dict[str, Value]]](tuple)  # the type and unchanged fields of known rows
         self.rewritten = 0  # the corrections that change what a record says, and do not only give it its key
         self.restorations = Spool[tuple[bytes, Draft]](tuple)  # undo the retractions of records whose rows are back
         self.lookalikes: list[Correction] = []  # for changed rows without a key; a person may approve them
@@ -342,6 +343,8 @@ class ImportPlan:
             if correction.fields or facts.values.get("import_source") != self.options.source:
                 self.corrections.append(correction)
                 self.rewritten += bool(correction.fields)
+                unchanged = {name: value for name, value in row.fields.items() if name not in correction.fields}
+                self.old_values.append((row.type, unchanged))
             else:
                 self._add_known(correction.row, facts.record, is_noted=False, second_id=second_id)
         else:
@@ -374,11 +377,13 @@ class ImportPlan:
 
     def _add_known(self, row: CheckedRow, record: bytes, *, is_noted: bool, second_id: bool = False) -> None:
         self._counts["known"] += 1
+        self.old_values.append((row.type, dict(row.fields)))
         if not is_noted:
             self._note(row, record, second_id=second_id)
 
     def _set_aside(self, row: CheckedRow, record: bytes, why: RowReason, names: Iterable[str] = ()) -> None:
         self._counts[outcome := "changed" if why == "changed" else "withheld"] += 1
+        self.old_values.append((row.type, dict(row.fields)))
         if self._counts[outcome] <= LISTED_MAX:
             self.set_aside.append(RowWithRecord(row.line, row.key, record, why, tuple(names)))
 

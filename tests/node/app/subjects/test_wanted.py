@@ -201,3 +201,39 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     assert "45J452JJ" in [target["value"] for target in next(client.wanted())]
     run(net, "mia", "alert", "cancel", update, "found")
     assert feed({1: rows[1]}) == (0, 1, [])
+
+
+@pytest.mark.parametrize("plate", ["03 555 ABD KG", "KG 03 555 ABD", "03 KG 555 ABD"])
+def test_kyrgyz_plate_keeps_its_letters_when_it_is_signed(net, plate):
+    client = net.client("mia")
+    alert = client.add("alert", ALERT | {"targets": ["03 555 ABD KG"]}).id
+    written = client.add("vehicle", {"plate": plate})
+    assert (kinds_by_alert(written.notices), client.get(written.id)["fields"]["plate"]) == (
+        {alert: "wanted"},
+        "03KG555ABD",
+    )
+
+
+def test_sighting_names_on_each_alert_only_what_that_one_wants(town):
+    plain = town.json("alert send --to scc-hq --target 90P900PP --yes Stop", "Karimov")["ids"][0]
+    sealed = town.json("alert send --to scc-hq --target 'Maxfiyev Anvar' --sealed --yes Stop", "Karimov")["ids"][0]
+    town.ok("alert sighting '90P900PP, Maxfiyev Anvar' stopped", "Karimov")
+    assert ("stopped: 90P900PP" in town.page(plain), "Maxfiyev" in town.page(plain)) == (True, False)
+    assert "stopped: Maxfiyev Anvar" in town.page(sealed, "Karimov")
+
+
+def test_unchanged_and_restored_rows_of_a_feed_are_compared_too(net):
+    client, rows = net.client("mia"), {number: {"plate": f"60H30{number}KK"} for number in (1, 2)}
+
+    def feed(rows):
+        return kinds_by_alert(client.feed("vehicle", rows, source="post", whole=True, expect=1).notices)
+
+    assert feed(rows) == feed({1: rows[1]}) == {}
+    alert = client.add("alert", ALERT | {"targets": ["60H302KK"]}).id
+    assert feed(rows) == feed(rows) == feed(rows | {2: rows[2] | {"make": "MAN"}}) == {alert: "wanted"}
+
+
+def test_imei_is_found_with_its_check_digit(net):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": ["IMEI 35209900176148"]})
+    assert [row["wanted"] for row in client.find("352099001761481")] == ["wanted"]
