@@ -105,7 +105,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     updates_max: int | None = None
     counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
     # With `unexpired_alerts`: the answer is for a comparison with the wanted list, so it has no masked rows. It counts
-    # in "marked_left_out" the alerts that may be in force. An older node ignores these three, and lists more.
+    # in "marked_left_out" the alerts that may be in force.
     is_wanted_list: bool = False
     wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
     only_marked: bool = False

@@ -7,11 +7,13 @@ node learns no value which is a secret from it, and that whatever could not be c
 from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple
 
+from keys.errors import NewOptionError
 from ledger.search.language.folding import fold
 from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch, read_sought
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.incomplete import FAULTS
 from node.api.request import Purpose, RequestTarget
+from node.api.row_state import is_in_force
 from node.api.wanted_alerts import build_wanted_list
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
@@ -149,9 +151,12 @@ def _ask(node: RequestTarget, packed: Sequence[str], purpose: Purpose, *, only_m
         only_marked=only_marked,
         links=True,
     )
-    return find_all(node, request.with_purpose(purpose))
+    try:
+        return find_all(node, request.with_purpose(purpose))
+    except NewOptionError:  # the node was not restarted after its upgrade
+        return find_all(node, FindRequest(words="type:alert", unexpired_alerts=True, links=True))
 
 
 def _count_left_out(answer: FindAnswer) -> int:
     """A node that was not restarted after its upgrade lists those alerts, masked."""
-    return answer["marked_left_out"] + sum(bool(row.get("masked")) for row in answer["hits"])
+    return answer["marked_left_out"] + sum(bool(row.get("masked")) and is_in_force(row) for row in answer["hits"])

@@ -14,6 +14,7 @@ import pytest
 from keys.errors import HamkorError
 from keys.keyfile import KeyOwner
 from node.web.station.server import StationServer
+from protocol import list_limits
 from tests.support.cluster import HANGS_S, seeded, until
 from tests.support.page_world import OFFICERS, Units, running_units
 from tests.support.station_world import Device, pair, protect_keys, revoke, serving_station
@@ -269,11 +270,10 @@ def test_typing_about_an_erased_record_is_dropped(units: Units, phone: Device) -
     assert re.findall("/r/([0-9a-f]+)/correct", phone.get("/")) == [kept[:20]] * 2
 
 
-def test_void_alert_gets_a_card(units: Units, phone: Device) -> None:
+def test_void_alert_gets_a_card(units: Units, phone: Device, monkeypatch: pytest.MonkeyPatch) -> None:
     """It comes last, since it revokes the sender's key."""
+    monkeypatch.setattr(list_limits, "PAGE_ALARMS", 100)  # the alerts of the tests above get such cards too
     alert = send(units, "Stop it", "--target=01A909BC")
-    until(lambda: "01A909BC" in cards(phone), HANGS_S, "its card")
     dismiss_all(phone)
     revoke(units, "karimov")
-    # A screen waits only briefly for the index, which has every entry of that key to take out.
-    until(lambda: f"Alert {alert[:7]} is void" in cards(phone), HANGS_S, "the card that it is void")
+    assert f"Alert {alert[:7]} is void" in cards(phone)

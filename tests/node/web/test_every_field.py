@@ -24,7 +24,7 @@ TYPED = {
     "vin": ("XWB3L32EDCA123456", "XWB3L32EDCA654321"), "hs_code": ("1302", "2939"), "tags": ("north", ""),
     "record_type": ("intel", "alert"), "review_months": ("12", "24"), "closed_days": ("0", "30"),
     "recipients": ("courts", "customs"), "review_at": ("2090", "2091"),
-    "names": ("Saidov Rustam (Latin)", "Саидов Рустам (cyrillic)"),
+    "targets": ("01 A 777 BC", "30 K 923 EN"), "names": ("Saidov Rustam (Latin)", "Саидов Рустам (cyrillic)"),
     "items": ("tramadol 500 tablets = 120 g (scale) 80%", "geroin 2 kg kukun = 1950 g (laboratory) 61,5%"),
 }  # fmt: skip
 STEP_FIELDS = ("tags", "links")  # a correction does not change them

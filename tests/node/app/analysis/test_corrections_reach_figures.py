@@ -152,9 +152,7 @@ def test_an_import_beside_many_similar_names_still_finds_the_wanted_one(
     rows = (f"14.03.2025;Навои;опий;5;{name}" for name in ("Каримов Олим", "Алиев Вали", "Рахимов Азиз"))
     Path("t.csv").write_text("\n".join(["Дата;Область;Вид;Вес, г;ФИО", *rows]), "utf-8")
     said = town.ok("import t.csv --yes", "Karimov")
-    assert [f"{name} is also known" in said for name in ("Каримов Олим", "Алиев Вали", "Рахимов Азиз")] == [
-        True,
-        False,
-        True,
-    ]
+    assert "Каримов Олим is also known" in said
+    assert "Алиев Вали is" not in said
+    assert "Рахимов Азиз is WANTED" in said
     assert "compared only with alerts: 2" in said

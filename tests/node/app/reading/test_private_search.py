@@ -1,5 +1,6 @@
 """What a new record names is looked up in sealed records too, and a node learns no name that it cannot read."""
 
+import re
 from contextlib import nullcontext
 from unittest.mock import patch
 
@@ -23,7 +24,7 @@ def add_known_plates(town):
 
 def list_warned(town, more):
     said = town.ok(f"{SEIZURE} vehicles='{'; '.join(PLATES.values())}' --yes {more}", "Tosheva")
-    return [name for name, plate in PLATES.items() if f"{plate} is also known" in said], said
+    return [name for name, plate in PLATES.items() if re.search(f"{plate} is (also known|WANTED)", said)], said
 
 
 @pytest.mark.slow

@@ -99,6 +99,8 @@ def outcome(town, line, record=""):
     shown = {*change_lines(before, after)} if record else ()
     said = {line for line in err.splitlines() if line not in shown and not ONLY_FOR_CORRECTIONS.search(line)}
     said = {line for line in said if not OF_COMPARISON.search(line)}
+    if "targets=" not in line:  # a correction explains only the targets that it brings
+        said = {told for told in said if not told.startswith("Target «")}
     return status, after if status == 0 else None, said
 
 
