@@ -83,6 +83,15 @@ class WantedAlert(NamedTuple):
     targets: Sequence[str]
     texts: Sequence[str] = ()  # its own, without comments
 
+    def pack(self) -> str:
+        """Return it as a request has it, without its id."""
+        return "\x1f".join("\x1e".join(texts) for texts in (self.targets, self.texts))
+
+    @classmethod
+    def unpack(cls, packed: str) -> "WantedAlert":
+        targets, _separator, texts = packed.partition("\x1f")
+        return cls("", [*filter(None, targets.split("\x1e"))], texts.split("\x1e"))
+
 
 class WantedMatch(NamedTuple):
     """An alert that wants something, or possibly does."""

@@ -5,7 +5,7 @@ It selects nothing by unit or urgency, just as a real node cannot for marked rec
 
 from hashlib import sha256
 
-from node.app.subjects.identity import read_subject
+from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
 from node.app.teamwork.signals import Listener
 
 NOW_MS = 1_773_500_000_000  # 14 March 2026, 14:53:20 UTC
@@ -24,6 +24,8 @@ OUTSIDER = make_author("outsider", "sss", "sss-hq")
 
 
 class RowNode:
+    running = False
+
     def __init__(self):
         self.rows = []  # in the order of their arrival; the methods that add one return it, and a test may change it
         self.unreadable = []  # rows that cannot be decrypted just now
@@ -74,7 +76,7 @@ class RowNode:
             case "new_seizures":
                 return {"rows": self._list_seizures(fields["after"]), "cursor": len(self.rows) - 1}
             case "find":
-                return {"hits": self._find(fields["words"])}
+                return {"hits": self._find_wanted(fields["among"], fields["wanted_by"])}
         raise AssertionError(op)
 
     def _list_readable(self):
@@ -87,8 +89,6 @@ class RowNode:
         seizures = [row for row in self._list_readable() if row["type"] == "seizure"]
         return [row for row in reversed(seizures) if row.get("sealed") or self.rows.index(row) > after]
 
-    def _find(self, words):
-        type_name, _space, subject_words = words.removeprefix("type:").partition(" ")
-        subject = read_subject(subject_words)
-        rows = [row for row in self._list_readable() if row["type"] == type_name]
-        return [row for row in rows if subject is not None and subject.is_mentioned_in([row["fields"]])]
+    def _find_wanted(self, ids, alerts):
+        wanted = WantedList(map(WantedAlert.unpack, alerts))
+        return [row for row in self._select(ids) if wanted.compare(list_all_sought(row["fields"]))]

@@ -109,6 +109,9 @@ class FindRequest(NodeRequest[FindAnswer]):
     is_wanted_list: bool = False
     wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
     only_marked: bool = False
+    # With `is_wanted_list`, the other way round: those of these records that one of these packed `WantedAlert`s wants.
+    among: Sequence[bytes] = ()
+    wanted_by: Sequence[str] = ()
 
 
 class IndexLag(TypedDict):

@@ -11,10 +11,11 @@ from keys.errors import NewOptionError
 from ledger.search.language.folding import fold
 from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch, read_sought
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
+from node.api.calls.states import StateRow
 from node.api.incomplete import FAULTS
 from node.api.request import Purpose, RequestTarget
 from node.api.row_state import is_in_force
-from node.api.wanted_alerts import build_wanted_list
+from node.api.wanted_alerts import build_wanted_list, read_wanted_alert
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
 from node.app.subjects.identity import Likeness, Subject, grade_verdict
@@ -89,6 +90,25 @@ class WantedReader:
 def load_wanted(search: DiscreetSearch, sought: Collection[Sought], *, is_secret: bool = False) -> LoadedAlerts:
     """Do `WantedReader.load` for a command that asks once."""
     return WantedReader().load(search, sought, is_secret=is_secret)
+
+
+def select_wanted_records(
+    search: DiscreetSearch, alerts: Sequence[StateRow], record_ids: Collection[str], purpose: Purpose
+) -> set[str]:
+    """Return those of some marked records that these alerts want, or possibly do. The others are not read."""
+    among, wanted_ids = [*map(bytes.fromhex, record_ids)], set[str]()
+    for is_secret in (False, True):
+        packed = [read_wanted_alert(alert).pack() for alert in alerts if search.is_secret(alert) == is_secret]
+        for start in range(0, len(packed), list_limits.SOUGHT_PER_REQUEST):
+            wanted_by = packed[start : start + list_limits.SOUGHT_PER_REQUEST]
+            request = FindRequest(words="type:seizure", is_wanted_list=True, among=among, wanted_by=wanted_by)
+            try:
+                answer = find_all(search.for_words(is_secret=is_secret), request.with_purpose(purpose))
+            except NewOptionError:  # the node was not restarted after its upgrade
+                search.node.coverage.add_older_answer(request.op)
+                break
+            wanted_ids.update(row["id"] for row in answer["hits"])
+    return wanted_ids
 
 
 def describe_left_out(search: DiscreetSearch, alerts: LoadedAlerts) -> list[Notice]:

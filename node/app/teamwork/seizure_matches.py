@@ -12,22 +12,16 @@ from typing import Final, TypeAlias
 
 from ledger.records.field_values import time_ms
 from ledger.records.imported import IMPORT_FIELDS
-from ledger.search.language.case_endings import plain_forms
-from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_surname
-from ledger.search.language.targets import read_target, read_target_numbers
 from ledger.search.wanted_list import WantedList, list_all_sought
-from node.api.calls.search import FindRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.states import StateRow
 from node.api.request import send
 from node.api.wanted_alerts import build_wanted_list, read_wanted_alert
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
-from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.subjects.identity import describe_likeness
-from node.app.subjects.wanted import grade_match, load_wanted
+from node.app.subjects.wanted import grade_match, load_wanted, select_wanted_records
 from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener
 from node.text.summaries import describe_comparison
 from protocol import list_limits
@@ -69,9 +63,9 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
     seizure_ids = set[str]()
     if any(alert["marked"] for alert in alerts.values()):
         seizure_ids = {row["id"] for row in recent if not row["marked"]}
-    if marked_ids := {row["id"] for row in recent if row["marked"]}:  # a search logs only those that it finds
-        words = {words for alert in alerts.values() for words in _list_wanted_words(alert)}
-        seizure_ids |= marked_ids & _search(listener, "seizure", words)
+    if marked_ids := {row["id"] for row in recent if row["marked"]}:
+        with open_discreet_search(session, listener.node) as search:
+            seizure_ids |= select_wanted_records(search, [*alerts.values()], marked_ids, listener.purpose)
     pairs = _match_all(session, listener.load_states(seizure_ids, is_shown=False).values(), [*alerts.values()])
     heard = _hear_pairs(session, listener, [*pairs])[0]
     return [signal for signal in heard if signal.entry["marked"] or signal.record["marked"]]
@@ -123,15 +117,6 @@ def _find_pairs(
             wanting = load_wanted(search, sought, is_secret=any(map(search.is_secret, seizures))).compare(sought)
         alert_ids &= {id_ for alert in wanting for id_ in _list_chain_ids(listener, alert.row["id"])}
     return _match_all(session, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
-
-
-def _search(listener: Listener, type_name: str, queries: Iterable[str]) -> set[str]:
-    """Return the ids of the records of a type that have the words of any of these queries."""
-    ids = set[str]()
-    for query in queries:
-        request = FindRequest(words=f"type:{type_name} {query}", brief_fields=["title"], **listener.purpose)
-        ids.update(match["id"] for match in find_all(listener.node, request)["hits"])
-    return ids
 
 
 def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[StateRow]) -> Iterator[_Pair]:
@@ -199,17 +184,3 @@ def _wants_before(session: Session, alert: StateRow, seizure: StateRow) -> bool:
     is_made_from_it = any(link["to"] == seizure["id"] for link in alert["links"])
     is_earlier = alert["time_ms"] < seizure["time_ms"] and not is_made_from_it
     return is_earlier and not is_drill
-
-
-def _list_wanted_words(alert: StateRow) -> Iterator[str]:
-    """Yield queries that find the seizures which an alert may want."""
-    wanted = read_wanted_alert(alert)
-    for text in (*wanted.targets, *wanted.texts):
-        yield from (number.value for number in read_target_numbers(text))
-    for word in (fold(word) for text in wanted.texts for word in text.split() if not word.islower()):
-        yield from (form for part in words_of(word) for form in (part, *plain_forms(part)) if is_surname(form))
-    for target in wanted.targets:
-        names = [person.names for person in read_target(target).persons]
-        yield from [f"{surname} {name}" for surname, *given_names in names for name in given_names] or filter(
-            str.isalpha, words_of(fold(target))[:1]
-        )

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from keys.errors import UsageError
@@ -13,6 +14,7 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
+from node.app.subjects.prior_records import describe_other_names
 from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, load_wanted
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
@@ -75,10 +77,15 @@ def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str,
 
 
 def _load_wanted(session: Session, sought: Sequence[Sought]) -> tuple[LoadedAlerts, list[Notice]]:
-    """Return the alerts that may want these, and say which were left out."""
+    """Return the alerts that may want these, and say which were left out or have another name of the person."""
     with open_reading(session) as node, open_discreet_search(session, node) as search:
         alerts = load_wanted(search, sought)
         left_out = describe_left_out(search, alerts)
+        own_rows = [alert.row for alert in alerts.compare(sought)]
+        for notice in describe_other_names(search, {one.value: own_rows for one in sought if one.kind == "name"}):
+            if notice.kind in ("wanted", "possibly_wanted"):  # the officer must say that it is the same person
+                command = f"hamkor alert sighting {notice.records[0][:7]} …"
+                left_out.append(replace(notice, advice=_("To report to it too: {command}").format(command=command)))
         if node.coverage.locked:
             left_out.append(
                 Notice(_("your sealed records were NOT searched, because your key is locked"), kind="not_compared")

@@ -18,11 +18,10 @@ from ledger.search.language.person_comparison import Sameness
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.record_persons import find_person
-from ledger.search.wanted_list import Sought, select_candidates
 from node.api.calls.rows import REMARK_STEPS
-from node.api.wanted_alerts import build_wanted_list, is_on_wanted_list
 from node.requests.handlers.brief_matches import BriefMatches
 from node.requests.handlers.record import marked_views
+from node.requests.handlers.wanted import list_candidate_alerts, select_wanted_records, select_wanting_alerts
 from node.requests.views.alert_chain import list_rival_updates, validity_of
 from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.named_step import describe_named_step
@@ -113,24 +112,19 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
 
 
 def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAnswer:
-    """Return the alerts for a comparison with the wanted list. Only those that match are logged as read."""
-    cursor = sources.index.cursor()
-    sought = [*map(Sought.unpack, request.wanting[: list_limits.SOUGHT_PER_REQUEST])]
-    if sought and (len(sought) <= list_limits.SOUGHT_BY_WORDS or not query.marked):
-        query = select_candidates(query, sought[: list_limits.SOUGHT_BY_WORDS])
-    marked_ids = {*sources.index.marked_alerts(sources.clock())}
-    hits = sources.searched.find(query, SEQ_MAX, None, -1)
-    hits = [replace(hit, alike=False, is_earlier=False, matched=()) for hit in hits]
-    if request.only_marked or not query.marked:
-        hits = [hit for hit in hits if (hit.id in marked_ids) == (request.only_marked and query.marked)]
+    """Answer a comparison with the wanted list. Only the records that match are shown, and so logged as read."""
+    cursor, marked_ids = sources.index.cursor(), {*sources.index.marked_alerts(sources.clock())}
     states = sources.current_states(marked=query.marked)
-    rows, unreadable = _build_match_rows(
-        sources, request, query, states, _Preloader(sources, states).with_records(hits), {}
-    )
-    rows = [row for row in rows if is_on_wanted_list(row) and (query.marked or not row["marked"])]
-    if sought:
-        wanting_ids = {match.alert for match in build_wanted_list(rows).compare(sought)}
-        rows = [row for row in rows if row["id"] in wanting_ids]
+    if request.among:
+        hits = select_wanted_records(states, request, has_purpose=query.marked)
+    else:
+        hits = list_candidate_alerts(sources, request, query, marked_ids)
+    preloaded = _Preloader(sources, states).with_records(hits)
+    rows, unreadable = _build_match_rows(sources, request, query, states, preloaded, {})
+    rows = [row for row in rows if query.marked or not row["marked"]]
+    if not request.among:
+        rows = select_wanting_alerts(rows, request)
+    searched_count = len(request.among or marked_ids)
     return {
         "format": 1,
         "hits": rows,
@@ -140,7 +134,7 @@ def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAn
         "unreadable": unreadable,
         "sealed": cursor < sources.ledger.arrival() or bool(sources.index.sealed(0, 1)),
         "marked_left_out": 0 if query.marked else len(marked_ids),
-        "searched": len(marked_ids) if query.marked else 0,
+        "searched": searched_count if query.marked else 0,
         "closed": sources.reviews.closed(("alert",)),
     }
 

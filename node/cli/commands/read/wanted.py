@@ -58,6 +58,6 @@ def _print_alert(targets: Sequence[WantedTarget]) -> None:
     until = "" if alert["until_ms"] is None else " ({}: {})".format(_("until"), when(alert["until_ms"]))
     say_lines(hanging_lines(f"{alert['alert'][:7]}  ", f"{mark}{alert['instruction']}{until}", 9))
     kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("person"), "other": _("other")}
-    for target in targets:
-        target_text = target["written"] if target["kind"] == "name" else target["value"]
-        say_lines(hanging_lines(" " * 4, f"{kinds[target['kind']]}: {target_text}", 9, bold))
+    texts = ((target["kind"], target["written"] if target["kind"] == "name" else target["value"]) for target in targets)
+    for kind, text in dict.fromkeys(texts):
+        say_lines(hanging_lines(" " * 4, f"{kinds[kind]}: {text}", 9, bold))

@@ -51,3 +51,17 @@ def test_a_node_that_cannot_read_a_record_hears_none_of_its_names(town, is_home_
         assert warned == (["for the officer", "for the node"] if is_home_closed else [*PLATES])
         assert ("NOT searched" in said) == is_home_closed
         assert len(town.json("consultations")["pending"]) == (not is_home_closed)
+
+
+@pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
+def test_cards_for_marked_seizures_tell_the_node_no_target_of_an_alert_that_it_cannot_read(town):
+    town.ok("alert send --to scc-hq --target 88S888SS --target 'Maxfiyev Sardor' Stop --sealed --yes", "Tosheva")
+    town.ok(
+        "add seizure seized_at=now region=UZ-SU 'items=opiy 1 g kukun' vehicles=88S888SS handling.tlp=AMBER", "Karimov"
+    )
+    with running("mia-hq"), overhearing() as sent:
+        town.ok("find type:seizure")  # the index has caught up
+        assert len(town.json("news --why duty", "Tosheva")["cards"]) == 1
+    assert [request for request in sent if re.search("(?i)88S888SS|maxfi", request)] == []

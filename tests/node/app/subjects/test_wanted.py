@@ -9,7 +9,7 @@ import pytest
 import hamkor.testing
 from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
 from protocol import list_limits
-from tests.support.library_network import ALERT, SEIZURE, net, run, run_json
+from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 from tests.support.sealed_town import town
 
 __all__ = ["net", "town"]
@@ -237,3 +237,31 @@ def test_imei_is_found_with_its_check_digit(net):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["IMEI 35209900176148"]})
     assert [row["wanted"] for row in client.find("352099001761481")] == ["wanted"]
+
+
+@pytest.mark.parametrize(
+    ("alert", "suspect"),
+    [
+        ({"targets": ["Yusupova (Rahimova) Dilnoza 1985"]}, "Rahimova Dilnoza 1985"),
+        ({"targets": None, "instruction": "Задержать: Ким Виктор, 1975 г.р."}, "Ким Виктор 1975"),
+        ({"targets": ["Ganiyev Tohir 1967"]}, "Ganiyev T."),
+    ],
+)
+def test_marked_seizure_gives_the_card_that_a_plain_one_would_and_no_other_is_read(net, alert, suspect):
+    sender, writer = hamkor.Client(net.home("mia"), key=net.key("mia"), why="duty"), net.client("scc")
+    sender.add("alert", ALERT | alert)
+    marked = SEIZURE | {"handling": {"tlp": "AMBER"}}
+    wanted, other = (writer.add("seizure", marked | {"suspects": [name]}).id for name in (suspect, "Bekov Timur"))
+    carry(net, "scc", "mia")
+    assert [id_ in repr([*sender.cards()]) for id_ in (wanted, other)] == [True, False]
+    assert ["duty" in run(net, "mia", "consultations", id_)[1] for id_ in (wanted, other)] == [True, False]
+
+
+def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_it_stops_looking(net, monkeypatch):
+    client = net.client("mia")
+    client.add("person", {"names": [{"name": "Qodirov Akmal"}, {"name": "Bekov Timur"}], "date_of_birth": "1982"})
+    alert = client.add("alert", ALERT | {"targets": ["Bekov Timur 1982"]}).id
+    assert f"alert sighting {alert[:7]}" in run(net, "mia", "alert", "sighting", "Qodirov Akmal 1982", "stopped")[2]
+    monkeypatch.setattr("node.app.subjects.prior_records.LOOKED_UP_MAX", 1)
+    fed = client.feed("vehicle", {1: {"plate": "60H301KK", "owner": "Qodirov Akmal 1982"}}, source="post")
+    assert "not_compared" in [notice.kind for notice in fed.notices]
