@@ -26,7 +26,14 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.fragments import fragment_tokens, list_fragment_keys
 from ledger.search.language.name_words import POLITE_ENDING
 from ledger.search.language.people_lists import split_people
-from ledger.search.language.person_comparison import Doubt, PersonDescription, PersonVerdict, Sameness, describe_suspect
+from ledger.search.language.person_comparison import (
+    Doubt,
+    PersonDescription,
+    PersonVerdict,
+    Sameness,
+    describe_person,
+    describe_suspect,
+)
 from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written, plates
@@ -132,7 +139,7 @@ class WantedList:
 
     def _compare_one(self, sought: Sought) -> Iterator[WantedMatch]:
         if sought.kind == "name":
-            yield from self._compare_person(describe_suspect(sought.value, sought.born))
+            yield from self._compare_name(sought)
             return
         exact, parts, is_beginning = list_number_keys(sought)
         for token in exact:
@@ -193,6 +200,18 @@ class WantedList:
             for key in (word, *word_keys(word)):
                 places[key] |= by_word[word]
         return places
+
+    def _compare_name(self, sought: Sought) -> Iterator[WantedMatch]:
+        """A year that may be one of birth hides no alert, but it is a doubt if the target has another."""
+        person = describe_suspect(sought.value, sought.born)
+        with_any_year = describe_person(sought.value, sought.born)
+        matches = [*self._compare_person(person)]
+        if not matches or with_any_year.born == person.born:
+            yield from matches
+            return
+        agreeing_ids = {match.alert for match in self._compare_person(with_any_year)}
+        for match in matches:
+            yield match if match.alert in agreeing_ids else match._replace(doubt=match.doubt or "date_of_birth")
 
     def _compare_person(self, person: PersonDescription) -> Iterator[WantedMatch]:
         for place in self._list_candidates(person):

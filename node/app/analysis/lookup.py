@@ -84,10 +84,10 @@ def look_up(
 
 
 def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:
-    """Return False if the list surely has nothing to say. The words of a number find every alert that wants it."""
+    """Return False if the list surely has nothing to say. A number finds its alerts, unless it is in quotes."""
     words = _FILTER.sub("", query)
     has_alerts = any(row["type"] == "alert" for row in found)
-    return bool(_MAY_BE_NAME.search(words)) or (has_alerts and any(map(str.isdigit, words)))
+    return bool(_MAY_BE_NAME.search(words)) or ((has_alerts or '"' in words) and any(map(str.isdigit, words)))
 
 
 def list_latest(

@@ -3,11 +3,17 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ledger.search.language.selectors import numbers
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.name_words import is_given_name
+from ledger.search.language.person_comparison import describe_suspect
+from ledger.search.language.same_name import compare_words
+from ledger.search.language.selectors import numbers, plates
 from ledger.search.query import split_query
 from ledger.search.wanted_list import Sought, read_sought
 from node.api.calls.search import SearchMatch
 from node.api.row_state import is_in_force
+from node.api.wanted_alerts import list_alert_targets
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.subjects.identity import Likeness, is_unlikely_name, read_subject
@@ -38,13 +44,29 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     alerts = [alert for alert in alerts if is_certain or alert.match.target or alert.match.person is None]
     matches = {alert.row["id"]: alert.match for alert in alerts}
     for row in found_alerts:
-        if row["id"] in matches or (is_certain and is_alert_in_force(row)):
+        if row["id"] in matches or (is_certain and is_alert_in_force(row) and not _has_part_of_target(row, sought)):
             label_alert(row, matches.get(row["id"]))
     subject = None if has_filters else read_subject(selectors[0] if selectors and not words else words)
     if subject is None:
         return WantedAnswer(alerts, [])
     lead = SubjectLead(subject, Likeness.SAME)
     return WantedAnswer(alerts, [LinkedRecord(row, lead, grade_match(match)) for row, match in alerts])
+
+
+def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
+    """Return whether words that are no whole name or number are in a target. The list says nothing about those."""
+    targets = list_alert_targets(alert)
+    target_words = words_of(fold(" ".join(targets)))
+    for one in sought:
+        if one.kind != "name":
+            if not plates(one.value) and any(one.value in compact_number(target) for target in targets):
+                return True
+            continue
+        person = describe_suspect(one.value)
+        is_whole_name = person.born or person.fathers or any(map(is_given_name, person.names))
+        if not is_whole_name and any(compare_words(word, other) for word in person.names for other in target_words):
+            return True
+    return False
 
 
 def _read_selector(selector: str) -> list[Sought]:

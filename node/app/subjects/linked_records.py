@@ -170,8 +170,9 @@ def find_linked_records(
 def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Row_co]]:
     """Return each record once, with its best lead, in the order of `find_linked_records`."""
 
-    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, bool, int, str, int]:
-        doubts = record.is_disputed, record.is_uncertain, not record.is_certain
+    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, bool, bool, int, str, int]:
+        is_wanted_itself = record.lead.is_own and not record.has_doubt
+        doubts = not is_wanted_itself, record.is_disputed, record.is_uncertain, not record.is_certain
         return *doubts, -record.row["time_ms"], record.row["id"], -record.likeness
 
     by_id: dict[str, LinkedRecord[_Row_co]] = {}

@@ -173,8 +173,8 @@ def _ask(node: RequestTarget, packed: Sequence[str], purpose: Purpose, *, only_m
     )
     try:
         return find_all(node, request.with_purpose(purpose))
-    except NewOptionError:  # the node was not restarted after its upgrade
-        return find_all(node, FindRequest(words="type:alert", unexpired_alerts=True, links=True))
+    except NewOptionError:  # the node was not restarted after its upgrade, so every alert must be read
+        return find_all(node, FindRequest(words="type:alert", unexpired_alerts=True, links=True, **purpose))
 
 
 def _count_left_out(answer: FindAnswer) -> int:

@@ -83,7 +83,7 @@ def _load_wanted(session: Session, sought: Sequence[Sought]) -> tuple[LoadedAler
         left_out = describe_left_out(search, alerts)
         own_rows = [alert.row for alert in alerts.compare(sought)]
         for notice in describe_other_names(search, {one.value: own_rows for one in sought if one.kind == "name"}):
-            if notice.kind in ("wanted", "possibly_wanted"):  # the officer must say that it is the same person
+            if notice.is_alarm and notice.records:  # an alert; the officer must say that it is the same person
                 command = f"hamkor alert sighting {notice.records[0][:7]} …"
                 left_out.append(replace(notice, advice=_("To report to it too: {command}").format(command=command)))
         if node.coverage.locked:

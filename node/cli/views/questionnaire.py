@@ -31,6 +31,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import fit, shorten_ids
 from node.text.i18n import _, noted, translate
 from node.text.labels import code_label
+from node.text.targets import describe_target
 from protocol.codec import Value
 
 BACK: Final = "<"
@@ -396,6 +397,8 @@ def _print_understood(
     if question.about and is_new:  # else a record that is corrected would find itself
         note("    " + describe_prior_records(session, question.about, text))
         session.memory.shown.update(name for _about, name in named_in({question.name: value}))
+    elif (answers.type, question.name) == ("alert", "targets"):
+        note("    = " + ". ".join(filter(None, describe_target(text))))
     elif question.name == "record" and (seizure := dict(picks).get(str(value))):
         note("    = " + fit(seizure, terminal_width() - 8))
     elif text != typed_text and question.name != "photos":

@@ -124,7 +124,8 @@ def _print_ids(lookup: Lookup[SearchResult], *, partly: bool) -> None:
 
 def _print_text(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> None:
     outcome = lookup.listing
-    _print_matches(outcome, lookup.query, lookup.phrase_query)
+    is_wanted = lookup.connections is not None and any(alert.lead.is_own for alert in lookup.connections.alerts)
+    _print_matches(outcome, lookup.query, lookup.phrase_query, is_wanted=is_wanted)
     _warn_of_older_alerts(lookup)
     print_notices(lookup.why_empty)
     _print_partial_matches(outcome, limit, to_stdout=partly or sys.stdout.isatty())
@@ -154,7 +155,7 @@ def _print_readings(query: str, phrase_query: str) -> None:
         note(_("and also for: {query}").format(query=describe_query(query, wall_ms())))
 
 
-def _print_matches(outcome: SearchResult, query: str, phrase_query: str) -> None:
+def _print_matches(outcome: SearchResult, query: str, phrase_query: str, *, is_wanted: bool) -> None:
     """Print the full matches, or say that there are none. At a terminal, alerts in force come first."""
     if phrase_query and outcome.answer["hits"]:
         _print_readings(query, phrase_query)
@@ -164,7 +165,7 @@ def _print_matches(outcome: SearchResult, query: str, phrase_query: str) -> None
         for match in _alerts_first(outcome.matches) if sys.stdout.isatty() else outcome.matches:
             hit_line(match, query)
         count_masked(outcome.matches)
-    elif outcome.partial_matches:
+    elif outcome.partial_matches or is_wanted:
         alarm(_("NO EXACT MATCH. The closest, best first:"))
     else:
         print_notices([outcome.empty_notice])

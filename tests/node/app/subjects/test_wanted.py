@@ -265,3 +265,18 @@ def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_i
     monkeypatch.setattr("node.app.subjects.prior_records.LOOKED_UP_MAX", 1)
     fed = client.feed("vehicle", {1: {"plate": "60H301KK", "owner": "Qodirov Akmal 1982"}}, source="post")
     assert "not_compared" in [notice.kind for notice in fed.notices]
+
+
+@pytest.mark.parametrize("words", ['"01 A 777 BC"', '"+998 90 123 45 67"', '"Bobur Ergashev"'])
+def test_target_in_quotes_is_wanted(net, words):
+    client = net.client("mia")
+    alert = client.add("alert", ALERT | {"targets": ["01A777BC", "+998901234567", "Ergashev Bobur 1980"]}).id
+    assert kinds_by_alert(client.find(words).notices) == {alert: "wanted"}
+    assert "nothing on record" not in "".join(run(net, "mia", "find", words)[1:])
+
+
+@pytest.mark.parametrize("words", ["Ergashev Nexia", "Ergashev Bob", "phone:4567"])
+def test_part_of_a_target_is_not_called_a_mention(net, words):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": ["+998901234567", "Ergashev Bobur 1980"], "instruction": "In a Nexia"})
+    assert [row.get("wanted") for row in client.find(words)] == [None]
