@@ -37,6 +37,9 @@ def _hangs(find_home: Callable[[], Home]) -> bool:
     try:
         request(home.socket_path, AgenciesRequest().as_map(), ANSWER_S)  # which does not wait for the index
     except BusyError:
+        if not is_alive(home):
+            return False
+        sleep(PAUSE_S / 10)  # a node that is just ending has closed its socket, but still holds its lock
         return is_alive(home)
     except HamkorError:  # a refusal is an answer
         return False
