@@ -142,7 +142,9 @@ def check_terminal(history, words, answer):
     assert (at_terminal[0], at_terminal[3]) == (in_pipe[0], in_pipe[3]), "a terminal changes what is loaded"
     assert history.ids_in(at_terminal[1]) == matches | partial | followed | linked
     assert history.ids_in(in_pipe[1]) == matches | followed
-    assert sum(map(int, re.findall(r"Alert in force[a-z ]*: (\d+); --json", in_pipe[2]))) == len(linked)
+    assert sum(map(int, re.findall(r"(?:Alert in force[a-z ]*|Possibly wanted): (\d+); --json", in_pipe[2]))) == len(
+        linked
+    )
     status, out, err = history.town.run(f"find {words} --format ids")
     assert (status, {*out.split()}) == (0 if matches else 1, matches)
     assert not re.search(r"Detain|[0-9a-f]{7}|\w+ov\b", err), "a log gets more than kinds and counts"

@@ -72,10 +72,7 @@ def look_up(
         from node.app.analysis.wanted_alerts import compare_look_up
 
         wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found))
-        partial_ids = {match["id"] for match in partial_matches}
-        connections = add_own_alerts(
-            connections, [alert for alert in own_alerts if alert.row["id"] not in partial_ids or not alert.has_doubt]
-        )
+        connections = add_own_alerts(connections, own_alerts)
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
     return Lookup(

@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from node.api.calls.teamwork import ExhibitRow, RfiRow
+from node.app.case_contents.alerts import CaseAlert
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent
@@ -10,7 +11,7 @@ from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.record_state import sender_name, state_word
-from node.text.summaries import row_text
+from node.text.summaries import describe_comparison, row_text
 from node.text.tasks import describe_officer, is_task
 
 
@@ -35,7 +36,7 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
     if amounts := "; ".join(case_file.seized_by_name):
         totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
-    alerts = [CaseLine("", row_text(row), sender_name(row), row["short"]) for row in case_file.alerts]
+    alerts = [CaseLine("", _describe_alert(row), sender_name(row), row["short"]) for row in case_file.alerts]
     history = [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]
     handover = [CaseLine("", fact.text) for fact in case_file.handover]
     lists = [
@@ -77,3 +78,8 @@ def _associate_line(associate: Associate) -> CaseLine:
     caveat = _("name only") if associate.is_name_only else ""
     details = (associate.role, caveat, _("records: {count}").format(count=associate.count))
     return CaseLine("", associate.subject.text, " · ".join(filter(None, details)))
+
+
+def _describe_alert(alert: CaseAlert) -> str:
+    is_doubtful = alert.get("wanted") == "possibly_wanted"
+    return f"{row_text(alert)} [{describe_comparison(alert)}]" if is_doubtful else row_text(alert)
