@@ -55,10 +55,14 @@ def list_persons(fields: Mapping[str, object]) -> Iterator[PersonDescription]:
 
 def describe_field_text(fields: Mapping[str, object], named: FieldText) -> PersonDescription:
     """Return the person in one text of a record. The names of a person's own record get its date of birth."""
-    born = str(fields.get("date_of_birth") or "") if named.field.kind == "own_name" else ""
-    return describe_person(
-        named.text, born if _DATE.fullmatch(born) else "", may_be_declined=named.field.kind == "target"
-    )
+    born = read_stated_birth(fields.get("date_of_birth")) if named.field.kind == "own_name" else ""
+    return describe_person(named.text, born, may_be_declined=named.field.kind == "target")
+
+
+def read_stated_birth(stated: object) -> str:
+    """Return a date of birth as the schema writes it, or "" for anything else."""
+    born = str(stated or "")
+    return born if _DATE.fullmatch(born) else ""
 
 
 def _select_surest(verdicts: Iterable[PersonVerdict]) -> PersonVerdict:

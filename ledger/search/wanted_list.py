@@ -46,13 +46,12 @@ from ledger.search.language.targets import (
     read_target,
 )
 from ledger.search.query import Query, any_of, make_sound_term
-from ledger.search.record_persons import find_person
+from ledger.search.record_persons import find_person, read_stated_birth
 from protocol.field_meanings import FieldText, texts_holding
 
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
-_DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
 _PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
@@ -80,7 +79,7 @@ class Sought(NamedTuple):
         born, _space, value = rest.partition(" ")
         if kind in get_args(NumberKind):
             return cls(cast("NumberKind", kind), compact_number(value) or "0")
-        return cls("name", value, born if _DATE.fullmatch(born) else "")
+        return cls("name", value, read_stated_birth(born))
 
 
 class WantedAlert(NamedTuple):
@@ -216,8 +215,9 @@ class WantedList:
     def _compare_person(self, person: PersonDescription) -> Iterator[WantedMatch]:
         for place in self._list_candidates(person):
             alert = self._alerts[place.position]
-            verdict = find_person(person, [{"targets": [place.target]}]) if place.target else None
-            if verdict is None:  # a text that repeats a target's name means that person, with that year of birth
+            if place.target:
+                verdict = find_person(person, [{"targets": [place.target]}])
+            else:  # a text that repeats a target's name means that person, with that year of birth
                 verdict = find_person(person, [{"targets": [*alert.targets], "instruction": [*alert.texts]}])
             if verdict.sameness != Sameness.DIFFERENT:
                 yield self._match(place, verdict.doubt, verdict)
@@ -311,8 +311,7 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "number":
             return [Sought("number", number)] if (number := compact_number(text)) else []
         case "own_name":
-            born = str(fields.get("date_of_birth") or "")
-            return [Sought("name", text, born if _DATE.fullmatch(born) else "")]
+            return [Sought("name", text, read_stated_birth(fields.get("date_of_birth")))]
         case "person":
             return [Sought("name", part) for part in split_people(text)]
         case _:

@@ -155,18 +155,17 @@ def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: 
     if dossier is None:
         return None
     dossier = _add_sightings(session, node, dossier)
+    found_alerts = dossier.alerts
+    if dossier.subject.kind == "Person" and not dossier.sure_events:
+        # The screen will say that the person is not on record, although a namesake is.
+        near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
+        in_force = {row["id"]: row for row in near if is_alert_in_force(row)}
+        for row in in_force.values():
+            label_alert(row, None)
+        found_alerts = [SubjectEvent(row, Likeness.SIMILAR) for row in in_force.values()]
     wanting = {row["id"]: SubjectEvent(row, grade_match(match)) for row, match in lookup.wanting}
-    dossier = replace(
-        dossier, alerts=[*wanting.values(), *(one for one in dossier.alerts if one.row["id"] not in wanting)]
-    )
-    if dossier.subject.kind != "Person" or dossier.sure_events:
-        return dossier
-    # The screen will say that the person is not on record, although a namesake is.
-    near = [*search_result.matches, *find_near_alerts(node, dossier.subject.text, session)]
-    alerts = {row["id"]: SubjectEvent(row, Likeness.SIMILAR) for row in near if is_alert_in_force(row)}
-    for alert in alerts.values():
-        label_alert(alert.row, None)
-    return replace(dossier, alerts=[*wanting.values(), *(one for id_, one in alerts.items() if id_ not in wanting)])
+    other_alerts = [alert for alert in found_alerts if alert.row["id"] not in wanting]
+    return replace(dossier, alerts=[*wanting.values(), *other_alerts])
 
 
 def _add_sightings(session: Session, node: Node, dossier: Dossier) -> Dossier:

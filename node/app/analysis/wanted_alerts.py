@@ -46,7 +46,9 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     for row in found_alerts:
         if row["id"] in matches or (is_certain and is_alert_in_force(row) and not _has_part_of_target(row, sought)):
             label_alert(row, matches.get(row["id"]))
-    subject = None if has_filters else read_subject(selectors[0] if selectors and not words else words)
+    if has_filters:
+        return WantedAnswer(alerts, [])
+    subject = read_subject(words or selectors[0])  # `sought` came from one of the two
     if subject is None:
         return WantedAnswer(alerts, [])
     lead = SubjectLead(subject, Likeness.SAME)

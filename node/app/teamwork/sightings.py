@@ -35,11 +35,8 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
 
     A plate such as 01a777bc is a possible id too, so the words are looked up first.
     """
-    sought = (
-        [] if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX else read_sought(words) or [Sought("name", words)]
-    )
-    loaded, left_out = _load_wanted(session, sought)
-    matches = loaded.compare(sought)
+    sought = _list_sought(words)
+    loaded, matches, left_out = _compare_with_wanted(session, sought)
     wanting = [alert for alert in matches if not alert.match.doubt]
     if not wanting and _ID.fullmatch(words):
         for notice in left_out if any(one.kind in ("plate", "phone") for one in sought) else ():
@@ -65,6 +62,13 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
 
 
+def _list_sought(words: str) -> list[Sought]:
+    """Return what the words name. Any others may be a nickname, unless they can only be an id."""
+    if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX:
+        return []
+    return read_sought(words) or [Sought("name", words)]
+
+
 def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:
     """Return for each alert what it wants itself. The other typed words may be what only a sealed alert wants."""
     targets: dict[str, str] = {}
@@ -76,12 +80,15 @@ def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str,
     return targets
 
 
-def _load_wanted(session: Session, sought: Sequence[Sought]) -> tuple[LoadedAlerts, list[Notice]]:
-    """Return the alerts that may want these, and say which were left out or have another name of the person."""
+def _compare_with_wanted(
+    session: Session, sought: Sequence[Sought]
+) -> tuple[LoadedAlerts, list[WantingAlert], list[Notice]]:
+    """Return the loaded alerts and their matches, and say which were left out or have another name of the person."""
     with open_reading(session) as node, open_discreet_search(session, node) as search:
         alerts = load_wanted(search, sought)
         left_out = describe_left_out(search, alerts)
-        own_rows = [alert.row for alert in alerts.compare(sought)]
+        matches = alerts.compare(sought)
+        own_rows = [alert.row for alert in matches]
         for notice in describe_other_names(search, {one.value: own_rows for one in sought if one.kind == "name"}):
             if notice.is_alarm and notice.records:  # an alert; the officer must say that it is the same person
                 command = f"hamkor alert sighting {notice.records[0][:7]} …"
@@ -90,7 +97,7 @@ def _load_wanted(session: Session, sought: Sequence[Sought]) -> tuple[LoadedAler
             left_out.append(
                 Notice(_("your sealed records were NOT searched, because your key is locked"), kind="not_compared")
             )
-    return alerts, left_out
+    return alerts, matches, left_out
 
 
 def _describe_match(words: str, alert: WantingAlert) -> Notice:
