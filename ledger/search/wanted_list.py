@@ -22,6 +22,7 @@ from itertools import takewhile
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
 from ledger.records.lookalikes import compact_number
+from ledger.search.language.document_numbers import isolate_document, separate_numbers
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.fragments import fragment_tokens, list_fragment_keys
 from ledger.search.language.name_words import POLITE_ENDING
@@ -309,7 +310,8 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "phone":
             return [Sought("phone", phone)] if (phone := phone_written(text)) else read_sought(text)
         case "number":
-            return [Sought("number", number)] if (number := compact_number(text)) else []
+            numbers = dict.fromkeys(map(compact_number, (text, isolate_document(text) or separate_numbers(text))))
+            return [Sought("number", number) for number in numbers if number]
         case "own_name":
             return [Sought("name", text, read_stated_birth(fields.get("date_of_birth")))]
         case "person":

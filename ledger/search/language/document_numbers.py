@@ -20,6 +20,17 @@ _BESIDE: Final = re.compile(  # a folded word that is no part of the number
 _WITH_SERIES: Final = re.compile(r"[A-Z]{1,2}\d{7,8}")
 _WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
 _JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
+_APART: Final = re.compile(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
+_AFTER_SERIES: Final = re.compile(r"(?<=\b[A-ZА-Я]{2}),? ?(?:№|(?i:номер|nomer|raqami|number)) ?(?=\d{7}\b)")
+
+
+def separate_numbers(text: str) -> str:
+    """Return a running text in which no number is joined with a country, a date or a line's number beside it.
+
+    >>> separate_numbers("2. серия AA номер 1234567 UZB")
+    'серия AA 1234567 ,'
+    """
+    return _APART.sub(",", _AFTER_SERIES.sub(" ", drop_line_number(text)))
 
 
 def drop_line_number(text: str) -> str:

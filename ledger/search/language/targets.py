@@ -5,6 +5,7 @@ from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.records.lookalikes import compact_number
+from ledger.search.language.document_numbers import isolate_document, separate_numbers
 from ledger.search.language.labels import split_label
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
@@ -97,7 +98,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     found = [NumberReading("plate", plate) for plate in _find_plates(text)]
     found += [NumberReading("phone", phone) for phone in phones(text)]
     known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
-    for number in _find_other_numbers(text):
+    for number in _find_other_numbers(separate_numbers(text)):
         spelling = number.replace("KG", "").replace("0", "O")
         if not any(spelling in value or value in spelling for value in known):
             found.append(NumberReading("number", number))
@@ -139,6 +140,9 @@ def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
             return tuple(NumberReading("plate", plate) for plate in readings)
         if readings := [*read_phone(text).numbers]:
             return tuple(NumberReading("phone", phone) for phone in readings)
+    if not (plates(value) or phones(value)) and (document := isolate_document(value)):
+        return (NumberReading("number", document),)
+    value = separate_numbers(value).strip(" ,")
     compact = compact_number(value)
     has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in value.split())  # MSKU 1234567 has none
     is_one_number = compact.isascii() and len(compact) <= _NUMBER_CHARS_MAX and not has_word

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ledger.hits.forms import TargetMeaning, forms_of, group_by_text, list_compared
-from ledger.records.field_values import names
+from ledger.hits.forms import TargetMeaning, group_by_text, list_compared, list_texts
+from ledger.search.wanted_list import read_sought
 from node.api.calls.search import FindRequest, SearchMatch
-from node.api.request import as_value
 from node.app.reading.all_matches import find_all
 from node.app.reading.near_alerts import find_near_alerts
+from node.app.subjects.wanted import load_unmarked_wanted
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -20,19 +20,22 @@ from protocol.hit import Selector
 class OnRecord:
     """The records that name some targets, with the alerts in force first.
 
-    `has_alert` is True if such an alert is certainly about a target: a name alone, without its year, is not enough.
+    `has_alert` is True if such an alert is on the wanted list for a target, or names it in its own text.
     """
 
     matches: Sequence[SearchMatch] = ()
     has_alert: bool = False
     notices: Sequence[Notice] = ()  # what was not searched
-    near_alerts: Sequence[SearchMatch] = ()  # in force, and with only one of a person's two names, but with the year
+    near_alerts: Sequence[SearchMatch] = ()  # in force, and only possibly about a target
 
 
 def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
-    matches, has_alert, left_out_count = dict[str, SearchMatch](), False, 0
-    near_alerts: dict[str, SearchMatch] = {}
+    sought = [one for text in list_texts(selectors) for one in read_sought(text)]
+    compared = load_unmarked_wanted(node, sought).compare(sought)
+    matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}
+    near_alerts = {row["id"]: row for row, _match in compared}
+    has_alert, left_out_count = bool(matches), 0
     for selector, *_further in group_by_text(selectors):
         for meaning in list_compared(selector) or ():
             query = _make_query(meaning)
@@ -43,7 +46,6 @@ def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
             for match in records:
                 if not match.get("retracted") and (meaning.kind == "person" or not match.get("alike")):
                     matches.setdefault(match["id"], match)
-                    has_alert |= is_alert_in_force(match) and (meaning.kind != "person" or _names(match, selector))
     notices = []
     if left_out_count:
         text = _("marked records left out of this answer: {count}").format(count=left_out_count)
@@ -57,9 +59,3 @@ def _make_query(meaning: TargetMeaning) -> str:
     if meaning.kind in ("phone", "plate") and len(meaning.value) <= (16 if meaning.kind == "phone" else 12):
         return f"{meaning.kind}:{meaning.value}"
     return meaning.value.replace(" + ", " ")
-
-
-def _names(alert: SearchMatch, selector: Selector) -> bool:
-    """Return True if one of an alert's targets is this selector."""
-    forms = forms_of(selector.text)
-    return any(forms_of(text) & forms for text in names(as_value(alert["fields"].get("targets"))))

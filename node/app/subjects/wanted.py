@@ -92,6 +92,15 @@ def load_wanted(search: DiscreetSearch, sought: Collection[Sought], *, is_secret
     return WantedReader().load(search, sought, is_secret=is_secret)
 
 
+def load_unmarked_wanted(node: RequestTarget, sought: Collection[Sought]) -> LoadedAlerts:
+    """Return the alerts that may want these, for a command that reads nothing marked and keeps no value secret."""
+    packed = [*dict.fromkeys(one.pack() for one in sought)]
+    if not packed:
+        return LoadedAlerts(())
+    answer = _ask(node, packed if len(packed) <= list_limits.SOUGHT_BY_WORDS else (), {})
+    return LoadedAlerts(answer["hits"], _count_left_out(answer))
+
+
 def select_wanted_records(
     search: DiscreetSearch, alerts: Sequence[StateRow], record_ids: Collection[str], purpose: Purpose
 ) -> set[str]:

@@ -51,8 +51,9 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
             hint=translatable("give the alert's id instead; see: {command}", command="hamkor alert list"),
         )
     alerts = [target_of(session, alert.row["id"], "alert") for alert in wanting]
-    without_text = _list_alerts_without_text(session, alerts) if fields.get("text") else []
-    other_fields = {name: value for name, value in fields.items() if name != "text"}
+    remark = [name for name in ("text", "target") if fields.get(name)]  # a target of one's own is free text too
+    without_text = _list_alerts_without_text(session, alerts) if remark else []
+    other_fields = {name: value for name, value in fields.items() if name not in remark}
     targets = _choose_targets(loaded, sought) if len(alerts) > 1 else {}
     steps = []
     for alert in alerts:

@@ -3,11 +3,15 @@
 import json
 import random
 import shlex
+from pathlib import Path
 
 import pytest
 
 import hamkor.testing
+from ledger.hits.forms import read_selectors
 from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
+from node.app.core.session import Session
+from node.app.hits.on_record import find_on_record
 from protocol import list_limits
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 from tests.support.sealed_town import town
@@ -280,3 +284,37 @@ def test_part_of_a_target_is_not_called_a_mention(net, words):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["+998901234567", "Ergashev Bobur 1980"], "instruction": "In a Nexia"})
     assert [row.get("wanted") for row in client.find(words)] == [None]
+
+
+@pytest.mark.parametrize(
+    ("target", "number"),
+    [
+        ("UZB AA1234560", "AA1234560"),
+        ("1. AA1234562", "AA 1234562"),
+        ("AA1234563 от 12.03.2020", "AA1234563"),
+        ("Karimov Olim 1980 pasport AA 1234563 от 12.03.2020", "AA1234563"),
+        ("Каримов Олим, паспорт серия AA номер 1234567", "AA1234567"),
+        ("Karimov Olim, passport TJK 401234567", "401234567"),
+        ("401234567 TJK", "TJK 401234567"),
+        ("AA1234560", "UZB AA 1234560"),
+    ],
+)
+def test_what_stands_beside_a_document_is_no_part_of_its_number(town, target, number):
+    town.ok(f"alert send --to scc-hq --target '{target}' --yes Stop", "Karimov")
+    assert "is WANTED" in town.ok(f"add document kind=passport 'number={number}' --yes", "Karimov")
+
+
+def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
+    plain, _sealed = send_plain_and_sealed(town)
+    town.ok("alert sighting 01A555AA stopped --target Lochin", "Karimov")
+    assert "Lochin" not in town.page(plain, "Karimov")
+
+
+@pytest.mark.parametrize(
+    ("line", "is_hit"), [("comment {} '75A128BB is clean'", False), ("fix {} targets=75A128BB", True)]
+)
+def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is_hit):
+    town.ok(line.format(town.json("alert send --to scc-hq --target 40A001AA Stop", "Karimov")["ids"][0]), "Karimov")
+    with Session(home_option=Path("mia-hq")).node() as node:
+        on_record = find_on_record(node, read_selectors("75A128BB"))
+    assert (len(on_record.matches), on_record.has_alert) == (1, is_hit)
