@@ -36,6 +36,7 @@ class CurrentStates:
         marked: whether marked reports of a seizure take part in deciding which report counts. As in statistics, they
             do only for a reader who has a purpose.
         elsewhere: for an index of sealed records, returns what counts for the reports that are joined to plain ones.
+        changed: alerts that are taken to be different from what the index says, as in `AlertChains`.
     """
 
     def __init__(
@@ -46,10 +47,11 @@ class CurrentStates:
         *,
         marked: bool = True,
         elsewhere: Callable[[], Mapping[bytes, bytes]] = dict,
+        changed: Mapping[bytes, Document | None] | None = None,
     ) -> None:
         self.ledger = ledger
         self.index = index
-        self.chains = AlertChains(ledger, index)
+        self.chains = AlertChains(ledger, index, changed)
         self._now_ms = now_ms
         self._with_marked = marked
         self._find_elsewhere = elsewhere

@@ -1,7 +1,7 @@
 """Works out what would come back if some entries were erased or became void: replaced values, and ended alerts.
 
 A value returns if the step that replaced it goes and no later step saw it. An alert returns if only another record ends
-it, as in the chains of earlier releases. Commands show both before they sign.
+it, as in the chains of earlier releases. Commands show both before they sign, and the alerts that would end.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
@@ -14,9 +14,9 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, TAG, WITHDRAWN, Document, fold
 from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_outline import AlertOutline
+from ledger.search.ending_alerts import EndingAlert, find_ending_alerts
 from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
-from ledger.search.reviews import last_review
 from protocol.body import parse_step
 from protocol.codec import Value, encode
 from protocol.entry import Entry, EntryId
@@ -43,19 +43,19 @@ class ReturningAlert(NamedTuple):
 class Returns:
     records: list[ReturningValues] = field(default_factory=list)
     alerts: list[ReturningAlert] = field(default_factory=list)
-    # Alerts that nothing ends:
-    unreviewed: list[tuple[Document, Document]] = field(default_factory=list)  # now, and without a review that goes
+    ending: list[EndingAlert] = field(default_factory=list)
+    terms: list[bytes] = field(default_factory=list)  # the records that set a review term, and go or change
     detached: list[bytes] = field(default_factory=list)  # updates of an update that goes, which splits their chain
 
 
-def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Returns:
+def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry], now_ms: int) -> Returns:
     """Return what comes back without these entries. Cost: O(the steps on their records, and those alerts' chains)."""
     gone_ids, records = set[EntryId](), dict[EntryId, None]()
     for entry in going:
         with suppress(FormatError):  # a step that cannot be read has no effect now either
             if entry.kind == "step":
                 records[parse_step(entry.body or b"").record] = None
-            elif entry.kind == "record" and b"alert" in (entry.body or b""):
+            elif entry.kind == "record" and any(name in (entry.body or b"") for name in (b"alert", b"retention")):
                 records[entry.id] = None
             gone_ids.add(entry.id)
     returns, alerts_before, alerts_after = Returns(), list[Document](), dict[bytes, Document | None]()
@@ -67,14 +67,14 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry]) -> Return
             if type_name == "alert":
                 alerts_before.append(before)
                 alerts_after[record] = after
-    returns.alerts += _find_returning_alerts(ledger, index, alerts_before, alerts_after)
+            elif type_name == "retention" and (after is None or after.fields() != before.fields()):
+                returns.terms += [record] if before.retracted is None else []
     chains, chains_after = AlertChains(ledger, index), AlertChains(ledger, index, alerts_after)
+    members = _list_members(chains, alerts_before)
+    returns.alerts += _find_returning_alerts(ledger, index, members, alerts_after)
+    returns.ending += find_ending_alerts(ledger, index, members.values(), alerts_after, now_ms)
     for before in alerts_before:
-        outline, after = chains.outline_of(before), alerts_after[before.record]
-        if after is not None and last_review(after) != last_review(before):
-            has_ended = after.retracted is not None or chains_after.cause_of_end(AlertOutline.of(after))
-            returns.unreviewed += [] if has_ended else [(before, after)]
-        elif after is None and outline.relation == "updates":
+        if alerts_after[before.record] is None and chains.outline_of(before).relation == "updates":
             later = (later.alert for later in chains.follow(before.record, before.agency) if later.is_binding)
             staying = (alert for alert in later if alerts_after.get(alert.record, before) is not None)
             latest = (
@@ -115,15 +115,20 @@ def _list_values(document: Document) -> dict[str, dict[bytes, Value]]:
     return values
 
 
+def _list_members(chains: AlertChains, alerts: Iterable[Document]) -> dict[bytes, AlertOutline]:
+    """Return the members of these alerts' chains, by id."""
+    members: dict[bytes, AlertOutline] = {}
+    for alert in alerts:
+        if alert.record not in members:
+            members |= {member.record: member for member in chains.list_chain(chains.outline_of(alert))}
+    return members
+
+
 def _find_returning_alerts(
-    ledger: Ledger, index: Index, changing: Iterable[Document], changed: Mapping[bytes, Document | None]
+    ledger: Ledger, index: Index, chain: Mapping[bytes, AlertOutline], changed: Mapping[bytes, Document | None]
 ) -> list[ReturningAlert]:
     chains, chains_after = AlertChains(ledger, index), AlertChains(ledger, index, changed)
     members_after = {record: None if alert is None else AlertOutline.of(alert) for record, alert in changed.items()}
-    chain: dict[bytes, AlertOutline] = {}
-    for alert in changing:
-        if alert.record not in chain:
-            chain |= {member.record: member for member in chains.list_chain(chains.outline_of(alert))}
     returning: dict[bytes, ReturningAlert] = {}
     uncancelled: dict[bytes, ReturningAlert] = {}  # first alerts that would merely be replaced
     for record, before in chain.items():

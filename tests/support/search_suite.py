@@ -245,7 +245,7 @@ class SearchSuite:
         assert [one.record for one in index.due(LATER_MS, "mia")] == [office.first]
         assert index.count_due(LATER_MS, closed=True) > 0
         times_ms = (START_WALL_MS, START_WALL_MS + 12 * MONTH_MS, LATER_MS)
-        assert [index.count_closed_by(Term(1), now_ms, "mia", "seizure") for now_ms in times_ms] == [0, 1, 0]
+        assert [index.count_changed_by(Term(1), now_ms, "mia", "seizure")[0] for now_ms in times_ms] == [0, 1, 0]
         assert index.find(parse_query("sariosiyo", 0), 9, now_ms=LATER_MS) == [], "nobody looked at it for long"
         assert office.first in index.closed(parse_query("type:seizure nosuchword", 0), now_ms=LATER_MS)
         assert index.closed(parse_query("type:seizure region:UZ-QR", 0), now_ms=LATER_MS) == []

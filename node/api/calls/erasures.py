@@ -114,13 +114,24 @@ class ReturningAlertRow(TypedDict):
     elsewhere: bool  # a sealed alert ends it, and whether something else does is not known
 
 
+class EndingAlertRow(TypedDict):
+    """An alert in force that would end or lose targets."""
+
+    id: str
+    cause: str  # "" if it stays in force, or if its mark hides whether it does
+    targets: list[str]  # that it would no longer want; none of a marked alert
+    is_marked: bool
+
+
 class ReturningAnswer(SealedCoverage):
     rows: list[ReturningRow]
     total: int
     alerts: list[ReturningAlertRow]
     ends: list[str]  # those of the request's ids that end an alert
     unexamined: int  # sealed entries that would go, and that were not decrypted
-    lapsing: NotRequired[list[str]]  # alerts in force that would lapse at once, since their review would go
+    ending: NotRequired[list[EndingAlertRow]]
+    ending_total: NotRequired[int]
+    terms: NotRequired[list[str]]  # the records that set a review term, and would go or change
     detached: NotRequired[list[str]]  # updates in force that would no longer belong to the alerts before them
 
 

@@ -236,6 +236,7 @@ class RecordAnswer(Validity):
     step: NotRequired[NamedStep]
     # Only of an alert, and with a purpose:
     chain: NotRequired[list[ChainMember]]
+    review_ms: NotRequired[int | None]  # the day of its review, if one is stated
     tags: NotRequired[list[str]]
     links: NotRequired[list[LinkRow]]
 

@@ -53,6 +53,7 @@ class ReviewAnswer(SealedCoverage):
     said: list[ReviewTermRow]
     lists_lapsed: NotRequired[bool]  # with `lapsing`; an older node leaves out the alerts that have lapsed already
     would_close: NotRequired[int]  # with `term_type`
+    would_open: NotRequired[int]  # likewise
 
 
 class ReviewRequest(NodeRequest[ReviewAnswer]):

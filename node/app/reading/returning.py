@@ -1,19 +1,20 @@
-"""Tells a person what would come back if texts were erased or a key were revoked, before they sign."""
+"""Tells a person what would come back or end if texts were erased or a key were revoked, before they sign."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Ledger
-from node.api.calls.erasures import ReturningAnswer, ReturningRequest, ReturningRow
+from node.api.calls.erasures import EndingAlertRow, ReturningAnswer, ReturningRequest, ReturningRow
 from node.api.errors import UnknownRequestError
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.reader import ReadingNode
 from node.text.cut_list import CutList
-from node.text.formatting import masked_text
+from node.text.formatting import abbreviate_list, masked_text
 from node.text.i18n import _
 from node.text.labels import code_label, describe_tag_or_link, label, type_label
 from node.text.notices import Notice
+from node.text.record_state import name_reviving_command
 from protocol.codec import Value
 
 
@@ -40,7 +41,7 @@ def request_for_voiding(ledger: Ledger, new_authority: Authority) -> ReturningRe
 
 
 def describe_voiding(session: Session, request: ReturningRequest) -> list[Notice]:
-    """Say which values and alerts come back when entries become void. `request` is from `request_for_voiding`."""
+    """Say what comes back and what ends when entries become void. `request` is from `request_for_voiding`."""
     if not request.keys:
         return []
     try:
@@ -53,14 +54,37 @@ def describe_voiding(session: Session, request: ReturningRequest) -> list[Notice
         Notice(text.format(id=short), advice.format(command=f"hamkor alert cancel {short}"), is_alarm=True)
         for short in (alert["id"][:7] for alert in answer["alerts"])
     ]
-    text = _("alert {id} would lapse at once, because its review would be void")
-    advice = _("An officer can keep it in force: {command}")
-    for short in (id_[:7] for id_ in answer.get("lapsing", ())):
-        command = f"hamkor review keep {short} --reason …"
-        alerts.append(Notice(text.format(id=short), advice.format(command=command), is_alarm=True))
     text = _("update {id} would stay in force by itself: cancelling the alerts before it would no longer end it")
     alerts += (Notice(text.format(id=id_[:7]), is_alarm=True) for id_ in answer.get("detached", ()))
-    return [*describe_returning_values(answer), *alerts]
+    return [*describe_returning_values(answer), *alerts, *describe_ending(answer)]
+
+
+def describe_ending(answer: ReturningAnswer, *, named_ids: Container[str] = ()) -> Iterator[Notice]:
+    """Say which alerts would end or want less, apart from those that the person has named."""
+    alerts = answer.get("ending", [])
+    yield from (_describe_ending_alert(alert) for alert in alerts if alert["id"] not in named_ids)
+    yield from CutList(alerts, answer.get("ending_total", 0)).notices()
+    text = _("the review term that {id} sets would change, so old alerts and other records may leave searches at once")
+    advice = _("An officer can set it again: {command}").format(command="hamkor review terms")
+    yield from (Notice(text.format(id=id_[:7]), advice, is_alarm=True) for id_ in answer.get("terms", ()))
+
+
+def _describe_ending_alert(alert: EndingAlertRow) -> Notice:
+    short, cause = alert["id"][:7], alert["cause"]
+    if cause == "unreviewed":
+        text = _("alert {id} would lapse at once, because its review would be void")
+    elif cause:
+        text = _("alert {id} would no longer be in force")
+    elif alert["is_marked"]:
+        text = _("marked alert {id} would change, so it may end or lose targets")
+    else:
+        text = _("alert {id} would lose targets")
+    text = text.format(id=short)
+    if alert["targets"]:
+        text += "; " + _("it would no longer want: {targets}").format(targets=abbreviate_list(alert["targets"]))
+    command = name_reviving_command(cause, short)
+    advice = _("An officer can keep it in force: {command}").format(command=command) if command else ""
+    return Notice(text, advice, is_alarm=True)
 
 
 def describe_returning_values(answer: ReturningAnswer) -> Iterator[Notice]:

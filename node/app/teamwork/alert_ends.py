@@ -19,6 +19,7 @@ from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_step
+from node.app.writing.rules.alert import warn_if_not_in_force
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -103,7 +104,8 @@ def restore_alert(session: Session, id_: str) -> WriteResult:
     latest_ids = [row["id"] for row in chain.latest]
     names = ", ".join(alert_id[:7] for alert_id in latest_ids)
     if not any(row["cause"] for row in chain.latest):
-        return WriteResult(notices=(Notice(_("{id} is not cancelled").format(id=names)),))
+        unchanged = WriteResult(notices=(Notice(_("{id} is not cancelled").format(id=names)),))
+        return unchanged.with_notices(*_warn_of_other_ends(session, latest_ids))
     if session.key[1].agency != named.agency and session.key[1].agency != named.ended_by:
         raise UsageError("only {agency}, which sent the alert, can put it back in force", agency=named.agency)
     if any(row.get("is_final") for row in chain.latest):
@@ -116,7 +118,13 @@ def restore_alert(session: Session, id_: str) -> WriteResult:
         notify(Notice(_("{id} was replaced by {later}, which will be in force again").format(id=short, later=names)))
     retracted = replace(_retract_cancellations(session, chain), notices=())  # those say that the alert stays ended
     written = retracted + write_changes(session, _list_undoing_steps(session, chain, latest_ids))
-    return written.with_notices(Notice(_("{id} is no longer cancelled or replaced").format(id=names)))
+    restored = Notice(_("{id} is no longer cancelled or replaced").format(id=names))
+    return written.with_notices(restored, *_warn_of_other_ends(session, latest_ids))
+
+
+def _warn_of_other_ends(session: Session, ids: Collection[str]) -> list[Notice]:
+    """Say which of these alerts have expired or lapsed meanwhile."""
+    return [warning for id_ in ids for warning in warn_if_not_in_force(session, id_)]
 
 
 def _retract_cancellations(session: Session, chain: AlertChain) -> WriteResult:

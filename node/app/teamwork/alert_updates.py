@@ -5,11 +5,13 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.document import REVIEWED
 from ledger.records.field_values import expiry_ms, names
 from ledger.records.handling import handling_level, with_mark
 from ledger.search.reviews import asked_ms
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
+from node.app.teamwork.reviews import load_usual_review_ms
 from node.app.writing.target import Target
 from node.text.changes import change_lines
 from node.text.i18n import _
@@ -66,6 +68,14 @@ def without_past_review_day(handling: Value, now_ms: int) -> Value:
     if not isinstance(handling, dict) or due_ms is None or due_ms > now_ms:
         return handling
     return {name: part for name, part in handling.items() if name != "review_at"} or None
+
+
+def find_kept_review_ms(session: Session, alerts: Sequence[Target], update: Mapping[str, Value]) -> int | None:
+    """Return the day until which a review has kept a replaced alert, if the update would be due before that."""
+    stated_days = [alert.review_ms for alert in alerts if alert.review_ms and REVIEWED in alert.live]
+    if not stated_days or asked_ms(update.get("handling")) or alerts[0].agency != session.key[1].agency:
+        return None
+    return max(stated_days) if max(stated_days) > load_usual_review_ms(session, alerts[0]) else None
 
 
 def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[str, Value]) -> Iterator[str]:

@@ -24,7 +24,7 @@ class CardChange(NamedTuple):
 
 def load_card_change(node: Node, card: AlertCard) -> CardChange:
     """Return the change that a card reports. For a new alert, that is its sending."""
-    row, word = card.row, _choose_word(card)
+    row, word = card.row, choose_word(card)
     if card.cause in ("cancelled", "replaced"):
         return _describe_ending(card, word)
     if card.cause == "expired":
@@ -38,7 +38,8 @@ def load_card_change(node: Node, card: AlertCard) -> CardChange:
     return CardChange(word, time_ms, unit, reason)
 
 
-def _choose_word(card: AlertCard) -> str:
+def choose_word(card: AlertCard) -> str:
+    """Return the word for what has happened to a card's alert, or "" if it is simply new."""
     if card.cause:
         return cause_word(card.cause) or _("NO LONGER IN FORCE")
     if card.is_back:

@@ -5,6 +5,7 @@ from typing import NamedTuple, TypeAlias, TypeVar
 
 from ledger.records.signals import rank_precedence
 from node.app.core.session import Session
+from node.app.reading.reader import ReadingNode
 from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards, reveal_marked_alerts
 from node.app.teamwork.alert_memory import dismiss_cards
 from node.app.teamwork.card_changes import CardChange, load_card_change
@@ -76,6 +77,14 @@ def load_cards_to_print(session: Session, node: Node, unit: str, start_ms: int |
         cards = [card for card in cards if not card.is_printed]
     cards = in_order_of_precedence(reveal_marked(session, node, unit, cards))
     return [card for card in cards if (not card.is_printed if start_ms is None else card.time_ms >= start_ms)]
+
+
+def load_turned_alerts(session: Session, node: Node, unit: str) -> list[AlertCard]:
+    """Return the cards of the alerts that have ended or come back since the officer was told of them."""
+    has_key = isinstance(node, ReadingNode) and node.own_entries is not None
+    cards = load_alert_cards(session, node, unit, is_shown=False, has_key=has_key).cards
+    turned = (alert for card in cards for alert in (card, *card.covered) if alert.told.changed_ms)
+    return [card for card in turned if card.cause or card.is_back]
 
 
 def in_order_of_precedence(cards: Iterable[_Card]) -> list[_Card]:

@@ -38,7 +38,7 @@ def keep_records(session: Session, ids: Sequence[str], reason: str, *, until: st
     until_ms = span("until", until, now_ms, "future")[0] if until else None
     steps = []
     for target in (target_of(session, id_, steps=()) for id_ in ids):
-        day = day_of(until_ms if until_ms is not None else now_ms + _load_term_months(session, target) * MONTH_MS)
+        day = day_of(until_ms if until_ms is not None else load_usual_review_ms(session, target))
         steps.append(read_step(session, target, "review", {"reason": reason, "review_at": day}))
     return write_changes(session, steps)
 
@@ -63,5 +63,7 @@ def months_of(answer: ReviewAnswer, agency: str, type_name: str) -> int:
     return agency_terms.get((agency, type_name), default_terms.get(type_name, default_terms[""]))
 
 
-def _load_term_months(session: Session, target: Target) -> int:
-    return months_of(send(session, ReviewRequest(agency=target.agency)), target.agency, target.type)
+def load_usual_review_ms(session: Session, target: Target) -> int:
+    """Return when a record is due if the review term of its type begins now."""
+    months = months_of(send(session, ReviewRequest(agency=target.agency)), target.agency, target.type)
+    return wall_ms() + months * MONTH_MS

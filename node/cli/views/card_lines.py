@@ -2,12 +2,14 @@
 
 from collections.abc import Iterable
 
+from node.app.teamwork.alert_cards import AlertCard
+from node.app.teamwork.card_changes import choose_word
 from node.app.teamwork.inbox import InboxRow, OfficerInbox
 from node.app.teamwork.signal_cards import SignalCard
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.i18n import _
 from node.text.labels import code_label
-from node.text.record_state import clock_time, sender_name
+from node.text.record_state import clock_time, describe_absence, sender_name
 from node.text.summaries import row_text
 
 
@@ -19,6 +21,17 @@ def select_alert_cards(cards: Iterable[SignalCard]) -> list[SignalCard]:
 def urgent_section(cards: Iterable[SignalCard], now_ms: int) -> tuple[str, list[list[str]]]:
     """Return the title of the first section, and the lines of each card."""
     return _("urgent for you"), [card_lines(card, now_ms) for card in cards]
+
+
+def turned_section(cards: Iterable[AlertCard]) -> tuple[str, list[list[str]]]:
+    """Return the title of the section for alerts that have ended or come back, and the lines of each."""
+    return _("alerts that have ended or come back"), [_turned_lines(card) for card in cards]
+
+
+def _turned_lines(card: AlertCard) -> list[str]:
+    word = choose_word(card)
+    text = describe_absence(card.cause, card.row["short"]) if card.state["state"] == "gone" else row_text(card.row)
+    return hanging_lines(f"  {bold(card.row['short'])}  ", f"[{word}] {text}", 6, red)
 
 
 def card_lines(card: SignalCard, now_ms: int) -> list[str]:

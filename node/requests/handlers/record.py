@@ -15,6 +15,7 @@ from ledger.search.current import CurrentStates
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import pack_proposal_merges
 from ledger.search.operations import operation, step_operations
+from ledger.search.reviews import stated_ms
 from node.requests.views.alert_chain import chain_members, validity, validity_of
 from node.requests.views.boards import amendment_ids
 from node.requests.views.caveats import add_caveats, add_replaced, order_steps
@@ -144,6 +145,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         state = document_state(sources.ledger, document)
         answer["tags"], answer["links"] = state["tags"], state["links"]
         answer["chain"] = chain_members(states.chains, document)
+        answer["review_ms"] = stated_ms(document)
     return answer
 
 

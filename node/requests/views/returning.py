@@ -8,7 +8,6 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, slot_name
-from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
@@ -35,13 +34,7 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest, now_
             sealed_count -= isinstance(ledger, InMemory)  # this answer is added to that of the plain ledger
             yield entry
 
-    returns = find_returns(ledger, index, list_readable())
-    states = CurrentStates(ledger, index, now_ms)
-    lapsing = [
-        before.record.hex()
-        for before, after in returns.unreviewed
-        if [states.of_document("alert", alert).cause for alert in (before, after)] == ["", "unreviewed"]
-    ]
+    returns = find_returns(ledger, index, list_readable(), now_ms)
     rows_max = list_limits.RETURNING_ROWS if request.limit is None else max(0, request.limit)
     return {
         "rows": [
@@ -61,7 +54,12 @@ def list_returning(ledger: Ledger, index: Index, request: ReturningRequest, now_
             {"id": alert.id.hex(), "agency": alert.agency, "cause": alert.cause, "elsewhere": alert.is_elsewhere}
             for alert in returns.alerts
         ],
-        "lapsing": lapsing,
+        "ending": [
+            {"id": alert.id.hex(), "cause": alert.cause, "targets": [*alert.targets], "is_marked": alert.is_marked}
+            for alert in returns.ending[:rows_max]
+        ],
+        "ending_total": len(returns.ending),
+        "terms": [record.hex() for record in returns.terms],
         "detached": [record.hex() for record in returns.detached],
         "ends": end_ids,
         "unexamined": sealed_count,

@@ -17,7 +17,7 @@ from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
-from node.text.record_state import stays_ended_notice
+from node.text.record_state import name_reviving_command, stays_ended_notice
 from protocol.entry import EntryId
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
@@ -87,8 +87,13 @@ class AlertRules(AddressedRules):
     def _check_correction(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
         ends_ms = expiry_ms("alert", change.after)
         cause = target.cause.removeprefix("expired") or ("expired" if ends_ms and ends_ms <= self.now_ms else "")
+        if change.alters("handling"):  # it may move the review day, so `follow_up` looks at the result
+            cause = cause.removeprefix("unreviewed")
+        elif target.is_lapsed:
+            cause = cause or "unreviewed"
         is_in_force = alert_is_in_force(change.after.get("kind"), cause)
-        if is_in_force != alert_is_in_force(change.before.get("kind"), target.cause):
+        is_unsure = target.is_lapsed and change.alters("handling")
+        if is_in_force != alert_is_in_force(change.before.get("kind"), target.cause) and not is_unsure:
             text = _("With this, alert {id} is in force again.") if is_in_force else _("This ends alert {id}.")
             yield RuleFinding(Notice(text.format(id=target.short), is_alarm=True))
         altered = [name for name in _REACH_FIELDS if change.alters(name) and name not in target.conflicting]
@@ -128,13 +133,25 @@ class AlertRules(AddressedRules):
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)
         for change, entry_id in signed:
-            target = change.target
-            if target is not None and change.step == "retract" and "undo" in change.fields and target.end_cause:
+            target, is_restored = change.target, change.step == "retract" and "undo" in change.fields
+            if target is not None and is_restored and target.end_cause:
                 yield stays_ended_notice(target.record.hex())
+            elif target is not None and (is_restored or change.step == "review") and not change.is_imported:
+                yield from warn_if_not_in_force(self.session, target.record.hex())
             elif target is not None and self._weakens(change, target):  # a person may expect those alerts to return
                 yield from map(stays_ended_notice, target.follows)
+            if target is not None and change.alters("handling") and not change.is_imported:
+                yield from self._describe_moved_review(target)
             if change.alters("instruction", "targets") and not change.is_imported:
                 yield from self._warn_of_unlisted_plates(change, target.short if target else entry_id.hex()[:7])
+
+    def _describe_moved_review(self, before: Target) -> Iterator[Notice]:
+        """Say so if a corrected review day has let an alert lapse, or has put it back in force."""
+        if before.cause not in ("", "unreviewed"):
+            return
+        yield from (warnings := warn_if_not_in_force(self.session, before.record.hex()))
+        if before.cause and not warnings:
+            yield Notice(_("With this, alert {id} is in force again.").format(id=before.short), is_alarm=True)
 
     def _warn_of_unlisted_plates(self, change: RecordChange, short_id: str) -> Iterator[Notice]:
         """Warn if an alert has no targets although its text names plates. Only targets reach the wanted list."""
@@ -159,6 +176,20 @@ def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[R
         yield RuleFinding(notice, question=_("Is that what you mean?") if doubt else "", is_yes_usual=True)
 
 
+def warn_if_not_in_force(session: Session, id_: str) -> list[Notice]:
+    """Return a warning if an alert is not in force after a step by which its writer may have meant it to be."""
+    alert = target_of(session, id_, "alert")
+    if not alert.cause:
+        return []
+    text = _("alert {id} is not in force: it is {state}").format(id=alert.short, state=alert.state)
+    if alert.cause == "replaced":
+        advice = _("The alert that replaces it has a review of its own: {command}")
+        command = name_reviving_command("unreviewed", alert.successor[:7] or "ID")
+    else:
+        advice, command = _("To put it back in force: {command}"), name_reviving_command(alert.cause, alert.short)
+    return [Notice(text, advice.format(command=command), is_alarm=True, kind="not_in_force")]
+
+
 def warn_of_foreign_alert(session: Session, earlier: Target) -> Iterator[Notice]:
     """Yield a warning if an alert will stay in force although the officer updates or cancels it."""
     if may_end(session, earlier):
@@ -180,13 +211,7 @@ def _replaced_error(alert: Target) -> UsageError:
 
 
 def _ended_error(alert: Target, cause: str) -> UsageError:
-    commands = {
-        "cancelled": f"hamkor alert cancel {alert.short} --undo",
-        "retracted": f"hamkor retract {alert.short} --undo",
-        "expired": f"hamkor fix {alert.short} valid_until=+1d",
-        "unreviewed": f"hamkor review keep {alert.short} --reason …",
-    }
     hint = translatable("see: hamkor {command} --help", command="alert send")
-    if cause in commands:
-        hint = translatable("send a new alert, or put this one back in force: {command}", command=commands[cause])
+    if command := name_reviving_command(cause, alert.short):
+        hint = translatable("send a new alert, or put this one back in force: {command}", command=command)
     return UsageError("alert {id} is not in force, so this correction would have no effect", id=alert.short, hint=hint)

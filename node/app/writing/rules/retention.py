@@ -1,4 +1,4 @@
-"""The rule for setting a review term: a shorter one takes old records out of searches at once."""
+"""The rule for setting a review term: a shorter one takes old records out of searches, a longer one back in."""
 
 from collections.abc import Iterator
 
@@ -23,7 +23,11 @@ class RetentionRules(Rules):
         request = ReviewRequest(
             agency=self.agency, limit=1, term_type=type_name, term_months=months, term_closed_days=closed_days
         )
-        if count := send(self.session, request).get("would_close", 0):
+        answer = send(self.session, request)
+        if type_name == "alert" and (count := answer.get("would_open", 0)):
+            text = _("Lapsed alerts that are in force again at once, on every node: {count}")
+            yield RuleFinding(Notice(text.format(count=count), is_alarm=True), question=_("Is that what you mean?"))
+        if count := answer.get("would_close", 0):
             if type_name == "alert":
                 text = _("Alerts from {day} or earlier lapse at once on every node, unless they were reviewed: {count}")
             else:

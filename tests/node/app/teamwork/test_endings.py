@@ -211,3 +211,110 @@ def test_page_renews_a_watch_and_an_alert(town, later):
         window.send(f"/watches/{record}", {"drop": "0", ":passphrase": PASSPHRASE}, press=["Yes"])
         window.send(f"/r/{alert}/step/review", {"reason": "wanted", "erase": "0", ":passphrase": PASSPHRASE})
         assert 'id="endings"' not in window.get("/")
+
+
+def list_wanted(town, at="mia-hq"):
+    return re.findall(r"\d\dA\d{3}[A-Z]{2}", town.run("wanted", at=at)[1])
+
+
+@pytest.mark.parametrize(
+    ("before", "voided"),
+    [
+        ("", f"alert send --to mia-hq --target {PLATE} Other"),
+        ("", f"alert send --update {{}} --target {PLATE} Again"),
+        ("", f"fix {{}} targets=40A001AA,{PLATE}"),
+        ("alert cancel {} found", "alert cancel {} --undo"),
+        ("retract {} mistake", "retract {} --undo"),
+    ],
+)
+def test_revocation_names_each_target_that_it_takes_off_the_wanted_list(town, before, voided):
+    alert = town.json("alert send --to mia-hq --target 40A001AA Stop", "Tosheva")["ids"][0]
+    if before:
+        town.ok(before.format(alert) + " --yes" * before.startswith("alert"), "Tosheva")
+    town.ok(voided.format(alert), "Aliyev")
+    wanted = set(list_wanted(town))
+    told = town.ok("revoke Aliyev --all --reason bad --yes", "scc")
+    lost = wanted - set(list_wanted(town))
+    assert lost
+    assert all(re.search(f"would no longer want: .*{plate}", told) for plate in lost), told
+
+
+@pytest.mark.parametrize("voided", ["alert send --update {} --target 40A001AA Again", "fix {} targets=40A001AA"])
+def test_revocation_names_a_marked_alert_without_its_targets(town, voided):
+    line = f"add alert kind=alert status=actual to=mia-hq targets={PLATE} instruction=Stop handling.tlp=AMBER --yes"
+    changed = town.json(voided.format(town.json(line, "Tosheva")["ids"][0]) + " --why 'case 7'", "Aliyev")
+    told = town.ok("revoke Aliyev --all --reason bad --yes", "scc")
+    assert changed["ids"]
+    assert "would no longer be in force" in told or "may end or lose targets" in told
+    assert "40A001AA" not in told
+
+
+@pytest.mark.parametrize("voided", ["fix {} handling.review_at=2099-01-01", "review terms alert --months 60"])
+def test_revocation_warns_if_it_voids_what_kept_an_old_alert_in_force(town, later, voided):
+    town.ok(voided.format(town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Tosheva")["ids"][0]), "Aliyev")
+    later(470)
+    assert list_wanted(town) == [PLATE]
+    assert "at once" in town.ok("revoke Aliyev --all --reason bad --yes --clock-is-right", "scc")
+    assert list_wanted(town) == []
+
+
+def test_news_tells_the_addressee_once_of_an_alert_that_has_become_void(town):
+    alert = town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Aliyev")["ids"][0]
+    town.ok(f"alert ack {alert}", "Karimov")
+    town.run("news", "Karimov")
+    town.ok("revoke Aliyev --all --reason bad --yes", "scc")
+    assert f"Alert {alert[:7]} is void" in town.ok("news", "Karimov")
+    assert alert[:7] not in town.run("news", "Karimov")[1]
+
+
+def test_keeping_a_replaced_alert_names_the_update_that_stays_lapsed(town, later):
+    first = send_alert(town)
+    update = town.json(f"alert send --update {first} Armed --yes", "Karimov")["ids"][0]
+    later(470)
+    assert f"review keep {update[:7]}" in town.ok(f"review keep {first} --reason wanted --clock-is-right", "Karimov")
+    assert "not in force" not in town.ok(f"review keep {update} --reason wanted", "Karimov")
+
+
+@pytest.mark.parametrize("readers", ["", "--sealed"])
+def test_updates_are_kept_as_long_as_their_alert_was(town, later, readers):
+    alert = town.json(f"alert send --to mia-hq --target {PLATE} {readers} --yes Stop", "Karimov")["ids"][0]
+    town.ok(f"review keep {alert} --until 2099-01 --reason long", "Karimov")
+    for text in ("Second", "Third"):
+        assert "due for review on 2099-01-01" in town.ok(f"alert send --update {alert} {text} --yes", "Karimov")
+    later(470)
+    assert list_wanted(town) == [PLATE]
+
+
+@pytest.mark.parametrize(
+    ("end", "undo"),
+    [
+        ("alert cancel {} found --yes", "alert cancel {} --undo"),
+        ("retract {} mistake", "retract {} --undo"),
+        ("comment {} nothing", "alert cancel {} --undo"),
+        ("comment {} nothing", "fix {} handling.review_at=2020-01"),
+    ],
+)
+def test_step_that_leaves_an_alert_lapsed_says_so(town, later, end, undo):
+    alert = send_alert(town)
+    town.ok(end.format(alert), "Karimov")
+    later(470)
+    told = town.ok(undo.format(alert) + " --clock-is-right", "Karimov")
+    assert "it is LAPSED" in told
+    assert f"review keep {alert[:7]}" in told
+
+
+@pytest.mark.parametrize("line", ["fix {} handling.review_at=2099-01", "review terms alert --months 60"])
+def test_whatever_brings_a_lapsed_alert_back_says_so(town, later, line):
+    alert = send_alert(town)
+    later(470)
+    told = town.ok(line.format(alert) + " --clock-is-right", "Karimov")
+    assert "in force again" in told
+    assert "does not change" not in told
+    assert list_wanted(town) == [PLATE]
+
+
+def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later):
+    alert = town.json(f"alert send --to scc-hq --target {PLATE} --until +2d --yes Stop", "Karimov")["ids"][0]
+    later(470)
+    assert "in force again" not in "".join(town.run(f"fix {alert} valid_until=+9d --clock-is-right", "Karimov")[1:])
+    assert "it is EXPIRED" in town.ok(f"review keep {alert} --reason wanted --clock-is-right", "Karimov")
