@@ -28,6 +28,7 @@ _WORD: Final = re.compile(r"[^\W_]+")
 _DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
 _SUREST: Final = PersonVerdict(Sameness.SAME, is_spelt_alike=True, is_dated=True)
 _CHILD_WORDS: Final = name_words.SON | name_words.DAUGHTER
+_BEFORE_FATHER: Final = re.compile(r"\b(?:[sd] o|(?:son|daughter) of|bin|bint|ibn|[vw]aladi?)$")  # "s/o" is two words
 _NAME_WORDS_MAX: Final = 5  # that are looked for in a text
 _BIRTH_CHARS: Final = 60  # after a name in a text, in which its date of birth may stand
 
@@ -124,6 +125,7 @@ def _locate_name(sought: Sequence[str], words: Sequence[str]) -> Iterator[tuple[
             window = words[start:end]
             others = [word for word, is_found in zip(window, is_sought[start:end], strict=True) if not is_found]
             is_father = not _CHILD_WORDS.isdisjoint(words[end : end + 1])  # "Boboyev Olim Rustam o‘g‘li"
+            is_father |= _BEFORE_FATHER.search(" ".join(words[max(0, start - 2) : start])) is not None
             if is_father or not is_sought[end - 1]:
                 continue
             if _may_stand_within_name(others) and compare_names(sought, window):

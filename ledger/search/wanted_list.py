@@ -37,13 +37,14 @@ from ledger.search.language.person_comparison import (
 )
 from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
-from ledger.search.language.selectors import phone_written, plates
+from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import (
     IMEI_DIGITS,
     NumberKind,
     NumberReading,
     complete_imei,
     find_numbers,
+    find_plates,
     read_target,
 )
 from ledger.search.query import Query, any_of, make_sound_term
@@ -54,6 +55,7 @@ from protocol.field_meanings import FieldText, texts_holding
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
+_BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 _PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
@@ -256,6 +258,7 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
 def list_name_words(person: PersonDescription) -> list[str]:
     """Return the folded words by which a person may agree with another."""
     words = [*(word for reading in person.readings for word in reading), *person.names] or [*person.words]
+    words += (father.name for father in (*person.fathers, *person.father_as_surname))
     return [*dict.fromkeys(form for word in words for form in (word, POLITE_ENDING.sub("", word)) if form)][
         :_NAME_WORDS_MAX
     ]
@@ -283,7 +286,7 @@ def list_sought(fields: Mapping[str, object]) -> Iterator[tuple[str, list[Sought
 def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
     """Yield the plates in a record's running texts, and the numbers that stand beside a person's name."""
     for _field, text in texts_holding(fields, "prose"):
-        yield from (Sought("plate", plate) for plate in plates(text))
+        yield from (Sought("plate", plate) for plate in find_plates(text))
     for _field, text in texts_holding(fields, "person", "own_name"):
         yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
 
@@ -299,6 +302,8 @@ def read_sought(words: str) -> list[Sought]:
     sought = [Sought(kind, value) for kind, value in reading.numbers]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
+    if _BARE_DIGITS.fullmatch(words) and all(one.kind == "phone" for one in sought):  # a Tajik passport has nine
+        sought.append(Sought("number", compact_number(words)))
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons)]
 
 

@@ -42,8 +42,10 @@ def describe_target(target: str) -> TargetDescription:
 
 
 def _describe_person(person: PersonDescription) -> str:
-    name = " ".join([person.name, *(father.typed for father in person.fathers)])
-    others = pair_other_surnames(read_person(person.text), person.text)
+    read = read_person(person.text)
+    further_names = (word.typed for word in read.names[2:])
+    name = " ".join([person.name, *further_names, *(father.typed for father in person.fathers)])
+    others = pair_other_surnames(read, person.text)
     name += "".join(f" ({pair.surname.typed})" for pair in others)
     if person.born:
         return _("person {name}, born {date}").format(name=name, date=person.born)

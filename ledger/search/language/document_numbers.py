@@ -6,6 +6,7 @@ from typing import Final
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import COUNTRY
+from ledger.search.language.selectors import CASE_ENDING
 
 _LINE_NUMBER: Final = re.compile(r"(?:[№#] ?)?\d{1,4} ?(?:[.)]{1,2} (?!.*\d\. )|[.)](?=[^\W\d]))")
 _DATE: Final = re.compile(r"\b\d\d[./]\d\d[./](?:19|20)\d\d\b")
@@ -21,16 +22,17 @@ _WITH_SERIES: Final = re.compile(r"[A-Z]{1,2}\d{7,8}")
 _WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
 _JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
 _APART: Final = re.compile(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
+_ENDING: Final = re.compile(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
 _AFTER_SERIES: Final = re.compile(r"(?<=\b[A-ZА-Я]{2}),? ?(?:№|(?i:номер|nomer|raqami|number)) ?(?=\d{7}\b)")
 
 
 def separate_numbers(text: str) -> str:
-    """Return a running text in which no number is joined with a country, a date or a line's number beside it.
+    """Return a running text in which no number is joined with a country, a date, a line's number or an ending.
 
     >>> separate_numbers("2. серия AA номер 1234567 UZB")
     'серия AA 1234567 ,'
     """
-    return _APART.sub(",", _AFTER_SERIES.sub(" ", drop_line_number(text)))
+    return _APART.sub(",", _AFTER_SERIES.sub(" ", _ENDING.sub("", drop_line_number(text))))
 
 
 def drop_line_number(text: str) -> str:

@@ -91,6 +91,7 @@ class PersonDescription:
     initial: str = ""  # the first, folded
     may_be_declined: bool = False  # it is from a running text or an alert's target
     names: tuple[str, ...] = ()  # the folded surname and given name, and then any further names
+    father_as_surname: tuple[Father, ...] = ()  # of "Olim Rustam o‘g‘li", whose surname may just be left out
     text: str = field(default="", compare=False)  # from which it was read
 
     @property
@@ -117,6 +118,7 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
         initial=fold(next(initials, "")),
         may_be_declined=may_be_declined,
         names=tuple(word.folded for word in person.names),
+        father_as_surname=tuple(_read_father(pair.surname) for pair in person.pairs if pair.surname.role != "name"),
         text=text,
     )
 
@@ -245,6 +247,8 @@ def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> It
     """Yield a verdict for each way in which `written` may be a spelling, a case or a fuller form of `plain`."""
     if not plain.readings:
         yield _compare_part(plain, written)
+    if _lacks_only_surname(plain, written):
+        yield PersonVerdict(Sameness.POSSIBLY, "part_of_name")
     for ours, theirs in product(plain.readings, written.readings):
         agreement = compare_names(ours, theirs)
         if agreement == NameAgreement.SAME:
@@ -253,6 +257,18 @@ def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> It
             yield _judge_case_ending(ours, theirs, written)
         elif _has_polite_ending(ours, theirs):
             yield PersonVerdict(Sameness.POSSIBLY, "part_of_name")
+
+
+def _lacks_only_surname(part: PersonDescription, whole: PersonDescription) -> bool:
+    """Return whether a given name with a patronymic, in any form, is that of somebody who has a surname too."""
+    if part.readings and not part.father_as_surname:
+        return False
+    fathers = product(part.father_as_surname or part.fathers, whole.fathers)
+    given_names = [given_name for _surname, given_name in part.readings] or part.words[:1]
+    if not part.readings and len(part.words) != 2:
+        return False
+    has_given_name = any(_is_among(given_name, given_names) for _surname, given_name in whole.readings)
+    return has_given_name and any(_is_same_father(*both) for both in fathers)
 
 
 def _has_polite_ending(plain: tuple[str, str], written: tuple[str, str]) -> bool:

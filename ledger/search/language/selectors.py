@@ -41,9 +41,14 @@ _DIGITS_MIN: Final = 4
 _GAP_MAX: Final = 7  # between two of the digits: " KG ", or " ABC " with a hyphen at each side
 _SOME_DIGITS: Final = re.compile(rf"\d(?:\D{{0,{_GAP_MAX}}}\d){{{_DIGITS_MIN - 1}}}")
 
+# Uzbek writes a case ending directly after a plate or a number: "01A777BCni", «901234567дан».
+_ENDINGS: Final = "ning ni ga ka qa gacha da dagi dan нинг ни га ка қа гача да даги дан"
+CASE_ENDING: Final = "|".join(_ENDINGS.split())
+_LATIN_ENDING: Final = CASE_ENDING.translate(LOOKALIKES)  # as it is in a text whose lookalikes have been replaced
+
 _SEPARATORS: Final = r" ()\u00a0\u2009\u202f\u2011\u2013-"
 _RUN: Final = re.compile(  # a digit comes first, so that a search goes from one to the next
-    rf"\d(?<!\w\d)(?:[{_SEPARATORS}]{{0,3}}\+?\d){{8,}}(?!\w)"
+    rf"\d(?<!\w\d)(?:[{_SEPARATORS}]{{0,3}}\+?\d){{8,}}(?=(?i:{CASE_ENDING})?(?!\w))"
 )
 _PLUS: Final = re.compile(rf"\+[{_SEPARATORS}]{{0,2}}\Z")  # before a run
 _STORED_PHONE: Final = re.compile(rf"\+{HOME_CODE}[0-9]{{{NATIONAL_DIGITS}}}")  # the usual value; it needs no parsing
@@ -87,13 +92,16 @@ _PLATE: Final = re.compile(  # first those that begin with a digit: so each plac
     r"|[A-Z]{2}[ -]?\d{4}[ -]?(?:AG|AH|BN|DZ|LB|MR)|[A-Z]{2}\d{4}[A-Z]{2}"  # Turkmenistan: AB 1234 AH
     r"|(?:KBL|HRT|KDR|BLK|NGR|KDZ)[ -]?\d{4,5}"  # Afghanistan
     r"|[DTX][ -]?\d{3}[ -]?\d{3}|C\d{6}|CMD[ -]?\d{4}|UN[ -]?\d{4}"  # diplomatic
-    r"))(?!\w)"
+    rf"))(?=(?:{_LATIN_ENDING.upper()})?(?!\w))"
 )
 _LETTERS: Final = re.compile("[A-Z]+")
 _GROUPED: Final = re.compile(  # capitals and digits, some of them digits; no date. Six groups span 107 characters
-    r"(?<![\w-])(?!\d{4}-\d\d-\d\d)(?=[A-Z -]{0,107}\d)[A-Z\d]{1,17}(?:[ \u00a0-][A-Z\d]{1,17}){1,5}(?![\w-])"
+    r"(?<![\w-])(?!\d{4}-\d\d-\d\d)(?=[A-Z -]{0,107}\d)[A-Z\d]{1,17}(?:[ \u00a0-][A-Z\d]{1,17}){1,5}"
+    rf"(?=(?:{_LATIN_ENDING})?(?![\w-]))"
 )
-_SOLID: Final = re.compile(r"(?<![\w+.,])(?:[A-Z]{0,3}\d{7,17}|(?=[A-Z\d]{13}\d{4})[A-Z\d]{17})(?!\w)")  # or a VIN
+_SOLID: Final = re.compile(  # or a VIN
+    r"(?<![\w+.,])(?:[A-Z]{0,3}\d{7,17}|(?=[A-Z\d]{13}\d{4})[A-Z\d]{17})" rf"(?=(?:{_LATIN_ENDING})?(?!\w))"
+)
 _FOUR_DIGITS: Final = re.compile(r"\d{4}")
 _NUMBER_MIN, _NUMBER_MAX = 7, 20  # letters and digits
 _WORDS: Final = frozenset(  # the only letters in an amount or a date, which is no plate

@@ -22,6 +22,7 @@ _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
+_SHORT_NAME: Final = re.compile(r"(?:[^\W\d]{2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
@@ -78,8 +79,7 @@ def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
     ([('plate', '01A777BC')], [('phone', '+998901234567'), ('name', 'karimov olim')])
     """
     reading = read_target(text)
-    is_one_number = [number.kind for number in _read_whole_number(text)] == ["number"]
-    if is_one_number or not (reading.numbers or reading.persons):
+    if not (reading.numbers or reading.persons):
         return [("other", plate_key(split_label(text).value) or " ".join(text.split()))]
     rows: list[tuple[TargetKind, str]] = [
         ("other" if kind == "number" else kind, value) for kind, value in reading.numbers
@@ -95,7 +95,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the plates, phones and other numbers in a running text."""
     if not any(map(str.isdigit, text)):
         return ()
-    found = [NumberReading("plate", plate) for plate in _find_plates(text)]
+    found = [NumberReading("plate", plate) for plate in find_plates(text)]
     found += [NumberReading("phone", phone) for phone in phones(text)]
     known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
     for number in _find_other_numbers(separate_numbers(text)):
@@ -118,7 +118,7 @@ def _find_other_numbers(text: str) -> list[str]:
     return [value for value in values if not any(value != other and value in other for other in values)]
 
 
-def _find_plates(text: str) -> list[str]:
+def find_plates(text: str) -> list[str]:
     """Return the plates in a text, also those that have the letter O for a zero, or KG beside them."""
     kyrgyz = {compact_number(match[1] or match[2]) for match in _KYRGYZ_LETTERS.finditer(text.upper())}
     found = [
@@ -132,7 +132,7 @@ def _find_plates(text: str) -> list[str]:
 
 def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
     """Return the readings of a text that is one plate, phone or other number, perhaps after a label."""
-    if not any(map(str.isdigit, text)):
+    if not any(map(str.isdigit, text)) or _SHORT_NAME.fullmatch(text.strip()):
         return ()
     label, value = split_label(text)
     if label != "number":

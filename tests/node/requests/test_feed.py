@@ -197,7 +197,7 @@ def test_the_list_has_the_targets_of_the_alerts_in_force_only(node):
         ("tel: 8 (90) 123-45-67", [("phone", "+998901234567")]),
         ("Олим Каримов 1985", [("name", "karimov olim")]),
         ("white Cobalt 01A777BC", [("plate", "01A777BC")]),
-        ("IMEI 352099001761481", [("other", "IMEI 352099001761481")]),
+        ("IMEI 352099001761481", [("other", "352099001761481")]),
     ],
 )
 def test_a_target_is_listed_as_search_compares_it(node, text, expected):

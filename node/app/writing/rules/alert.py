@@ -35,8 +35,11 @@ class AlertRules(AddressedRules):
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)
-        if change.assigned.get("targets") and not (change.is_imported or change.position):
-            yield from explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
+        findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned.get("targets")))
+        if change.assigned.get("targets"):  # of the many rows of a file, only what is doubtful is named
+            yield from (
+                finding for finding in findings if finding.question or not (change.is_imported or change.position)
+            )
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
         from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons

@@ -318,3 +318,57 @@ def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is
     with Session(home_option=Path("mia-hq")).node() as node:
         on_record = find_on_record(node, read_selectors("75A128BB"))
     assert (len(on_record.matches), on_record.has_alert) == (1, is_hit)
+
+
+@pytest.mark.parametrize(
+    ("alert", "seizure", "kind"),
+    [
+        ({"targets": [], "instruction": "Oq Nexia 01 A 777 BCni to'xtating"}, {"vehicles": ["01A777BC"]}, "wanted"),
+        ({"targets": [], "instruction": "01А777ВСни тўхтатинг"}, {"vehicles": ["01A777BC"]}, "wanted"),
+        ({"targets": [], "instruction": "+998901234567dan gaplashadi"}, {"phones": ["901234567"]}, "wanted"),
+        ({"targets": ["Ergashev Bobur, 01A777BCda yuradi"]}, {"vehicles": ["01A777BC"]}, "wanted"),
+        ({"targets": ["AA1234567ni"]}, {"suspects": ["Aliyev Vali AA 1234567"]}, "wanted"),
+        ({"targets": ["01A777BC"]}, {"narrative": "01A777BCdan topildi"}, "wanted"),
+        (
+            {"targets": ["Olim Rustam o'g'li 1990"]},
+            {"suspects": ["Hamidov Olim Rustam o'g'li 1990"]},
+            "possibly_wanted",
+        ),
+        ({"targets": ["Hamidov Olim Rustamovich"]}, {"suspects": ["Olim Rustam o'g'li"]}, "possibly_wanted"),
+        ({"targets": ["Hamidov Olim Rustam o'g'li"]}, {"suspects": ["Olim Rustamovich"]}, "possibly_wanted"),
+        ({"targets": ["Асанов Нурлан Бакыт уулу"]}, {"suspects": ["Бакыт уулу Нурлан"]}, "possibly_wanted"),
+        ({"targets": ["Hamidov Olim Rustam o'g'li"]}, {"suspects": ["Olim Karim o'g'li"]}, ""),
+        ({"targets": ["Ahmad Shah s/o Abdul Karim"]}, {"suspects": ["Abdul Karim"]}, ""),
+        ({"targets": ["Noorzai Ahmad son of Abdul Karim"]}, {"suspects": ["Abdul Karim"]}, ""),
+        ({"targets": ["KG 01 123 ABC"]}, {"narrative": "mashina KG 01 123 ABC"}, "wanted"),
+    ],
+)
+def test_seizure_is_told_what_the_alert_means(net, alert, seizure, kind):
+    client = net.client("mia")
+    client.add("alert", {name: value for name, value in (ALERT | alert).items() if value})
+    kinds = {notice.kind for notice in client.add("seizure", SEIZURE | seizure).notices}
+    assert kinds & {"wanted", "possibly_wanted"} == {*filter(None, [kind])}
+
+
+@pytest.mark.parametrize(
+    ("target", "words", "row"),
+    [
+        ("паспорт 400123456", "400123456", ("other", "400123456")),
+        ("загранпаспорт 75 1234567", "паспорт 75 1234567", ("other", "751234567")),
+        ("Kim Yan 1985", "Kim Yan 1985", ("name", "kim yan")),
+        ("IMEI 352099001761481", "352099001761481", ("other", "352099001761481")),
+    ],
+)
+def test_look_up_and_cameras_read_a_target_alike(net, target, words, row):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": [target]})
+    assert [match.get("wanted") for match in client.find(words)] == ["wanted"]
+    assert [(wanted["kind"], wanted["value"]) for wanted in next(client.wanted())] == [row]
+
+
+def test_feed_names_only_the_targets_that_are_doubtful(net):
+    rows = {number: ALERT | {"targets": [target]} for number, target in enumerate(("01A7*7BC", "01A777BC"))}
+    [notice] = [
+        notice for notice in net.client("mia").feed("alert", rows, source="r").notices if notice.kind == "target"
+    ]
+    assert "01A7*7BC" in str(notice)
