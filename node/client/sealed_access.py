@@ -267,12 +267,12 @@ def fetch(home: Home, node: Node, only: Sequence[int] | None = None, *, with_hit
         if entry.kind != "sealed" or entry.space not in hit_spaces:
             rows.append((arrival, is_disputed, entry))
     members = fetch_people(charter, node)  # after the rows, so that every act before a named place is among them
-    node_key = _read_node_key(home)
+    node_key = read_node_key(home)
     sealed = Sealed(charter_file, charter, empty_catalogue(charter.network_id, members), (), logs, node_key=node_key)
     return _add_verified_rows(sealed, rows, named_entries)
 
 
-def _read_node_key(home: Home) -> PublicKey | None:
+def read_node_key(home: Home) -> PublicKey | None:
     """Return the node's key from its card, which other accounts may read too; None if the home has none."""
     try:
         return decode_card_file(home.card_path.read_bytes()).key

@@ -17,7 +17,7 @@ from ledger.search.sqlite.projection import MemoryIndex
 from node.app.reading.sealed import note_reading, seal
 from node.app.reading.store import open_reader
 from node.app.records.erase import _group_into_orders
-from node.app.sealing.share import share_records
+from node.app.writing.exhibit_protection import share_records
 from node.client.sealed_access import fetch
 from node.requests.readings.journal import JournalLine, ReadingJournal
 from node.requests.sealed.hit_desk import HitDesk

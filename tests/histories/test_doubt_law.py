@@ -245,6 +245,11 @@ def hold_back(world: World, patch: Patch) -> None:
     patch.setattr(dispatch, "held_log_rows", lambda _ledger: [log])
 
 
+def withhold_texts(world: World, patch: Patch) -> None:
+    world.restore("before")
+    patch.setattr(dispatch, "_list_authors_of_missing_texts", lambda _ledger: ["officer 2"])
+
+
 def download(world: World, _patch: Patch) -> None:
     """Leave the node as it is if it stops in the middle of a sync."""
     world.restore("before")
@@ -321,6 +326,7 @@ READINGS = frozenset({"consultations: "})  # only the healthy reader has added t
 CASES = {
     "damaged": Case("plain", damage_store, "damaged"),
     "held_back": Case("plain", hold_back, "short of space|held_back"),
+    "withheld": Case("plain", withhold_texts, 'without their texts|texts still to come|"withheld"'),
     "coming": Case("plain", download, 'incomplete search|"coming"'),
     "behind": Case("plain", stop_index, 'index lacks|"behind"|disk has failed|index is catching up'),
     "unanswered": Case("plain", run_older_node, "restart|unanswered"),

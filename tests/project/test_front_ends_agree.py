@@ -257,7 +257,14 @@ def on_the_page(window: Window, task: Task, ids: list[str], officer: Officer) ->
         officer.shown += paragraphs(reply["dialog"], r'<p (?:id="asked"|class="text)')
         if not (tokens := buttons(reply["dialog"])):
             return
-        form[":answer"].append(tokens[officer.pick([*tokens])])
+        options = [*tokens]
+        is_yes_or_no = officer.answers[:1] in (["Yes"], ["No"])
+        index = (
+            ("Yes", "No").index(officer.pick(("Yes", "No"))) if is_yes_or_no else options.index(officer.pick(options))
+        )
+        if index == len(options):  # the officer closes the dialog
+            return
+        form[":answer"].append(tokens[options[index]])
     assert "line" not in reply, reply
     if "go" in reply:
         officer.shown += paragraphs(window.get(reply["go"]), '<p class="sentence')
@@ -280,7 +287,12 @@ def perform(units: Units, task: Task, window: Window | None) -> Outcome:
         on_the_page(window, task, ids, officer)
     assert not officer.answers, "a question was not asked"
     signed = [describe(units, entry) for entry in own_entries(units)[len(earlier) :]]
-    warnings = [comparable(line.strip()) for line in officer.shown if line.strip() and not is_about_delivery(line)]
+    shown = (
+        officer.shown[: officer.shown.index(DECLINED) + 1]
+        if DECLINED in officer.shown and not signed
+        else officer.shown
+    )
+    warnings = [comparable(line.strip()) for line in shown if line.strip() and not is_about_delivery(line)]
     return Outcome(signed, warnings, comparable(result))
 
 

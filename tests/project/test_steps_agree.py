@@ -25,7 +25,7 @@ from node.app.records.steps import check_has_no_command
 from node.web.screens.steps import _TITLES, _build_questions
 from protocol.field_meanings import kind_of
 from protocol.schema import step_schemas, type_names
-from tests.support.page_world import buttons, serving_officer, with_ids, without_socket_table
+from tests.support.page_world import button, buttons, serving_officer, with_ids, without_socket_table
 from tests.support.sealed_town import PASSPHRASE, Town
 from tests.support.write_path import add_step
 from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, PAST, TOSHEVA, Officer, listening
@@ -344,10 +344,10 @@ def by_page(case: Case, ids: Ids, *, page_of: Callable[[str], Any]) -> Outcome:
     form = {name: text for name, text in fill(form, ids).items() if name != "give"} | {":answer": []}
     shown: list[str] = []
     while "dialog" in (reply := served.window.post(address.format(**ids), form).json):
-        if "Yes" not in buttons(reply["dialog"]):
+        if not buttons(reply["dialog"]):
             return Outcome(" ".join(unescape(re.sub("<[^>]*>", "", with_ids(reply["dialog"]))).split()))
         shown += map(unescape, re.findall('<p class="text[^>]*>([^<]*)</p>', with_ids(reply["dialog"])))
-        form[":answer"].append(buttons(reply["dialog"])["Yes"])
+        form[":answer"].append(button(reply["dialog"]))
     shown += (text for text, _is_alarm in served.workplace.shift.notices)
     shown += served.workplace.shift.notice_details
     return Outcome("", {("", text) for text in shown})

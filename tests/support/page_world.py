@@ -44,6 +44,7 @@ OFFICERS = {
     for short, about in {"tosheva": ("Z. Tosheva", "scc", "imt-4"), "karimov": ("A. Karimov", "mia", "oct")}.items()
 }
 PLATE = "01B204CA"
+AGREE = "the first button"  # in a question that asks for yes or no
 
 
 class Units:
@@ -190,7 +191,7 @@ class Window:
         """Send a form, press these buttons in its dialogs; the address that it leads to."""
         fields = {**(fields or {}), ":answer": []}
         for words in press:
-            fields[":answer"].append(buttons(self.post(path, fields).json["dialog"])[words])
+            fields[":answer"].append(button(self.post(path, fields).json["dialog"], words))
         answer = self.post(path, fields).json
         assert "go" in answer, answer
         return answer["go"]
@@ -202,6 +203,12 @@ class Window:
 def buttons(html: str) -> dict[str, str]:
     """The words of each answer to a question -> its token."""
     return {unescape(words): token for token, words in re.findall(r'"([0-9a-f]{16}\.\d+)"[^>]*>([^<]*)</button', html)}
+
+
+def button(html: str, words: str = AGREE) -> str:
+    """The token of the answer with these words."""
+    tokens = buttons(html)
+    return next(iter(tokens.values())) if words == AGREE else tokens[words]
 
 
 def with_ids(html: str) -> str:

@@ -39,7 +39,7 @@ ENVIRONMENT: Final = {
     "HAMKOR_HOME": "The node's home, unless `--home` is given. The default is `~/.hamkor` if it exists, otherwise "
     "`/var/lib/hamkor` if that exists.",
     "HAMKOR_KEY": "Your key file, unless `--key` is given.",
-    "HAMKOR_WHY": "Your purpose for reading marked records, unless `--why` is given. It is written into the ledger. "
+    "HAMKOR_WHY": "Your purpose for reading marked records, unless `--why` is given. Every agency can read it. "
     "`hamkor page` ignores it.",
     "HAMKOR_DEBUG": "If it is not empty, an error prints a Python traceback instead of one sentence.",
     "LC_ALL, LC_MESSAGES, LANG": "The first that is set chooses the language (`en`, `uz` or `ru`), unless `--lang` "

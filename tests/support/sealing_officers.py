@@ -182,7 +182,10 @@ class Conversation(Prompter):
     def confirm_signing(self):
         if not self._is_present and not self._has_keyboard:
             return super().confirm_signing()
-        self.lines.append("Sign this?")
+        return self.agree("Sign this?", default=False)
+
+    def agree(self, question, *, default):
+        self.lines.append(str(question))
         return self._answers.pop(0) == "yes"
 
     def choose(self, question, options):

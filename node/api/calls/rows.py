@@ -278,6 +278,12 @@ class UnloggedRecords(TypedDict):
     count: int  # marked records that the answer leaves out or masks
 
 
+class WithheldTexts(TypedDict):
+    """Entries that count have arrived without their texts, as those in an invitation do."""
+
+    authors: list[str]
+
+
 class WrongClock(TypedDict):
     """The note that the ledger or the linked nodes contradict the clock by which an answer was computed."""
 

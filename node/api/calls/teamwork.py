@@ -339,6 +339,7 @@ class StandInRow(TypedDict):
     author: Author
     record: str
     short: str  # of the record
+    sealed: NotRequired[bool]
 
 
 class WaitingAnswer(SealedCoverage):

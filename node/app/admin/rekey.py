@@ -44,7 +44,6 @@ class LastSigned:
 
     seq: int
     id: bytes
-    is_held: bool  # by this machine's node
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +62,7 @@ class RekeyResult:
         """The command lines by which the new key replaces the old one. None of them voids what the old key signed."""
         card, file, end = self.card, shlex.quote(str(self.card_file)), ""
         if (last := self.last) is not None:
-            end = f" --last {last.id.hex()}" if last.is_held else f" --last {last.seq}:{last.id.hex()}"
+            end = f" --last {last.seq}:{last.id.hex()}"  # this form also works at a node that lacks the entry
         if card.rank == "agency":
             return [f"hamkor council propose rekey {card.agency} {file}{end} --key ROOT.key"]
         same_person = "" if card.rank == "node" else " --same-person"
@@ -262,7 +261,7 @@ def _find_last_signed(home: Home | None, old_key: PublicKey, mark_file: Path) ->
     if home is not None:
         with suppress(HamkorError), open_reader(home) as ledger:
             held = ledger.ids_at(old_key, [mark.seq, mark.seq + 1])
-    return LastSigned(mark.seq, mark.id, bool(held)) if held in ([], [(mark.seq, mark.id)]) else None
+    return LastSigned(mark.seq, mark.id) if held in ([], [(mark.seq, mark.id)]) else None
 
 
 def hand_over_keys(session: Session, old_path: Path, path: Path) -> list[EntryId]:

@@ -37,6 +37,11 @@ def find_exhibits_of(session: Session, node: Node, seizures: Sequence[StateRow])
     return {seizure["id"]: exhibit_ids[events[seizure["id"]]] for seizure in seizures}
 
 
+def find_own_exhibits(session: Session, node: Node, seizure_ids: Sequence[str]) -> list[SearchMatch]:
+    """Return the exhibits that name these very reports, and not another report of the same seizure."""
+    return _find_naming(session, node, "evidence", seizure_ids)
+
+
 def _find_events(session: Session, node: Node, seizures: Sequence[StateRow]) -> dict[str, str]:
     """Return the id of the counted report for each of these reports, and for each other report of their seizures."""
     events = {seizure["id"]: seizure.get("counted_as", seizure["id"]) for seizure in seizures}

@@ -67,7 +67,7 @@ def _seizure_tasks(counted: Sequence[StateRow], exhibit_ids: Mapping[str, Sequen
     """Yield a task for each seizure of which no report has an exhibit."""
     for seizure in counted:
         if not exhibit_ids[seizure["id"]]:
-            text = _("The seizure of {day} has no exhibit").format(day=describe_event(seizure).day)
+            text = _("The seizure of {day} has no exhibit that you can read").format(day=describe_event(seizure).day)
             yield CaseTask(text, seizure["id"])
 
 
@@ -83,7 +83,7 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
                 text = _("{taker} must sign for {exhibit} again: the first signature does not count")
             yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=move["give"].get("to")), exhibit["id"])
         if differences := _list_unexplained(move, commented_ids):
-            text = _("No explanation yet for {exhibit}: {differences}")
+            text = _("No explanation that you can read for {exhibit}: {differences}")
             yield CaseTask(
                 text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
             )

@@ -204,6 +204,8 @@ def _describe_handover(contents: CaseContents) -> list[HandoverFact]:
         return [source, *(fact for fact in earlier_facts if _concerns_later_case(fact, bringing)), *own_facts]
     if members.unread_case_id or source.is_alarm:
         return facts
+    if case.get("sealed"):  # the key of that step may not have come yet
+        return [source, HandoverFact(_("No takeover that you can read names this case.")), *own_facts]
     return [source, HandoverFact(_("No takeover of that case names this one."), is_alarm=True), *own_facts]
 
 

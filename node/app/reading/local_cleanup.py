@@ -67,6 +67,7 @@ def clean_mark(session: Session, node: Node) -> None:
 
 def _clean_unsent(session: Session, node: Node) -> None:
     """Delete the unsent texts about erased records: the officer's, and those that were typed without a key."""
+    _encrypt_old_texts(session)
     for key_path in {own_file(session, "unsigned").with_suffix(""), session.home.of_account("nobody")}:
         try:
             forget_unsent(node, key_path)
@@ -115,3 +116,13 @@ def _are_erased(node: Node, hex_ids: Value) -> bool:
     from node.api.calls.erasures import GoneRequest  # imported late: a search does not need it
 
     return send(node, GoneRequest(ids=ids)) == ids
+
+
+def _encrypt_old_texts(session: Session) -> None:
+    """Reading these files encrypts what an earlier release has saved in them."""
+    if own_file(session, "drafts").exists() or own_file(session, "unsigned").exists():
+        from node.app.core.drafts_file import read_drafts
+        from node.app.core.typed_text import read_unsigned  # imported late: few officers have an unsent text
+
+        read_drafts(session)
+        read_unsigned(session)

@@ -13,7 +13,7 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
 from node.app.sealing.parse_readers import build_directory
-from node.app.sealing.share import check_may_share, notify_of_sharing, tell_command
+from node.app.sealing.share import check_may_share, notify_of_sharing, tell_command, word_sharing_question
 from node.client.sealed_access import DecryptedView, Sealed
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -81,11 +81,11 @@ def define_audience(session: Session, view: DecryptedView, names: Sequence[str])
         return definition(build_directory(view.sealed, node, view.ring.public).resolve(names)[0])
 
 
-def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:
-    """Show what an audience would get, and return whether the person agrees to share a record with it."""
+def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition, no: str = "") -> bool:
+    """Show what an audience would get, and return whether the person agrees. `no` is as in `YesOrNo`."""
     with session.node() as node:
         notify_of_sharing(session, node, view, [record], [audience])
-    return agreed(_("Share {id} with them?").format(id=record.hex()[:7]), default=False)
+    return agreed(word_sharing_question(view, [record], [audience], no), default=False)
 
 
 def _list_readers(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:

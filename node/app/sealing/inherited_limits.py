@@ -1,14 +1,15 @@
-"""Applies the first agency's limits on sharing to the case in which another agency continues its case."""
+"""Applies the limits on sharing of a record's sources, such as an exhibit's seizure, to the record itself."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from keys.errors import LocalError
 from ledger.compartments.scope import compartment
 from ledger.records.handling import handling_level
 from ledger.records.sharing_limits import forbids_sharing
-from node.api.calls.records import ShowRequest
-from node.api.case_rows import continued_case_id
+from node.api.calls.records import HistoryRequest, ShowRequest
 from node.api.request import send
+from node.api.source_ids import list_source_ids, list_source_ids_ever
 from node.app.core.session import Session
 from node.app.reading.sealed import decrypt_thread
 from node.client.connection import borrow_node
@@ -21,47 +22,88 @@ from protocol.entry import EntryId
 def check_inherited_limits(
     session: Session, view: DecryptedView, record: EntryId, audiences: Sequence[Definition]
 ) -> None:
-    """Raise LocalError if a case continues a sealed one whose mark forbids the officer to add these audiences."""
-    agency, short = session.key[1].agency, record.hex()[:7]
-    own_root = view.sealed.held.people.agency(view.ring.public)
-    seen_ids = {record}
-    while (source := _find_source(view, record)) is not None and source not in seen_ids:
-        seen_ids.add(source)
-        with borrow_node(session.home) as node:
-            entry = send(node, ShowRequest(prefix=source.hex(), is_unshown=True))
-            if entry is None or not (entry["kind"] == "sealed" or entry.get("sealed")):
-                return
-            source_view = None if "gone" in entry else decrypt_thread(session, node, source)
-        if source_view is not None and source in source_view.opened.records.items:
-            view, record, mark = source_view, source, source_view.opened.mark(source)
-        else:  # it is erased or not for this officer, but the later case began with its mark
-            mark = _read_first_mark(view, record)
-        owner = entry["author"]["agency"]
-        for audience in audiences if owner != agency else ():
-            stays_in_agency = audience.owner is None and all(reader.agency == own_root for reader in audience.readers)
-            if forbids_sharing(mark, stays_in_agency=stays_in_agency) and _adds_readers(view, record, audience):
+    """Raise LocalError if another agency's mark on a sealed source forbids the officer to add these audiences."""
+    agency = session.key[1].agency
+    for source in _list_sealed_sources(session, view, record):
+        for audience in audiences if source.agency != agency else ():
+            is_forbidden = forbids_sharing(source.mark, stays_in_agency=stays_in_agency(view, audience))
+            if is_forbidden and adds_readers(source.view, source.read_as, audience):
                 raise LocalError(
-                    "{id} continues {source}, which is marked {mark}. {agency} must share that case with them first.",
-                    id=short,
-                    source=source.hex()[:7],
-                    mark=mark,
-                    agency=owner,
+                    "{id} comes from {source}, which is marked {mark}. {agency} must share that with them first.",
+                    id=record.hex()[:7],
+                    source=source.id.hex()[:7],
+                    mark=source.mark,
+                    agency=source.agency,
                 )
 
 
-def _find_source(view: DecryptedView, record: EntryId) -> EntryId | None:
-    request = ShowRequest(prefix=record.hex())
-    row = request.answer_from(view.desk.look_up(request.as_map()))
-    source_id = continued_case_id(row) if row is not None else ""
-    return EntryId(bytes.fromhex(source_id)) if source_id else None
+def stays_in_agency(view: DecryptedView, audience: Definition) -> bool:
+    """Return whether an audience has only the officer's own agency. A list does not: it can gain readers later."""
+    own_root = view.sealed.held.people.agency(view.ring.public)
+    return audience.owner is None and all(reader.agency == own_root for reader in audience.readers)
 
 
-def _read_first_mark(view: DecryptedView, record: EntryId) -> str:
-    fields = parse_record(view.opened.records.items[record].entry.body or b"").fields
-    return handling_level(fields.get("handling"))
+class _SealedSource(NamedTuple):
+    id: EntryId
+    agency: str
+    mark: str
+    view: DecryptedView
+    read_as: EntryId  # the record in `view` whose readers count: itself, or if it cannot be read, the one made from it
 
 
-def _adds_readers(view: DecryptedView, record: EntryId, audience: Definition) -> bool:
+def _list_sealed_sources(session: Session, view: DecryptedView, record: EntryId) -> Iterator[_SealedSource]:
+    """Yield the sealed sources that a record has or had, and their sources in turn."""
+    made, seen_ids = [(view, record)], {record}
+    for made_view, made_id in made:  # the list grows
+        for source_id in _list_own_source_ids(made_view, made_id):
+            if source_id in seen_ids:
+                continue
+            seen_ids.add(source_id)
+            if (source := _load_source(session, made_view, made_id, source_id)) is not None:
+                yield source
+                made += [(source.view, source.id)] if source.read_as == source.id else []
+
+
+def _list_own_source_ids(view: DecryptedView, record: EntryId) -> list[EntryId]:
+    """Another agency's link does not count, or it could keep a record from being shared."""
+    request = HistoryRequest(prefix=record.hex())
+    answer = request.answer_from(view.desk.look_up(request.as_map()))
+    steps = answer["history"] if answer is not None and "history" in answer else []
+    agency, body = _find_agency(view, record), view.opened.records.items[record].entry.body
+    own_steps = (step for step in steps if step["author"]["agency"] == agency)
+    ids = list_source_ids_ever(parse_record(body or b"").type, own_steps)
+    return [EntryId(bytes.fromhex(id_)) for id_ in ids if len(id_) == 2 * len(record)]
+
+
+def _load_source(session: Session, view: DecryptedView, made_id: EntryId, source: EntryId) -> _SealedSource | None:
+    """Return a source of the record `made_id`, or None if it is plain or not here."""
+    if source in view.opened.records.items:  # as the earlier alerts of a chain are
+        return _SealedSource(source, _find_agency(view, source), view.opened.mark(source), view, source)
+    with borrow_node(session.home) as node:
+        entry = send(node, ShowRequest(prefix=source.hex(), is_unshown=True))
+        if entry is None or not (entry["kind"] == "sealed" or entry.get("sealed")):
+            return None
+        source_view = None if "gone" in entry else decrypt_thread(session, node, source)
+    agency = entry["author"]["agency"]
+    if source_view is not None and source in source_view.opened.records.items:
+        return _SealedSource(source, agency, source_view.opened.mark(source), source_view, source)
+    return _SealedSource(source, agency, _read_inherited_mark(view, made_id, source), view, made_id)
+
+
+def _find_agency(view: DecryptedView, record: EntryId) -> str:
+    author = view.sealed.held.people.authority.of(view.opened.records.items[record].entry.key)
+    return author.agency if author else ""
+
+
+def _read_inherited_mark(view: DecryptedView, record: EntryId, source: EntryId) -> str:
+    """Return the mark that a record took from a source which is erased, or not for this officer."""
+    created = parse_record(view.opened.records.items[record].entry.body or b"")
+    if source.hex() in list_source_ids(created.type, created.fields):
+        return handling_level(created.fields.get("handling"))
+    return view.opened.mark(record)  # a correction has tied it to that source
+
+
+def adds_readers(view: DecryptedView, record: EntryId, audience: Definition) -> bool:
     """Return whether an audience has somebody who does not read a record. Any other list may get somebody later."""
     present, catalogue = view.opened.list_compartments(record), view.sealed.held
     if audience in present:

@@ -3,24 +3,26 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from shlex import quote
+from typing import NamedTuple
 
 from keys.entropy import system_entropy
-from keys.errors import LocalError, UsageError
+from keys.errors import HamkorError, LocalError, UsageError
 from keys.translatable import translatable
 from ledger.compartments.audiences import Audiences, draft_grants
 from ledger.compartments.encryption import prepare_for_any_writer
 from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
+from ledger.records.sharing_limits import forbids_sharing, sealed_level
 from node.api.calls.records import RecordRequest, ShowRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
-from node.app.core.interaction import can_ask, confirmed, notify
+from node.app.core.interaction import YesOrNo, can_ask, confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_drafts
 from node.app.reading.suggestions import no_such
-from node.app.sealing.inherited_limits import check_inherited_limits
+from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.app.sealing.shown_ties import describe_shown_ties
@@ -33,7 +35,7 @@ from node.requests.views.rows import writer_row
 from node.text.formatting import who_of
 from node.text.i18n import _
 from node.text.labels import type_label
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from protocol.body import encode_step
 from protocol.compartment import Definition, definition
 from protocol.entry import EntryId
@@ -48,11 +50,16 @@ class ShareResult(WriteResult):
     readers: tuple[str, ...] = ()
 
 
-def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) -> ShareResult:
-    """Let the readers named in `to` read these sealed records, after one confirmation.
+class SharingWish(NamedTuple):
+    """The sealed records that an officer wants to share, and with whom. Nothing about their marks is checked yet."""
 
-    Nothing is signed if the officer may not share one of the records.
-    """
+    view: DecryptedView
+    records: Sequence[EntryId]
+    audiences: Sequence[Definition]
+
+
+def read_wish(session: Session, *, ids: Sequence[str], to: Sequence[str]) -> SharingWish:
+    """Find the records and the readers that these words name. Raises HamkorError."""
     owner = session.key[1]
     with session.node() as node:
         send(node, PrepareRequest(key=owner.public, kind="sealed"))  # fails early if the key may not write
@@ -61,11 +68,23 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
         grantees, lists = build_directory(sealed, node, owner.public).resolve(to)
         with as_usage_error():
             audiences = [definition(grantees), *lists] if grantees else lists
-        return _share(session, node, sealed, entry_ids, audiences, is_agreed=False)
+        session.guard_memory()
+        view = complete_threads(node, sealed.open(session.signer(session.key[0])[0]), entry_ids)
+    return SharingWish(view, [_check_shareable(view, entry_id).record for entry_id in entry_ids], audiences)
+
+
+def share_if_confirmed(session: Session, records: Sequence[EntryId], audiences: Sequence[Definition]) -> ShareResult:
+    """Let these audiences read these sealed records, after one confirmation.
+
+    Nothing is signed if the officer may not share one of the records.
+    """
+    with session.node() as node:
+        sealed = fetch_threads(session.home, node, session.key[1].public, records)
+        return _share(session, node, sealed, records, audiences, is_agreed=False)
 
 
 def share_as_agreed(session: Session, records: Sequence[EntryId], audiences: Sequence[Definition]) -> ShareResult:
-    """Do what `share_records` does, as a part of a write whose readers the officer has been shown."""
+    """Do what `share_if_confirmed` does, as a part of a write whose readers the officer has been shown."""
     with session.node() as node:
         sealed = fetch_threads(session.home, node, session.key[1].public, records)
         return _share(session, node, sealed, records, audiences, is_agreed=True)
@@ -128,6 +147,16 @@ def check_may_share(
     check_inherited_limits(session, decrypted, record, audiences)
 
 
+def may_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:
+    """Return whether `check_may_share` passes. If it does not, say why."""
+    try:
+        check_may_share(session, view, record, [audience])
+    except HamkorError as error:
+        notify(notice_of(error))
+        return False
+    return True
+
+
 def tell_command(record: EntryId, names: Sequence[str]) -> str:
     """Return the command line that shares a record with these readers."""
     return f"hamkor tell {record.hex()[:10]} --to {quote(','.join(names))}"
@@ -142,6 +171,28 @@ def notify_of_sharing(
         for notice in describe_shown_ties(session, node, decrypted, record):
             notify(notice)
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
+
+
+def name_sealed_record(decrypted: DecryptedView, record: EntryId) -> str:
+    """Return a record's id, type and summary. The text of a marked one is shown only for a purpose."""
+    request = ShowRequest(prefix=record.hex())
+    view = request.answer_from(decrypted.desk.look_up(request.as_map()))
+    assert view is not None, "the record has just been decrypted"
+    about = view["marked"] or view.get("summary", "")
+    return " ".join(f"{record.hex()[:7]} {type_label(view['type'])}: {about}".split())
+
+
+def word_sharing_question(
+    decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition], no: str = ""
+) -> YesOrNo:
+    """Return the question that names what is shared, and with whom. `no` is as in `YesOrNo`."""
+    readers = ", ".join(compartment_text(decrypted.sealed.held, audience) for audience in audiences)
+    if len(records) > 1:
+        question = _("Share these records ({count}) with {readers}?").format(count=len(records), readers=readers)
+    else:
+        name = name_sealed_record(decrypted, records[0]).partition(" ")[2]
+        question = _("Share «{record}» with {readers}?").format(record=name, readers=readers)
+    return YesOrNo(question, _("Share with {readers}").format(readers=readers), no)
 
 
 def _find_sealed_entry(node: Node, prefix: str) -> EntryId:
@@ -190,15 +241,12 @@ def _check_tlp(decrypted: DecryptedView, record: EntryId, audience: Definition) 
     """
     records, people = decrypted.opened.records, decrypted.sealed.held.people
     agency = people.agency(decrypted.ring.public)
-    stays_in_agency = audience.owner is None and all(reader.agency == agency for reader in audience.readers)
     for shared in sorted(records.with_sequels(record), key=lambda shared: shared != record):
         if people.agency(records.items[shared].entry.key) == agency:
             continue
-        mark = decrypted.opened.mark(shared).split()
-        if "RED" in mark:
-            raise _refusal(decrypted, shared)
-        if "AMBER+STRICT" in mark and not stays_in_agency:
-            raise _refusal(decrypted, shared, within_agency=True)
+        level = sealed_level(decrypted.opened.mark(shared))
+        if forbids_sharing(level, stays_in_agency=stays_in_agency(decrypted, audience)):
+            raise _refusal(decrypted, shared, within_agency=level != "RED")
 
 
 def _refusal(decrypted: DecryptedView, record: EntryId, *, within_agency: bool = False) -> LocalError:
@@ -235,17 +283,12 @@ def _confirm_sharing(
     session: Session, node: Node, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
 ) -> bool:
     """Show the records and their new readers, and return whether the person agrees."""
-    for record in records:
-        request = ShowRequest(prefix=record.hex())
-        view = request.answer_from(decrypted.desk.look_up(request.as_map()))
-        assert view is not None, "the record has just been decrypted"
-        about = view["marked"] or view.get("summary", "")  # the text of a marked record is shown only for a purpose
-        line = f"{record.hex()[:7]} {type_label(view['type'])}: {about}"
-        notify(Notice(" ".join(line.split())))
+    for record in records if len(records) > 1 or not session.is_answering else ():
+        notify(Notice(name_sealed_record(decrypted, record)))
     notify_of_sharing(session, node, decrypted, records, audiences)
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
-    return confirmed(yes=session.yes)
+    return confirmed(yes=session.yes, question=word_sharing_question(decrypted, records, audiences))
 
 
 def _sign_grants(

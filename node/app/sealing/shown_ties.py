@@ -4,9 +4,9 @@ from collections.abc import Iterator
 
 from keys.errors import FormatError, UsageError
 from ledger.records.document import LINK, Operation, changes
+from ledger.search.language.ids_in_text import find_ids
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
-from node.app.core.ids_in_text import find_ids
 from node.app.core.session import Session
 from node.app.reading.purpose import to_write
 from node.app.reading.sealed import note_reading

@@ -3,7 +3,7 @@
 What comes from a sealed or marked record must not reach every agency by default, so its protection is carried along.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -12,7 +12,8 @@ from ledger.records.handling import strictest, with_mark
 from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_stale_mass
 from node.api.calls.records import ShowAnswer
-from node.api.calls.rows import Fields
+from node.api.calls.rows import EntryView, Fields
+from node.api.row_state import is_in_force
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
@@ -39,6 +40,7 @@ class FormStart:
     source: str = ""  # the id of the record to link it to
     members: Sequence[str] = ()  # of a case: the ids of the records to add to it
     members_by_name: Sequence[str] = ()  # further ones, which may be about a namesake
+    readers: Sequence[str] = ()  # who should read it besides the writer's unit, if it is sealed
 
 
 def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
@@ -46,7 +48,13 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
-    return FormStart(texts, is_sealed=is_secret and any(row.get("sealed") for row in rows), is_marked=is_secret)
+    is_sealed = is_secret and any(row.get("sealed") for row in rows)
+    return FormStart(texts, is_sealed, is_marked=is_secret, readers=_list_senders(type_name, rows))
+
+
+def _list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:
+    """Return the units that must learn of a seizure, because an alert of theirs in force has led to it."""
+    return [*dict.fromkeys(sender_name(row) for row in rows if type_name == "seizure" and is_in_force(row))]
 
 
 def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[str, Sequence[str]]:
@@ -75,6 +83,7 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
         question = _("Our operation overlaps your operation {id}. Can we agree on place and time?")
         texts |= {"to": [sender_name(record)], "urgency": ["urgent"], "question": [question.format(id=record["short"])]}
     start = FormStart(texts, is_sealed=bool(record.get("sealed")), is_marked=bool(record["marked"]))
+    start = replace(start, readers=_list_senders(type_name, [record]))
     if record["type"] == "case":
         return replace(start, case=record["id"])
     return start if is_exhibit else replace(start, source=record["id"])

@@ -16,7 +16,7 @@ from keys.translatable import translatable
 from ledger.records.imported import undo_reason
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, agreed, can_ask, choose, count_on, notify, progress
+from node.app.core.interaction import Unranked, YesOrNo, agreed, can_ask, choose, count_on, notify, progress
 from node.app.core.session import Session
 from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
@@ -128,7 +128,7 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
         notify(Notice(text.format(file=file_name)))
     elif not session.yes and can_ask():
         question = _("Retract {count} records imported from {file}?").format(count=len(records), file=file_name)
-        if not agreed(question, default=False):
+        if not agreed(YesOrNo(question, _("Retract them")), default=False):
             return []
     if not is_dry_run:
         with import_turn(session):

@@ -28,6 +28,7 @@ class Ending(NamedTuple):
     what: str  # the alert's text, or the watched values
     is_masked: bool = False  # a marked alert was not read, so it may have expired long ago
     is_unattended: bool = False  # its agency can no longer review it, so another must send it anew
+    is_sealed: bool = False
 
     @property
     def has_ended(self) -> bool:
@@ -79,6 +80,7 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
             row_text(row),
             is_masked=bool(row.get("masked")),
             is_unattended=bool(row.get("unattended")) or agency not in (None, row["author"]["agency"]),
+            is_sealed=bool(row.get("sealed")),
         )
         for row in answer["rows"]
         if "closes_ms" in row and (is_in_force(row) or is_lapsed(row))

@@ -13,7 +13,7 @@ from node.api.calls.rows import Author
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.api.row_duties import has_uncounted_take, holders, is_pending
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -103,7 +103,7 @@ def _confirm_giving(session: Session, give: RecordChange) -> bool:
     if summary.text in session.memory.shown:  # the rules have asked already
         return True
     notify(summary)
-    return agreed(_("Hand it over?"))
+    return agreed(YesOrNo(_("Hand it over?"), _("Hand over")))
 
 
 def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingHandover:

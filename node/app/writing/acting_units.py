@@ -10,7 +10,7 @@ from shlex import quote
 
 from keys.errors import HamkorError
 from ledger.records.field_values import names
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.sealing.addressee_access import ask_to_share, cannot_read_notice
 from node.app.sealing.share import check_may_share, tell_command
@@ -38,7 +38,7 @@ def reach_acting_units(session: Session, protector: Protector, change: RecordCha
         return change
     notify(warning)
     audience = protector.planner.define(shut_out)
-    if not _is_sharing_agreed(session, protector, change, audience):
+    if not _is_sharing_agreed(session, protector, change, audience, shut_out):
         return change
     return replace(change, told=(*change.told, audience))
 
@@ -58,7 +58,9 @@ def _list_new_units(change: RecordChange, agency: str) -> list[str]:
     return [unit for unit in list_acting_units(change.type, change.after) if unit not in earlier_units]
 
 
-def _is_sharing_agreed(session: Session, protector: Protector, change: RecordChange, audience: Definition) -> bool:
+def _is_sharing_agreed(
+    session: Session, protector: Protector, change: RecordChange, audience: Definition, units: Sequence[str]
+) -> bool:
     """Ask the person, unless they may not share the record. Then say why."""
     target = change.target
     try:
@@ -70,9 +72,12 @@ def _is_sharing_agreed(session: Session, protector: Protector, change: RecordCha
         notify(notice_of(error))
         return False
     if target is not None and target.mine is not None:
-        return ask_to_share(session, target.mine, target.record, audience)
+        return ask_to_share(session, target.mine, target.record, audience, _("Go on without sharing"))
     notify(Notice(protector.planner.describe([audience]), is_detail=True))
-    return agreed(_("Share it with them?"), default=False)
+    readers = ", ".join(units)
+    question = _("Share the record that you are writing with {readers}?").format(readers=readers)
+    yes = _("Share with {readers}").format(readers=readers)
+    return agreed(YesOrNo(question, yes, _("Go on without sharing")), default=False)
 
 
 def _advise(change: RecordChange, units: Sequence[str]) -> str:

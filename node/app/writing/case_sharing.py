@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from shlex import quote
 
-from keys.errors import HamkorError
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.case_contents.contents import load_case_contents
@@ -12,13 +11,13 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
 from node.app.sealing.addressee_access import define_audience, find_shut_out_units
-from node.app.sealing.share import check_may_share, notify_of_sharing
+from node.app.sealing.share import may_share, notify_of_sharing, word_sharing_question
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target
 from node.client.sealed_access import DecryptedView
 from node.text.i18n import _
 from node.text.labels import type_label
-from node.text.notices import Notice, notice_of
+from node.text.notices import Notice
 from protocol.compartment import Definition
 from protocol.entry import EntryId
 
@@ -40,12 +39,12 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
     if not session.is_answering:
         return [], []
     audience = define_audience(session, view, [unit])
-    records = [record for record in records if _may_share(session, view, record, audience)]
+    records = [record for record in records if may_share(session, view, record, audience)]
     if not records:
         return [], []
     with session.node() as node:
         notify_of_sharing(session, node, view, records, [audience])
-    question = _("Share these records ({count}) with them?").format(count=len(records))
+    question = word_sharing_question(view, records, [audience], _("Go on without sharing"))
     return (records, [audience]) if agreed(question, default=False) else ([], [])
 
 
@@ -72,13 +71,3 @@ def _describe_unreadable(types: dict[EntryId, str], unit: str, *, is_asked: bool
     command = f"hamkor tell {' '.join(id_[:10] for id_ in ids)} --to {quote(unit)}"
     advice = "" if is_asked else "\n" + _("To share it: {command}").format(command=command)
     return Notice("\n".join(lines), advice, is_alarm=True, kind="cannot_read", records=tuple(ids))
-
-
-def _may_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:
-    """If the officer may not, say why."""
-    try:
-        check_may_share(session, view, record, [audience])
-    except HamkorError as error:
-        notify(notice_of(error))
-        return False
-    return True

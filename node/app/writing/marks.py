@@ -14,11 +14,12 @@ from ledger.records.document import FIELD, LINK
 from ledger.records.handling import handling_level, is_weaker, keep_mark, list_stated_parts, strictest, with_mark
 from ledger.records.same_person import PERSON_RELATIONS
 from ledger.records.sharing_limits import sealed_level
+from node.api.source_ids import list_source_ids
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange, apply_step
 from node.app.writing.read import read_correction
-from node.app.writing.sources import RecordFinder, RecordSource, list_source_ids
+from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice

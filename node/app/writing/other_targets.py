@@ -7,7 +7,7 @@ from typing import Final
 
 from keys.errors import HamkorError
 from ledger.records.field_values import names
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions_in
@@ -39,7 +39,14 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
             notify(replace(notice, advice="\n  " + advice.format(option=f"--target {quote(name.subject.text)}")))
             continue
         notify(notice)
-        if agreed(_("Add «{name}» to the targets?").format(name=name.subject.text), default=False):
+        if agreed(
+            YesOrNo(
+                _("Add «{name}» to the targets?").format(name=name.subject.text),
+                _("Add this name"),
+                _("Go on without it"),
+            ),
+            default=False,
+        ):
             accepted.append(name.subject.text)
     if not accepted:
         return alert

@@ -12,15 +12,16 @@ from typing import TYPE_CHECKING
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.handling import handling_level, is_weaker, list_stated_parts
+from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
-from node.app.core.ids_in_text import ID_DIGITS, find_ids
+from node.api.source_ids import list_source_ids
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
-from node.app.writing.sources import RecordFinder, RecordSource, list_source_ids
+from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -115,6 +116,7 @@ class Protector:
         protection = Protection(marked_fields, notices=tuple(mark_notices))
         if not is_sealed(protection.fields, readers=readers) and all(source.view is None for source in sources):
             return protection
+        self._session.memory.is_about_sealed = True
         planned = self.planner.plan(type_name, protection.fields, readers, sources)
         notices = (*protection.notices, *planned.notices)
         return Protection(protection.fields, planned.readers, planned.told, notices, planned.is_widened)

@@ -5,7 +5,7 @@ from shlex import quote
 
 from ledger.records.seized_items import FIGURE_FIELDS, without_calculated_mass
 from node.api.calls.records import ShowAnswer
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.reading.joint_reports import describe_figures
@@ -50,7 +50,11 @@ def offer_proposal(session: Session, change: RecordChange, counted: ShowAnswer) 
         question = _("Correct report {id} in the same way?").format(id=counted["short"])
     else:
         question = _("Propose this correction to {agency}?").format(agency=target.agency)
-    return [proposal] if shown and agreed(question, default=True) else []
+    return (
+        [proposal]
+        if shown and agreed(YesOrNo(question, _("Correct both reports"), _("Correct only this one")), default=True)
+        else []
+    )
 
 
 def _carry_over(change: RecordChange, fields: Mapping[str, Value]) -> dict[str, Value]:

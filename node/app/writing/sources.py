@@ -1,18 +1,14 @@
 """Finds the records that a change refers to: those that a new record is made from, and any other that it names."""
 
-import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
-from ledger.records.case_words import CONTINUES
-from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
-from ledger.records.same_person import PERSON_RELATIONS
-from node.api.calls.records import FieldChange, HistoryRequest, RecordAnswer, RecordRequest, ShowRequest
-from node.api.calls.status import WRITTEN_AGAIN
+from node.api.calls.records import HistoryRequest, RecordAnswer, RecordRequest, ShowRequest
 from node.api.request import as_value, send
+from node.api.source_ids import list_source_ids, list_source_ids_ever
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
 from node.app.writing.target import Target
@@ -21,9 +17,6 @@ from protocol.entry import EntryId
 
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
-
-_SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
-_ID: Final = re.compile("[0-9a-f]{7,64}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,20 +32,6 @@ class RecordSource:
     @property
     def short(self) -> str:
         return self.id.hex()[:7]
-
-
-def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
-    """Return the ids of what a new record is made from, such as an exhibit's seizure, or an earlier alert or case.
-
-    A person that is tied to another record counts too, so that the tie is never in the less protected one.
-    """
-    ids = names(fields.get("record")) if type_name == "evidence" else []
-    relations = (*_SOURCE_RELATIONS, CONTINUES) if type_name == "case" else _SOURCE_RELATIONS
-    links = fields.get("links")
-    for link in links if isinstance(links, list) else ():
-        if isinstance(link, dict) and link.get("relation") in relations:
-            ids.append(str(link.get("to")))
-    return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
 
 
 class RecordFinder:
@@ -104,8 +83,7 @@ class RecordFinder:
             with self._session.node() as node:
                 answer = send_signed(self._session, node, request.with_purpose(to_write(self._session)))
         steps = answer["history"] if answer is not None and "history" in answer else []
-        versions = [_as_fields(change) for step in steps if not step["state"] for change in step["changes"]]
-        return self.list_sources(id_ for fields in (*versions, after) for id_ in list_source_ids(target.type, fields))
+        return self.list_sources([*list_source_ids_ever(target.type, steps), *list_source_ids(target.type, after)])
 
     def _describe_sealed(self, entry_id: EntryId) -> RecordSource:
         from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
@@ -144,15 +122,6 @@ class RecordFinder:
         except UsageError:  # several ids begin like this, so it names none of them
             return None
         return EntryId(bytes.fromhex(entry["id"])) if entry is not None and entry["kind"] == "sealed" else None
-
-
-def _as_fields(change: FieldChange) -> dict[str, Value]:
-    """Return a change in a record's history as the fields of a new record."""
-    name, _space, link = change["field"].partition(" ")
-    if name != "link":
-        return {name: as_value(change.get("value"))}
-    relation, _colon, to = link.rpartition(":")
-    return {"links": [{"to": to, "relation": relation}]}
 
 
 def _to_source(answer: RecordAnswer, view: "DecryptedView | None" = None) -> RecordSource:

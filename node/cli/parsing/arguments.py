@@ -202,7 +202,7 @@ def add_why(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--why",
         metavar="TEXT",
-        help=_("your purpose for reading marked records (default: HAMKOR_WHY); it is written into the ledger"),
+        help=_("your purpose for reading marked records (default: HAMKOR_WHY); every agency can read it"),
     )
 
 

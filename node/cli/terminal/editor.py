@@ -1,4 +1,4 @@
-"""Lets the person edit fields in their editor. The text is saved beside their key until it is signed."""
+"""Lets the person edit fields in their editor. The text is saved beside their key, encrypted, until it is signed."""
 
 import json
 import os
@@ -12,6 +12,7 @@ from pathlib import Path
 from keys.errors import LocalError, UsageError, is_kept
 from keys.files import delete_durably, replace_file, secret_folder
 from keys.translatable import translatable
+from node.app.core.draft_cipher import decrypt_draft, encrypt_draft
 from node.app.core.officer_files import own_file, write_own
 from node.app.forms.fields import parse_json
 from node.app.writing.target import Target
@@ -22,28 +23,34 @@ from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
 _BYTES_MAX = 1 << 24
+_ENCRYPTED_START = "# an unsent text of hamkor, encrypted for the key beside this file\n"
 
 
 class Typed:
-    """The file that holds one editor text. `before` is the unsent text from the last time, or ""."""
+    """One editor text, which is saved in `path` if there is one. `before` is the unsent text from last time, or "".
 
-    def __init__(self, path: Path) -> None:
-        self.path = path
-        self.before = ""
-        with suppress(OSError, UnicodeDecodeError), path.open(encoding="utf-8") as file:
-            self.before = file.read(_BYTES_MAX)
+    It is encrypted for the officer of `session`. Only programs that were written against 0.1 give a path without one.
+    """
+
+    def __init__(self, path: Path | None = None, session: TerminalSession | None = None) -> None:
+        self._session, self.path = session, path
+        self.before = self._load()
 
     def edit(self, text: str) -> str:
         """Open the editor on a text, and return what was saved. Raises LocalError if the editor fails."""
         editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or "vi"
-        try:
-            replace_file(self.path, text.encode())
-            status = subprocess.run([*shlex.split(editor), str(self.path)], check=False).returncode
-            edited_text = self.path.read_text(encoding="utf-8")
-        except UnicodeDecodeError:
-            raise LocalError("{path} is not UTF-8 text", path=self.path) from None
-        except OSError as error:
-            raise LocalError("the editor {editor} cannot be run: {why}", editor=editor, why=error) from None
+        with secret_folder(prefers_memory=True) as folder:
+            path = folder / "fields.json"
+            try:
+                replace_file(path, text.encode())
+                status = subprocess.run([*shlex.split(editor), str(path)], check=False).returncode
+                edited_text = path.read_text(encoding="utf-8")
+            except UnicodeDecodeError:
+                raise LocalError("{path} is not UTF-8 text", path=path) from None
+            except OSError as error:
+                raise LocalError("the editor {editor} cannot be run: {why}", editor=editor, why=error) from None
+            finally:  # also if the person interrupts, or the terminal goes
+                self._save(_read_text(path, errors="replace"))
         if edited_text == text and not self.before:
             self.forget()
         if status != 0:
@@ -53,7 +60,32 @@ class Typed:
     def forget(self) -> None:
         """Delete the text, once it is written or abandoned."""
         self.before = ""
-        delete_durably(self.path, self.path.with_suffix(".ids"))
+        if self.path is not None:
+            delete_durably(self.path, self.path.with_suffix(".ids"))
+
+    def _load(self) -> str:
+        """A text that an earlier release has saved in clear is encrypted now."""
+        if self.path is None or not (text := _read_text(self.path, errors="strict")):
+            return ""
+        if self._session is not None and text.startswith(_ENCRYPTED_START):
+            return str(decrypt_draft(self._session, text.removeprefix(_ENCRYPTED_START)) or "")
+        self._save(text)
+        return text
+
+    def _save(self, text: str) -> None:
+        if self._session is not None:
+            encrypted = encrypt_draft(self._session, text)
+            text = f"{_ENCRYPTED_START}{encrypted}\n" if encrypted else ""
+        if self.path is not None and text:
+            with suppress(OSError):  # on a full disk, the text can still be signed
+                replace_file(self.path, text.encode())
+
+
+def _read_text(path: Path, *, errors: str) -> str:
+    """Return a file's text, or "" if it cannot be read."""
+    with suppress(OSError, UnicodeDecodeError), path.open(encoding="utf-8", errors=errors) as file:
+        return file.read(_BYTES_MAX)
+    return ""
 
 
 @contextmanager
@@ -66,17 +98,17 @@ def typed(
     whose values it holds (`node/client/unsent_texts.py`).
     """
     if target is not None and target.is_secret:
-        with secret_folder() as folder:
-            yield Typed(folder / "fields.json")
+        yield Typed()
         return
-    text = Typed(own_file(session, f"{about}.json" if target is None else f"{target.record.hex()[:10]}-{about}.json"))
+    path = own_file(session, f"{about}.json" if target is None else f"{target.record.hex()[:10]}-{about}.json")
+    text = Typed(path, session)
     if target is not None:
-        write_own(text.path.with_suffix(".ids"), {"ids": [target.record.hex(), *sorted(set(steps))]})
+        write_own(path.with_suffix(".ids"), {"ids": [target.record.hex(), *sorted(set(steps))]})
     try:
         yield text
     except BaseException as error:
-        if text.path.exists() and not is_kept(error):
-            note(_("your text is saved in {path}: to continue, run the same command again").format(path=text.path))
+        if path.exists() and not is_kept(error):
+            note(_("your text is saved in {path}: to continue, run the same command again").format(path=path))
         else:
             text.forget()
         raise
@@ -90,9 +122,7 @@ def edited_fields(fields: Mapping[str, Value], about: list[str], typed: Typed | 
     `typed` saves the text, so that an unsent one is offered again. With None, nothing is saved.
     Invalid JSON reopens the editor with the mistake named, until it is valid or left unchanged.
     """
-    if typed is None:
-        with secret_folder() as folder:
-            return edited_fields(fields, about, Typed(folder / "fields.json"))
+    typed = typed or Typed()
     lines = [json.dumps(fields, ensure_ascii=False, indent=2), "", *(f"# {line}" for line in about)]
     before = "\n".join(lines) + "\n"
     if unsent_text := typed.before:

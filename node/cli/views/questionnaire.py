@@ -2,7 +2,7 @@
 
 The first questions are asked in turn. Then a numbered summary lets the officer change or add any line. Each answer is
 checked at once, and saved in a draft (`node/app/records/drafts.py`) until the record is signed. A sealed record has no
-draft, since that would put it on the disk unencrypted.
+draft.
 """
 
 from collections.abc import Callable, Sequence

@@ -2,9 +2,10 @@
 
 A request gives its purpose in "why", and may name "officer" (a key) and "command". "user" is the caller's account.
 Requests with the same "reading" are logged together. "public_why" stands in for a purpose that is a secret, if a
-search shows no marked record.
+search shows no marked record. Every agency may come to read a purpose, so none may name a sealed entry.
 """
 
+import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, Protocol, cast
@@ -28,6 +29,8 @@ from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
 
 _READING_CHARS_MAX: Final = 64
+_MAY_HAVE_ID: Final = re.compile("[0-9a-fA-F]{7}")
+_SECRET_PURPOSE: Final = "the purpose is sealed"  # noqa: S105  # it stands in for a secret
 _UNSIGNED_MAX: Final = 16  # answers awaiting a signature; older ones are taken as abandoned
 
 
@@ -93,6 +96,7 @@ class Disclosure:
         If the reading must be signed, return the statement to sign, and hold the answer back until the signature
         arrives. `follows` says that this is one answer of a stream, which is not logged if it shows no marked record.
         """
+        self._refuse_sealed_ids(request)
         rows = content_rows(str(request.get("op")), answer)
         if self._journal is not None and rows:
             current_marks = self._journal.marks({record_id_of(row) for row in rows if not row["marked"]})
@@ -115,12 +119,36 @@ class Disclosure:
 
     def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
         """Do as `note` does for the marked records that an answer shows, or for a search that shows none."""
-        lines = self._add_to_reading(request, records, own=own)
-        if lines and not records and request.get("public_why"):
-            # The officer would sign the secret purpose, so this search is logged without a name.
-            request = {**request, "why": request["public_why"], "sign": False}
-            lines = self._add_to_reading(request, records, own=own)
-        return self.note(request, answer, lines)
+        request = request if records else self._without_secret_purpose(request, own=own)
+        return self.note(request, answer, self._add_to_reading(request, records, own=own))
+
+    def _without_secret_purpose(self, request: Request, *, own: bool = False) -> Request:
+        """Return a search that shows no marked record as it is to be logged, if it is made for a sealed record."""
+        is_for_sealed = request.get("public_why") or self._find_sealed_id(str(request.get("words") or ""))
+        if not is_for_sealed or not self._add_to_reading(request, set(), own=own):
+            return request
+        # The officer would sign the secret purpose, so this search is logged without a name.
+        return {**request, "why": request.get("public_why") or _SECRET_PURPOSE, "sign": False}
+
+    def _refuse_sealed_ids(self, request: Request) -> None:
+        """This must not depend on what was found, or the refusal would tell that without being logged."""
+        if word := self._find_sealed_id(str(request.get("why") or "")):
+            raise UsageError(
+                "every agency can read a purpose, so it cannot name the sealed record {id}",
+                id=word[:7],
+                hint=translatable("give a case number instead"),
+            )
+
+    def _find_sealed_id(self, text: str) -> str:
+        """Return a word of a text with which the id of a sealed entry begins, or ""."""
+        if not _MAY_HAVE_ID.search(text):
+            return ""
+        from ledger.search.language.ids_in_text import find_ids  # imported late: few texts have such a word
+
+        for word in dict.fromkeys(map(str.lower, find_ids(text))):
+            if any(entry.kind == "sealed" for entry in self._ledger.entries_of(self._ledger.ids_with(word))):
+                return word
+        return ""
 
     def _add_to_reading(self, request: Request, records: set[EntryId], *, own: bool = False) -> list[JournalLine]:
         """Return the lines that make a command's reading include these records, or this search; none if it does.
@@ -166,10 +194,12 @@ class Disclosure:
 
         This is for commands that read the store themselves. With "searched", it is logged even if there are none.
         """
+        self._refuse_sealed_ids(request)
         ids = ids_in(request, "records")
         stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
         if not stored_ids and request.get("searched") is not True:
             return 0
+        request = request if stored_ids else self._without_secret_purpose(request)
         return self.note(
             request,
             len(stored_ids),

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
 
-from node.app.core.interaction import Unranked
+from node.app.core.interaction import Unranked, YesOrNo
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Prompter
@@ -58,7 +58,6 @@ class Dialogue(PagePrompter):
     """
 
     def __init__(self, tokens: Iterable[str] = (), texts: Mapping[str, str] | None = None) -> None:
-        self.declined = False  # the last answer was no
         self._tokens = set(tokens)
         self._texts = dict(texts or {})
         self._text_questions = 0
@@ -93,8 +92,10 @@ class Dialogue(PagePrompter):
         return self._answer(question, options, None if isinstance(options, Unranked) else 0)
 
     def agree(self, question: str, *, default: bool) -> bool:
-        self.declined = self._answer(question, (_("Yes"), _("No")), 0 if default else 1) == 1
-        return not self.declined
+        """A question that does not label its buttons confirms what is about to be signed."""
+        yes, no = (question.yes, question.no) if isinstance(question, YesOrNo) else (_("Sign it as shown"), "")
+        likeliest = 0 if default else 1 if no else None
+        return self._answer(question, [*filter(None, (yes, no))], likeliest) == 0
 
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""

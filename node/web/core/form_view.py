@@ -80,16 +80,22 @@ def parse_lines(call: PageCall, before: Answers, questions: Sequence[Question]) 
     }
 
 
-def refuse_open_line(answers: Answers, questions: Sequence[Question], lines: FormLines) -> Response | None:
-    """Return a response that points to the first line which prevents signing, or None if there is none."""
+def refuse_open_lines(
+    answers: Answers, questions: Sequence[Question], lines: FormLines, readers_problem: str = ""
+) -> Response | None:
+    """Return a response that points to every line which prevents signing, or None if there is none.
+
+    `readers_problem` is shown with them. Alone, it is left to the action.
+    """
+    refused = []
     for question in questions:
         open_lines = [(index, line) for index, line in enumerate(lines[question.name]) if line.is_open]
-        if question.needed and question.name not in answers.values:
+        if question.needed and question.name not in answers.values and not open_lines:
             open_lines.append((0, FormLine("", problem=_("this is required"))))
         for index, line in open_lines:
             html = render("reading", line=line, known={}, is_refused=True)
-            return JSONResponse({"line": [question.name, index], "html": html}, 422)
-    return None
+            refused.append({"line": [question.name, index], "html": html})
+    return JSONResponse({**refused[0], "further": refused[1:], "readers": readers_problem}, 422) if refused else None
 
 
 def _posted(call: PageCall, question: Question) -> list[str]:

@@ -19,6 +19,7 @@ from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.incomplete import FAULTS, REASONS, Claim
 from node.api.masking import content_rows
 from node.api.request import send
+from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.network.overview import unreachable_units
@@ -39,11 +40,13 @@ from node.text.labels import label
 from node.text.notices import Notice, notice_of
 from node.text.record_state import clock_time
 from node.web.core.dialogue import Dialogue, UnansweredError
+from node.web.core.form_errors import FormErrors
 from node.web.core.gate import framed
 from node.web.core.names import put_names
 from node.web.core.rendering import render
 from node.web.core.shift import Shift, Workplace
 from node.web.core.signing import NoPassphraseError, PageSession
+from node.web.core.unsent import name_content
 from protocol.codec import Value
 
 STATUS_S: Final = 5.0
@@ -95,6 +98,11 @@ class PageCall:
         """The submitted form. A field that is not part of a record has a name that begins with a colon."""
         text = "" if "x-name" in self.request.headers else self.body.decode(errors="replace")
         return FormData([*parse_qsl(text, keep_blank_values=True)])
+
+    @property
+    def inputs(self) -> list[tuple[str, str]]:
+        """The names and texts of the form's fields, in their order."""
+        return [(name, str(text)) for name, text in self.form.multi_items()]
 
     def fields(self, name: str) -> list[str]:
         """Return every value of a form field, without surrounding space."""
@@ -289,6 +297,8 @@ class PageCall:
     def refusal(self, error: HamkorError) -> Response:
         """Return the response for an error. A fault of the node keeps its advice, which an administrator needs."""
         lines = self.dialogue.take_lines()
+        if isinstance(error, FormErrors):
+            return self.problem("\n".join(notice_of(each).text for each in error.errors), 422, lines)
         if isinstance(error, UsageError):
             return self.problem(notice_of(error).text, 422, lines)
         return self.problem(translate(error.told), 503, lines)
@@ -299,10 +309,17 @@ class PageCall:
 
     def run(self, action: Callable[[], WriteResult], address: Callable[[], str]) -> Response:
         """Run an action that signs and then go to `address`, or show its question. A repeated form runs only once."""
-        if earlier := self.shift.sent_forms.get(self.field(":once")):
+        tokens, sent = [*filter(None, (self.field(":once"), self.field(":began").lstrip("0")))], self.shift.sent_forms
+        contents = [name_content(token, self.inputs) for token in tokens]
+        if earlier := next(filter(None, map(sent.get, contents)), None):
+            if not (self.shift.notices or self.field(":stay")):  # or the first answer was lost, and its notices wait
+                self.shift.announce([(_("This form was signed already, so nothing was signed again."), False)])
             return self.go(earlier)
         self.session.is_writing, outcome, written = True, list[Notice](), WriteResult()
         try:
+            if any(map(sent.get, tokens)):
+                question = _("You have signed this form already, and have changed it since. Sign it a second time?")
+                agreed(YesOrNo(question, _("Sign a second one")), default=False)  # the page has no other answer
             written = action()
         except (UnansweredError, NoPassphraseError, HamkorError) as stop:
             if is_kept(stop):  # the form must not be sent again, but the record may have no screen yet
@@ -311,7 +328,8 @@ class PageCall:
                 return self._respond_to_stop(stop)
             outcome.append(Notice(translate(stop.told) if isinstance(stop, HamkorError) else str(stop), is_alarm=True))
         self.shift.status_moment = None
-        self.shift.sent_forms.add(address(), self.field(":once"))
+        for name in (*tokens, *contents):
+            sent.add(address(), name)
         if written.ids:
             outcome.insert(0, delivery_notice(self.session, written))
         outcome += (notice for notice in written.notices if notice.text)
@@ -328,7 +346,7 @@ class PageCall:
             return JSONResponse({"dialog": self.render("dialog", asked=stop, lines=stop.lines)})
         if isinstance(stop, NoPassphraseError):
             return JSONResponse({"dialog": render("dialog", signer=self.shift, problem=str(stop))})
-        return JSONResponse({}) if self.dialogue.declined else self.refusal(stop)
+        return self.refusal(stop)
 
     @property
     def wants_json(self) -> bool:

@@ -4,8 +4,9 @@ It outlasts the login, so a key that closes loses nothing, and it is shown only 
 `static/typed.js` reports each change of a form. Several requests may use it at once, so loops go over copies.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from hashlib import sha256
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -13,6 +14,7 @@ from node.app.writing.target import Target
 from node.web.core.tokens import Tokens
 
 _FORMS_MAX: Final = 50
+_CHOICES: Final = (":choice", ":file", ":link", ":readers", ":sealed", ":tlp")  # they are no fields of the record
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +25,7 @@ class TypedForm:
     fields: Sequence[tuple[str, str]]
     time_ms: int
     is_touched: bool = True  # False while it holds only what was filled in for the officer
+    once: str = ""  # the token with which every window sends it, so that it is signed once
 
     def texts(self) -> dict[str, list[str]]:
         """Return the texts of the inputs by their names."""
@@ -30,6 +33,12 @@ class TypedForm:
         for name, text in self.fields:
             texts.setdefault(name, []).append(text)
         return texts
+
+
+def name_content(token: str, fields: Iterable[tuple[str, str]]) -> str:
+    """Return a name for a form with just this content. Answers to dialogs and the times of typing do not count."""
+    content = [(name, text) for name, text in fields if text and (name in _CHOICES or not name.startswith(":"))]
+    return f"{token} {sha256(repr(content).encode()).hexdigest()}"
 
 
 @dataclass(slots=True)
@@ -40,7 +49,7 @@ class UnsentInput:
     forms: dict[str, TypedForm] = field(default_factory=dict)  # the latest last
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
     corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
-    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, so that a repeated form is signed once
+    sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, by its token and by `name_content`
 
     def keep(self, key: str, form: TypedForm) -> None:
         """Remember a form, or forget it if it has no fields. The oldest gives way, an untouched one first."""
@@ -51,9 +60,13 @@ class UnsentInput:
             self.forms[key] = form
 
     def small_forms(self, path: str) -> dict[str, Sequence[tuple[str, str]]]:
-        """Return the fields of the forms that the browser fills in again on a screen, by their actions."""
+        """Return the fields of the forms that the browser fills in again on a screen, by their names there."""
         forms = self.forms.copy()
-        return {key.partition(" ")[2]: form.fields for key, form in forms.items() if key.startswith(f"{path} ")}
+        return {
+            key.partition(" ")[2]: [*form.fields, (":once", form.once)]
+            for key, form in forms.items()
+            if key.startswith(f"{path} ")
+        }
 
     def forget_untyped(self) -> None:
         """Forget all that the officer has not typed, and that no typed form refers to."""

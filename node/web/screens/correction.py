@@ -23,7 +23,7 @@ from node.app.teamwork.sending import Audience
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
 from node.system.clock import wall_ms
-from node.web.core.form_view import parse_lines, refuse_open_line, render_form
+from node.web.core.form_view import parse_lines, refuse_open_lines, render_form
 from node.web.core.lines import answers_from
 from node.web.core.request import PageCall, Responder
 from protocol.codec import Value
@@ -87,7 +87,7 @@ def correct(call: PageCall, *, is_update: bool = False) -> Response:
         return write_changes(call.session, [read_form_correction(call.session, as_shown, changed)])
 
     id_ = parse_id_prefix(call.part("id"))
-    return refuse_open_line(after, questions, lines) or call.run(sign, lambda: f"/r/{updates[0] if updates else id_}")
+    return refuse_open_lines(after, questions, lines) or call.run(sign, lambda: f"/r/{updates[0] if updates else id_}")
 
 
 def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:

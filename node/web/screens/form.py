@@ -1,7 +1,8 @@
 """The form that writes a record of any type. It shares its questions and drafts with `hamkor new`.
 
 Each form has an address of its own, which ends in the time when it was begun. What is typed is held in memory
-(`node/web/core/unsent.py`). Unless it is sealed or marked, it is also saved as a draft, which outlasts the page.
+(`node/web/core/unsent.py`). Unless it is sealed or marked, it is also saved as an encrypted draft, which
+outlasts the page. Both keep the same inputs, so a form comes back from either with all its choices.
 """
 
 import re
@@ -22,7 +23,7 @@ from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.records.correct import current_answers
-from node.app.records.drafts import drop, keep, list_drafts
+from node.app.records.drafts import PageInputs, SavedDraft, drop, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
@@ -34,9 +35,9 @@ from node.app.writing.addressees import ADDRESSED
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from node.text.targets import describe_target
-from node.web.core.form_view import FormLines, parse_lines, refuse_open_line, render_form
+from node.web.core.form_view import FormLines, parse_lines, refuse_open_lines, render_form
 from node.web.core.lines import answers_from, draft_texts, parse_line, spell_out_times
 from node.web.core.rendering import render
 from node.web.core.request import PageCall, Responder
@@ -60,7 +61,7 @@ def new(call: PageCall) -> Response:
     questions, unsent = _list_questions(call, type_name), call.shift.typed
     is_begun = re.fullmatch("[0-9]{1,15}", began) and not call.shift.sent_forms.get(began)
     began_ms = int(began) if is_begun else _begin(call)
-    drafts = {draft.began_ms: draft for draft in list_drafts(call.session, type_name)}
+    drafts = {draft.answers.began_ms: draft for draft in list_drafts(call.session, type_name)}
     draft, key = drafts.pop(began_ms, None), _address(type_name, began_ms)
     if key in unsent.forms:
         form = unsent.forms[key]
@@ -71,7 +72,7 @@ def new(call: PageCall) -> Response:
         texts = _default_texts(call, Answers(type_name, began_ms=began_ms))
         texts = spell_out_times(call.session, type_name, questions, texts, wall_ms())
     others = {
-        other_ms: summarize_answers(other, questions) or "; ".join(other.not_understood())
+        other_ms: summarize_answers(other.answers, questions) or "; ".join(other.answers.not_understood())
         for other_ms, other in drafts.items()
     }
     record_menu = [question for question in questions if question.name == "record"]
@@ -116,7 +117,7 @@ def prepare_form(call: PageCall, type_name: str, start: FormStart) -> str:
     if start.is_sealed and type_name in ADDRESSED:
         texts[":sealed"] = ["on"]
     elif start.is_sealed and "record" not in texts:  # an exhibit gets the readers of its seizure
-        texts[":readers"] = [owner.unit or owner.agency]
+        texts[":readers"] = [", ".join(dict.fromkeys([owner.unit or owner.agency, *start.readers]))]
     address = _address(type_name, began_ms)
     fields = [(name, text) for name, lines in texts.items() for text in lines]
     call.shift.typed.keep(address, TypedForm(address, fields, wall_ms(), is_touched=False))
@@ -169,7 +170,8 @@ def keep_draft(call: PageCall) -> Response:
     if names := [file.name for file in listed_uploads(call, call.fields(":file"))]:
         answers.open_texts["photos"] = names  # the files themselves are held only in memory
     is_sent = call.shift.sent_forms.get(str(answers.began_ms))
-    if is_secret or is_sent or not keep(call.session, as_draft(answers, questions), readers=readers):
+    inputs = PageInputs([(name, text) for name, text in call.inputs if name != ":once"], wall_ms())
+    if is_secret or is_sent or not keep(call.session, as_draft(answers, questions), readers=readers, inputs=inputs):
         drop(call.session, answers)
     return Response(status_code=204)
 
@@ -191,7 +193,9 @@ def write(call: PageCall) -> Response:
     add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def close_form(record_id: str) -> None:
-        call.shift.sent_forms.add(record_id, str(answers.began_ms))  # a draft that is still under way is not kept
+        call.shift.sent_forms.add(
+            f"/r/{record_id}", str(answers.began_ms)
+        )  # a draft that is still under way is not kept
         call.shift.typed.forms.pop(_address(answers.type, answers.began_ms), None)
 
     def sign() -> WriteResult:
@@ -211,7 +215,16 @@ def write(call: PageCall) -> Response:
             return written.with_notices(*add_to_case(session, record, case).notices)
         return written.with_notices(*_add_members(call, record).notices)
 
-    return refuse_open_line(answers, questions, lines) or call.run(sign, lambda: f"/r/{case or record}")
+    refusal = refuse_open_lines(answers, questions, lines, _describe_missing_readers(call, answers))
+    return refusal or call.run(sign, lambda: f"/r/{case or record}")
+
+
+def _describe_missing_readers(call: PageCall, answers: Answers) -> str:
+    try:
+        readers = _require_readers(call, answers)
+    except UsageError as error:
+        return "" if answers.type in ADDRESSED else notice_of(error).text  # there the addressees are what is missing
+    return _("Choose who may read it.") if must_choose_readers(answers, readers) else ""
 
 
 def _add_members(call: PageCall, case_id: str) -> WriteResult:
@@ -254,14 +267,18 @@ def _default_texts(call: PageCall, empty: Answers) -> dict[str, list[str]]:
     return {name: [text] for name, text in (implied_answers(call.session, empty) | defaults).items()}
 
 
-def _saved_texts(call: PageCall, draft: Answers, questions: Sequence[Question]) -> dict[str, list[str]]:
+def _saved_texts(call: PageCall, draft: SavedDraft, questions: Sequence[Question]) -> dict[str, list[str]]:
     """Return the texts of a saved draft. ":lost" names the files that were chosen for it."""
-    handling = draft.given.get("handling")
-    return draft_texts(call.session, draft, questions) | {
+    answers, handling = draft.answers, draft.answers.given.get("handling")
+    lost = {":file": [], ":lost": [*(path.name for path in answers.photos()), *answers.not_understood("photos")]}
+    if draft.inputs is not None:
+        texts = TypedForm("", *draft.inputs).texts()
+        return spell_out_times(call.session, answers.type, questions, texts, draft.inputs.time_ms) | lost
+    choices = {  # a terminal has saved it
         ":tlp": [str(handling.get("tlp", ""))] if isinstance(handling, dict) else [],
-        ":choice": [EVERY_AGENCY] if draft.is_for_everybody else [],
-        ":lost": [*(path.name for path in draft.photos()), *draft.not_understood("photos")],
+        ":choice": [EVERY_AGENCY] if answers.is_for_everybody else [],
     }
+    return draft_texts(call.session, answers, questions) | choices | lost
 
 
 def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
@@ -281,7 +298,8 @@ def _look_up(call: PageCall, about: str, text: str) -> _KnownSubject | None:
 def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers, FormLines]:
     """Parse the posted form of a new record. Fields of its draft that no question covers are kept."""
     type_name, began_ms = call.part("type"), call.number(":began")
-    presets = next((draft.given for draft in list_drafts(call.session, type_name) if draft.began_ms == began_ms), {})
+    draft = open_draft(call.session, began_ms)
+    presets = draft.answers.given if draft is not None and draft.answers.type == type_name else {}
     presets = current_answers(type_name, presets, questions).given
     if tlp := call.field(":tlp"):
         presets["handling"] = {"tlp": tlp}

@@ -8,6 +8,7 @@ from typing import Final
 from starlette.responses import Response
 
 from ledger.records.field_values import names
+from node.api.calls.readings import ConsultRequest
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.calls.states import StateRow
@@ -96,6 +97,9 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
 def give_purpose(call: PageCall) -> Response:
     """Show a screen with its marked records. The purpose holds until the officer opens another screen."""
     check_purpose(call.field("why"))
+    send(
+        call.session, ConsultRequest(records=[], **call.session.purpose(call.field("why")))
+    )  # checks, and logs nothing
     call.shift.purpose, call.shift.purpose_address = call.field("why"), call.back().partition("?")[0]
     return call.go(call.back())
 

@@ -1,6 +1,6 @@
 """The form with which an officer on the road reports that a wanted target was stopped, or only seen."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final
 
 from starlette.responses import Response
@@ -9,7 +9,7 @@ from ledger.records.field_values import names
 from ledger.search.wanted_list import Sought, read_sought
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
-from node.app.core.interaction import agreed
+from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.results import WriteResult
 from node.app.forms.points import parse_point
 from node.app.forms.questions import step_questions
@@ -21,6 +21,7 @@ from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step
 from node.app.writing.target import target_of
 from node.text.i18n import _
+from node.web.core.form_errors import read_every
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
 from protocol.codec import Value
@@ -47,14 +48,13 @@ def sighting_form(call: PageCall) -> Response:
 
 def sign_sighting(call: PageCall, id_: str) -> WriteResult:
     """Write the sighting of a form. The pressed button gives its outcome."""
-    fields = stated_fields(
-        outcome=call.required("outcome"),
-        target=call.field("target"),
-        seen_at=_read_time(call),
-        place=call.field("place"),
-        position=_read_position(call),
-        text=call.field("text"),
-    )
+    readers: dict[str, Callable[[], Value]] = {
+        "outcome": lambda: call.required("outcome"),
+        "seen_at": lambda: _read_time(call),
+        "position": lambda: _read_position(call),
+    }
+    texts = {name: call.field(name) for name in ("target", "place", "text")}
+    fields = stated_fields(**read_every(readers), **texts)
     return write_step(call.session, target_of(call.session, id_, "alert"), "sighting", fields)
 
 
@@ -65,7 +65,8 @@ def cancel_found(call: PageCall) -> Response:
     def cancel() -> WriteResult:
         targets = ", ".join(names(target_of(call.session, id_, "alert").values.get("targets")))
         question = _("Cancel the alert? Nobody will look for these any more: {targets}").format(targets=targets)
-        if not agreed(question if targets else _("Cancel the alert?"), default=False):
+        question = question if targets else _("Cancel the alert {id}?").format(id=id_[:7])
+        if not agreed(YesOrNo(question, _("Cancel the alert")), default=False):
             return declined()
         # The reason names no seizure and no place, since the alert may have more readers than those.
         reason = _("The target has been found.")

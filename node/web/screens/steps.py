@@ -1,6 +1,7 @@
 """The forms with which an officer adds a step to a record, and the action that each of them runs."""
 
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Final, NamedTuple
 
 from starlette.responses import Response
@@ -15,7 +16,6 @@ from node.app.forms.questions import Question, parse_grams, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.proposals import accept, settle_target
 from node.app.records.steps import check_has_no_command, comment, retract
-from node.app.sealing.share import share_records
 from node.app.teamwork.alert_ends import restore_alert
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.assets import move_asset, record_service
@@ -34,11 +34,13 @@ from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.steps import acknowledge
 from node.app.teamwork.tasks import report_done
 from node.app.writing.exhibit_condition import ExhibitCondition
+from node.app.writing.exhibit_protection import share_records
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers
 from node.app.writing.target import target_of
 from node.text.i18n import _, noted
 from node.text.labels import label
+from node.web.core.form_errors import read_every
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
 from node.web.screens.case import take_over
@@ -89,6 +91,7 @@ _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "restore": (),
     "reinstate": (),
 }
+_MASS_FIELDS: Final = ("net_mass_g", "used_g")
 _UNASKED_KINDS: Final = ("filled", "record")  # nobody types an id, or what the program knows better
 
 
@@ -143,17 +146,19 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
 
     Every action of a form that follows a schema passes all of these on, so that no answer is dropped.
     """
-    fields: dict[str, Value] = {}
+    readers: dict[str, Callable[[], Value]] = {}
     for question in step_questions(type_name, step):
         is_required = question.needed and kind_of(type_name, question.name, step) != "filled"
         if is_required or call.field(question.name):
-            fields[question.name] = _read_field(call, question)
-    return fields
+            readers[question.name] = partial(_read_field, call, question)
+    return read_every(readers)
 
 
 def _read_field(call: PageCall, question: Question) -> str:
     """Return a field's text. A time is spelt out as of when it was typed, which may be long before it is sent."""
     text, typed_ms = call.required(question.name), typed_time_ms(call.field(f":{question.name}"))
+    if question.name in _MASS_FIELDS:
+        return parse_grams(text)
     return str(question.as_of(typed_ms).read(text)) if question.as_of and typed_ms else text
 
 
@@ -202,13 +207,11 @@ def _take(call: PageCall, id_: str) -> WriteResult:
 
 
 def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
-    return ExhibitCondition(str(fields.pop("seal_no")), parse_grams(str(fields.pop("net_mass_g"))))
+    return ExhibitCondition(str(fields.pop("seal_no")), str(fields.pop("net_mass_g")))
 
 
 def _report_result(call: PageCall, id_: str) -> WriteResult:
-    fields = _read_fields(call, "evidence", "result")
-    masses_g = {name: parse_grams(str(fields[name])) for name in ("net_mass_g", "used_g")}
-    return report_result(call.session, id_, {**fields, **masses_g})
+    return report_result(call.session, id_, _read_fields(call, "evidence", "result"))
 
 
 def _call_off(call: PageCall, id_: str) -> WriteResult:

@@ -1,7 +1,8 @@
 """What the forms for tasks and for laboratory results offer, and the actions that they run."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from node.api.calls.members import UnitsRequest
 from node.api.calls.teamwork import ExhibitRow
@@ -10,11 +11,12 @@ from node.app.cases.task_sending import send_tasks
 from node.app.core.results import WriteResult
 from node.app.forms.questions import field_questions
 from node.app.teamwork.lab_results import correct_drug
-from node.app.teamwork.sending import Audience
+from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.tasks import choose_assignees
 from node.app.writing.drug_difference import DrugDifference, load_drug_differences
 from node.system.clock import wall_ms
 from node.text.i18n import _
+from node.web.core.form_errors import read_every
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall
 from protocol.codec import Value
@@ -29,15 +31,22 @@ def list_units_for_task(call: PageCall) -> list[tuple[str, str]]:
 
 def give_tasks(call: PageCall, case_id: str) -> WriteResult:
     """Send a task from a case to each unit that the form has ticked."""
-    text = call.required("question", _("What should be done?"))
     officers = [name.strip() for name in re.split("[,;]", call.field("officers")) if name.strip()]
-    fields: dict[str, Value] = {"urgency": "urgent" if call.field("urgent") else "normal"}
-    if deadline := call.field("due_at"):  # "in 2 hours" counts from when it was typed
-        [question] = field_questions("rfi", "due_at", typed_time_ms(call.field(":due_at")) or wall_ms())
-        fields["due_at"] = question.read(deadline)
-    assignees = choose_assignees(call.session, call.fields("to"), officers)
+    readers: dict[str, Callable[[], Any]] = {
+        "text": lambda: call.required("question", _("What should be done?")),
+        "assignees": lambda: choose_assignees(call.session, call.fields("to"), officers),
+        "deadline": lambda: _read_deadline(call),
+    }
+    text, assignees, deadline = read_every(readers).values()
+    fields = stated_fields(urgency="urgent" if call.field("urgent") else "normal", due_at=deadline)
     audience = Audience.ADDRESSEES if call.field("sealed") else Audience.EVERY_AGENCY
     return send_tasks(call.session, text, assignees, case_id=case_id, audience=audience, fields=fields)
+
+
+def _read_deadline(call: PageCall) -> Value:
+    """Words such as "in 2 hours" count from when they were typed."""
+    [question] = field_questions("rfi", "due_at", typed_time_ms(call.field(":due_at")) or wall_ms())
+    return question.read(call.field("due_at")) if call.field("due_at") else None
 
 
 def correct_seized_drug(call: PageCall, seizure_id: str) -> WriteResult:

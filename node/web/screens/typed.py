@@ -26,12 +26,14 @@ def keep_typed(call: PageCall) -> Response:
 
     A form from before this process started is not confirmed, so its tab keeps it until the officer has signed in.
     """
-    fields = [(name, str(text)) for name, text in call.form.multi_items() if name not in _OWN_FIELDS]
+    fields = [(name, text) for name, text in call.inputs if name not in _OWN_FIELDS]
     unsent = next((one for one in call.workplace.unsent.copy().values() if one.token == call.field(":owner")), None)
     if unsent is None:
         return Response(status_code=409)
     is_signed = any(unsent.sent_forms.get(call.field(name)) for name in (":once", ":began") if call.field(name))
-    unsent.keep(call.field(":key"), TypedForm(call.back(), [] if is_signed else fields, wall_ms()))
+    unsent.keep(
+        call.field(":key"), TypedForm(call.back(), [] if is_signed else fields, wall_ms(), once=call.field(":once"))
+    )
     if call.field(":restarted") and call.field(":once") and (shift := call.workplace.shift) is not None:
         text = _("You sent this before the station restarted. Check whether it is on record before you send it again.")
         shift.announce([(text, True)])

@@ -123,10 +123,20 @@ form.addEventListener("keydown", event => {
   event.preventDefault();
 });
 
-form.addEventListener("refused", ({ detail: { line: [name, index], html } }) => {
+function showRefusal({ line: [name, index], html }) {
   const field = form.querySelectorAll(`[name="${name}"]`)[index];
   field.closest("details")?.setAttribute("open", "");
-  (show(field, html).querySelector("[data-first]") ?? field).focus();
+  return show(field, html).querySelector("[data-first]") ?? field;
+}
+
+const readersProblem = form.querySelector("#readers-problem");
+const showReadersProblem = text => readersProblem && Object.assign(readersProblem, { textContent: text, hidden: !text });
+form.querySelector("#readers")?.addEventListener("input", () => showReadersProblem(""));
+
+form.addEventListener("refused", ({ detail }) => {
+  detail.further.forEach(showRefusal);
+  showReadersProblem(detail.readers);
+  showRefusal(detail).focus();
 });
 
 form.addEventListener("traychange", keepSoon);

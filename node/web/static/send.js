@@ -1,6 +1,6 @@
 // Sends files, and the forms that run a command. Questions and refusals appear in a dialog, so the typed text stays.
 import { showModal } from "./cards.js";
-import { dropUnusedFiles, files, forget, forms, keepFile, remember, reportAll, tell, textsOf, tokens, unconfirmed } from "./typed.js";
+import { dropUnusedFiles, files, forget, forms, keepFile, remember, reportAll, tell, textsOf, tokenOf, unconfirmed } from "./typed.js";
 
 const TOO_LARGE = 413;
 let connection = new AbortController();
@@ -104,7 +104,6 @@ export function deliver(next) {
 }
 
 async function send(form, button) {
-  if (!tokens.has(form)) tokens.set(form, crypto.randomUUID());
   if (form.querySelector("[name=':file']")) {
     await deliver();
     if (unconfirmed(files).length) throw new Error("a file has not arrived");
@@ -112,9 +111,9 @@ async function send(form, button) {
   if (!form.isConnected) return;
   const action = button?.getAttribute("formaction") ?? form.getAttribute("action");
   const staying = "stay" in form.dataset ? [[":stay", "1"]] : [];
-  const reply = await run(action, [...textsOf(form, button), ...staying, [":once", tokens.get(form)]]);
+  const reply = await run(action, [...textsOf(form, button), ...staying, [":once", tokenOf(form)]]);
   if (reply.line) form.dispatchEvent(new CustomEvent("refused", { detail: reply }));
-  if (!reply.go || reply.locked) return tokens.delete(form);
+  if (!reply.go || reply.locked) return;
   await forget(form);
   if (!("stay" in form.dataset)) return location.assign(reply.go);
   if (form.contains(document.activeElement)) document.activeElement.blur(); // or it would count as in use, and stay
@@ -130,7 +129,7 @@ addEventListener("submit", async event => {
   try {
     await send(form, event.submitter);
   } catch {
-    if ("key" in form.dataset || form.querySelector("[type=text], textarea")) remember(form); // now with its token
+    if ("key" in form.dataset || form.querySelector("[type=text], textarea")) remember(form);
     if (form.isConnected) await ask(document.querySelector("#unanswered").innerHTML);
   } finally {
     form.ariaBusy = null;

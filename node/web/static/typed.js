@@ -1,12 +1,13 @@
 // What the officer has typed and chosen on this screen. Each change goes to the page's process, which holds it in memory.
-// The form of a whole record has a `data-key`, and comes back filled in. Small forms are filled in again here.
+// A form is always kept as the list of all its inputs, and comes back with all of them or with none. The form of a whole
+// record has a `data-key`, and arrives filled in, since its lines depend on that list. Any other is filled in here.
 const TEXTS = "[type=text], textarea, select";
 const REPORT_MS = 15_000;
 const page = document.body.dataset;
 // By key: { fields, screen, isConfirmed }. One with an `action` only waits for its files, and is then sent there.
 export const forms = new Map();
 export const files = new Map(); // by the token that a form's field ":file" holds: { file, isConfirmed }
-export const tokens = new WeakMap(); // by which a form that is sent twice is signed once
+const tokens = new WeakMap(); // by which a form is signed once, however often and from whichever window it is sent
 let reporting = Promise.resolve();
 let nextReport = null;
 let clockOffsetMs = page.now - Date.now(); // by which the page's process is ahead of this browser
@@ -14,6 +15,18 @@ let clockOffsetMs = page.now - Date.now(); // by which the page's process is ahe
 export const tell = (name, detail) => document.dispatchEvent(new CustomEvent(name, { detail }));
 export const valuesOf = (fields, wanted) => fields.filter(([name]) => name === wanted).map(([, value]) => value);
 export const unconfirmed = map => [...map].filter(([, one]) => !one.isConfirmed);
+
+export function tokenOf(form) {
+  if (!tokens.get(form)) tokens.set(form, crypto.randomUUID());
+  return tokens.get(form);
+}
+
+// What tells a small form from the others on its screen.
+function nameOf(form) {
+  const action = form.getAttribute("action");
+  const position = [...document.forms].filter(other => other.getAttribute("action") === action).indexOf(form);
+  return position > 0 ? `${action}#${position}` : action;
+}
 
 // The fields of a form that are text. A passphrase is among them only when the form is sent.
 // The pressed button is added by hand, because older browsers ignore it as an argument of FormData.
@@ -55,9 +68,9 @@ export const reportChanges = () => Promise.allSettled(unconfirmed(forms).filter(
 export const reportAll = () => (nextReport ??= reporting = reporting.then(() => ((nextReport = null), reportChanges())));
 
 function keep(form, fields, isConfirmed = false) {
-  const key = form.dataset.key ?? `${location.pathname} ${form.getAttribute("action")}`;
+  const key = form.dataset.key ?? `${location.pathname} ${nameOf(form)}`;
   const screen = form.dataset.key ?? location.pathname;
-  forms.set(key, { fields: [...fields, [":once", tokens.get(form) ?? ""]], screen, isConfirmed, isEmpty: !fields.length });
+  forms.set(key, { fields: [...fields, [":once", tokenOf(form)]], screen, isConfirmed, isEmpty: !fields.length });
   dropUnusedFiles();
   return reportAll();
 }
@@ -71,15 +84,35 @@ export function remember(form, isConfirmed) {
 
 export const forget = form => (form.querySelector(TEXTS) ? keep(form, []) : null);
 
+const isChoice = control => control.matches("[type=checkbox], [type=radio]");
+
+// Whether the form can take this value again. A unit may have gone, or the form may now be about something else.
+function canTake(form, [name, value]) {
+  const fits = control => {
+    if (control.matches("select")) return [...control.options].some(option => option.value === value);
+    return control.matches(TEXTS) || control.value === value;
+  };
+  return !value || name.startsWith(":") || [...form.elements].some(control => control.name === name && fits(control));
+}
+
 function restore(form, fields) {
-  for (const field of form.querySelectorAll(TEXTS)) {
-    const [text] = valuesOf(fields, field.name);
-    if (!text) continue;
-    field.value = text;
-    if ("time" in field.dataset) form.elements[`:${field.name}`].value = valuesOf(fields, `:${field.name}`).join(" ");
-    field.closest("details")?.setAttribute("open", "");
+  if (!fields.every(field => canTake(form, field))) return;
+  const rest = [...fields]; // several texts may have one name
+  for (const control of [...form.elements].filter(one => isChoice(one) || one.matches(TEXTS))) {
+    const before = isChoice(control) ? control.checked : control.value;
+    const position = rest.findIndex(([name, value]) => name === control.name && (!isChoice(control) || value === control.value));
+    const text = position < 0 ? "" : rest.splice(position, 1)[0][1];
+    if (isChoice(control)) control.checked = position >= 0;
+    else control.value = text;
+    if ("time" in control.dataset) form.elements[`:${control.name}`].value = valuesOf(fields, `:${control.name}`).join(" ");
+    if (before !== (isChoice(control) ? control.checked : control.value)) unfold(control);
   }
+  tokens.set(form, valuesOf(fields, ":once")[0]);
   remember(form, true);
+}
+
+function unfold(element) {
+  for (let fold = element.closest("details"); fold; fold = fold.parentElement.closest("details")) fold.open = true;
 }
 
 addEventListener("input", ({ target }) => {
@@ -87,9 +120,12 @@ addEventListener("input", ({ target }) => {
   if (target.form && "command" in target.form.dataset) remember(target.form);
 });
 addEventListener("pagehide", reportChanges);
-for (const form of document.querySelectorAll("form[data-continued]")) remember(form, true);
-for (const [action, fields] of Object.entries(JSON.parse(page.typed ?? "{}"))) {
-  const form = [...document.forms].find(one => one.getAttribute("action") === action);
+for (const form of document.querySelectorAll("form[data-continued]")) {
+  tokens.set(form, form.dataset.continued);
+  remember(form, true);
+}
+for (const [name, fields] of Object.entries(JSON.parse(page.typed ?? "{}"))) {
+  const form = [...document.forms].find(one => nameOf(one) === name);
   if (form) restore(form, fields);
 }
 delete page.typed;

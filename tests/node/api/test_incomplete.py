@@ -11,6 +11,7 @@ NOTES = {
     "coming": {"entries": 3},
     "held_back": [{"key": "ab"}],
     "damaged": {"blocks": 1},
+    "withheld": {"authors": ["Karimov"]},
     "clock": {"off_ms": 1},
     "behind": {"missing": 2, "why": "rebuilding"},
 }
@@ -183,9 +184,12 @@ def test_answer_that_claims_more_has_more_reasons_for_doubt(claim, reasons):
     assert [*coverage.reasons()] == reasons
 
 
-def test_empty_answer_means_not_found_unless_a_locked_key_a_full_disk_or_an_old_node_may_hide_records():
+def test_empty_answer_means_not_found_unless_records_of_the_node_may_be_hidden():
     statuses = {reason: doubting(reason).empty_status for reason in REASONS}
-    assert statuses == {**dict.fromkeys(REASONS, 1), "locked": STATUS, "unlogged": STATUS, "unanswered": STATUS}
+    assert statuses == {
+        **dict.fromkeys(REASONS, 1),
+        **dict.fromkeys(("locked", "unlogged", "unanswered", "withheld"), STATUS),
+    }
 
 
 def test_a_refused_request_is_no_doubt_if_another_way_has_given_the_answer():

@@ -89,7 +89,8 @@ def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, c
 def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief):
     invite(town)
     town.ok(SETUP, at="post")
-    assert town.run("find Burgut", at="post")[0] != 0
+    status, _out, err = town.run("find Burgut", at="post")
+    assert (status, "entries by Chief came without their texts" in err) == (9, True)
     town.ok("heads -o post.heads", at="post")
     town.ok("export rest.bundle --for post.heads")
     town.ok("import rest.bundle", at="post")

@@ -27,6 +27,7 @@ from node.text.labels import time_text
 from protocol.schema import type_names
 from protocol.zone import written
 from tests.support.cluster import CHEAP
+from tests.support.saved_drafts import open_saved
 
 SEIZURE = [
     "22:40", "Sariosiyo posti", "01 A 777 BC", "", "Aliyev Vali", "Karimov Olim", "",
@@ -79,6 +80,9 @@ class Desk:
     def drafts(self) -> Path:
         return self.key.with_name("tosheva.key.drafts")
 
+    def open_drafts(self) -> list:
+        return open_saved(self.drafts, self.key, SigningKey.from_seed(bytes(32)))
+
 
 @pytest.fixture
 def desk(tmp_path, monkeypatch):
@@ -101,7 +105,8 @@ def test_answers_become_the_record(desk):
 def test_whatever_was_typed_is_offered_again(desk, typed):
     assert desk.run(*SEIZURE[:typed]) == 130
     assert desk.drafts.stat().st_mode & 0o777 == 0o600
-    kept = json.dumps(json.loads(desk.drafts.read_text()), ensure_ascii=False)
+    kept = json.dumps(desk.open_drafts(), ensure_ascii=False)
+    assert "22:40" not in desk.drafts.read_text()
     assert all(json.dumps(said, ensure_ascii=False) in kept for said in SEIZURE[1:typed] if said)
     assert ' 22:40"' in kept, "a time is kept with its day"
     assert desk.run("") == 130  # go on with it: what is not asked anew stands
@@ -304,7 +309,7 @@ def test_now_is_when_it_is_typed_also_in_a_draft(desk: Desk, monkeypatch: pytest
     monkeypatch.setattr("node.cli.commands.write.form.wall_ms", lambda: began_ms)
     monkeypatch.setattr(questions, "wall_ms", lambda: began_ms + hour_ms)
     desk.run("now", "Termiz")
-    [draft] = json.loads(desk.drafts.read_text()).values()
+    [draft] = desk.open_drafts()
     assert draft["lines"]["seized_at"] == [written(began_ms + hour_ms)]
     monkeypatch.setattr(questions, "wall_ms", lambda: began_ms + 3 * hour_ms)
     desk.run("y", "<", "<", "now", "KEEP", "", "", "opium 3 kg powder", "", "", "", "")
@@ -322,3 +327,12 @@ def test_spelt_out_time_means_the_same_a_year_later(type_name: str) -> None:
         assert understood, question.name
         for text, value in understood.items():
             assert question.as_of(now_ms + 400 * 86_400_000).read(question.line_for(text, value)) == value, text
+
+
+def test_draft_of_an_earlier_release_opens_and_is_encrypted_at_once(desk):
+    assert desk.run(*SEIZURE[:2]) == 130
+    [draft] = desk.open_drafts()
+    desk.drafts.write_text(json.dumps({str(wall_ms()): draft}))
+    assert desk.run("n", "n") == 130
+    assert "Sariosiyo" not in desk.drafts.read_text()
+    assert desk.open_drafts() == [draft]

@@ -4,7 +4,9 @@ import json
 
 import pytest
 
+from keys.keyfile import load_key_file
 from node.client.unsent_texts import BASED_ON
+from tests.support.saved_drafts import open_saved
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network
 
@@ -33,9 +35,11 @@ def erase(network: Network, entry_id: str) -> None:
 
 
 def holders(network: Network, word: str) -> set[str]:
-    """Return the names of the files beside the key, other than its mark, that hold a word."""
+    """Return the names of the files beside the key, other than its mark, that hold a word, even encrypted."""
+    key_path = network.folder / "tosheva.key"
+    key = load_key_file(key_path, SECRET.encode())[0]
     paths = (path for path in network.folder.glob("*tosheva.key.*") if path.suffix != ".mark")
-    return {path.name for path in paths if word.encode() in path.read_bytes()}
+    return {path.name for path in paths if word in path.read_text() + repr(open_saved(path, key_path, key))}
 
 
 @pytest.mark.slow
@@ -54,10 +58,10 @@ def test_drafts_go_with_their_record_and_others_stay(network: Network, command: 
     for path in network.folder.glob("*.ids") if is_from_release else ():
         path.unlink()
     erase(network, record)
-    assert len(holders(network, "zebra")) == 5
+    assert len(holders(network, "zebra")) == 3
     network.shell.here("--home", "scc", *command, "--key", "tosheva.key", secret=SECRET)
     assert holders(network, "zebra") == set()
-    assert len(holders(network, "giraffe")) == 3
+    assert len(holders(network, "giraffe")) == 2
 
 
 def test_drafts_go_with_a_correction_that_they_quote(network: Network) -> None:
@@ -68,7 +72,7 @@ def test_drafts_go_with_a_correction_that_they_quote(network: Network) -> None:
     basis = {"live": {"narrative": [correction]}, "values": {"narrative": "zebra"}}
     (network.folder / "tosheva.key.unsigned").write_text(json.dumps({f"fix {record}": {BASED_ON: basis}}))
     erase(network, correction)
-    assert len(holders(network, "zebra")) == 3
+    assert len(holders(network, "zebra")) == 2
     network.write("tosheva", "add", "vehicle", "plate=01A111AA")
     assert holders(network, "zebra") == set()
     assert holders(network, "giraffe")
@@ -79,3 +83,12 @@ def test_no_draft_of_a_marked_record_is_kept(network: Network, monkeypatch: pyte
     record = network.write("tosheva", "add", "vehicle", "plate=01Z987ZZ", "narrative=zebra", "handling.tlp=AMBER")
     fail_to_edit(network, "fix", record)
     assert holders(network, "zebra") == set()
+
+
+def test_editor_leaves_no_text_in_clear_and_opens_that_of_an_earlier_release(network: Network) -> None:
+    record = network.write("tosheva", "add", "vehicle", "plate=01Z987ZZ")
+    path = network.folder / f"tosheva.key.{record[:10]}-comment.json"
+    path.write_text('{"text": "zebra"}')
+    fail_to_edit(network, "comment", record)
+    assert holders(network, "zebra") == {path.name}
+    assert not any("zebra" in other.read_text(errors="replace") for other in network.folder.glob("*tosheva.key.*"))

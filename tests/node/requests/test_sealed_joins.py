@@ -135,9 +135,9 @@ def test_brief_news_list_what_was_asked_for_and_only_that_authors_records(writer
 
 
 def test_step_in_another_units_place_on_a_plain_record_stays_on_the_first_screen():
-    plain, decrypted = {"rows": [], "stand_ins": ["plain"]}, {"rows": [], "stand_ins": ["sealed"]}
+    plain, decrypted = {"rows": [], "stand_ins": [{"id": "1"}]}, {"rows": [], "stand_ins": [{"id": "2"}]}
     merged = merge_answer({"op": "waiting"}, plain, {"answer": decrypted, "unread": 0})
-    assert merged["stand_ins"] == ["plain", "sealed"]
+    assert merged["stand_ins"] == [{"id": "1"}, {"id": "2", "sealed": True}]
 
 
 def test_watcher_at_a_node_that_reads_nothing_sealed_gets_its_plain_matches():

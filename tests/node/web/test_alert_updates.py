@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.support.page_world import Units, Window, entered_window, form_inputs
+from tests.support.page_world import AGREE, Units, Window, entered_window, form_inputs
 
 pytestmark = pytest.mark.live
 
@@ -33,7 +33,7 @@ def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Unit
     assert "The driver is armed" in window.post(f"/r/{alert}/update", form).json["dialog"]
     assert "end" not in units.run("tosheva", "show", alert)
 
-    address = window.send(f"/r/{alert}/update", form, press=["Yes"])
+    address = window.send(f"/r/{alert}/update", form, press=[AGREE])
     before, after = (units.run("tosheva", "show", record)["fields"] for record in (alert, address.removeprefix("/r/")))
     assert after == before | {"kind": "update", "instruction": form["instruction"][0]}
 

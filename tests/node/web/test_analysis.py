@@ -12,7 +12,7 @@ import pytest
 from node.app.submission.readers import EVERY_AGENCY
 from node.app.tables.workbooks.writer import open_workbook_writer
 from protocol import list_limits
-from tests.support.page_world import Units, Window, running_units, serving, without_socket_table
+from tests.support.page_world import AGREE, Units, Window, running_units, serving, without_socket_table
 
 pytestmark = pytest.mark.live
 HEADER = "Дата;Область;Место;Вид;Вес, кг;ФИО;Прочее\n"
@@ -230,7 +230,7 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     assert "5 written" in window.get(window.send(address, form | {"confirmed": confirmed}))
     (match,) = units.run("karimov", "find", "plate:10A555AA")["hits"]
     assert (match["fields"]["items"][0]["mass_g"], "suspects" in match["fields"]) == ("900000", False)
-    assert "5 records from april.csv" in window.get(window.send("/import/undo", {"name": "april.csv"}, press=["Yes"]))
+    assert "5 records from april.csv" in window.get(window.send("/import/undo", {"name": "april.csv"}, press=[AGREE]))
     assert "from a file named apil.csv; check the name" in window.get(window.send("/import/undo", {"name": "apil.csv"}))
 
 
@@ -243,7 +243,7 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
     assert confirmed == ["the total in line 6 is 700, but its rows add up to 650"]
     form = {"do": "sign", "readers": EVERY_AGENCY, "confirmed": confirmed}
-    assert "2 written" in window.get(window.send(address, form, press=["not a record: leave it out", "g", "Yes"]))
+    assert "2 written" in window.get(window.send(address, form, press=["not a record: leave it out", "g", AGREE]))
     assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
 
 
@@ -256,7 +256,7 @@ def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', window.get(address))]
     form = {"do": "sign", "readers": "", "named": "Z. Tosheva", "confirmed": confirmed}
     assert "Z. Tosheva" in window.post(address, form).json["dialog"]
-    window.send(address, form, press=["Yes"])
+    window.send(address, form, press=[AGREE])
     assert units.run("tosheva", "find", "Жураев")["hits"][0]["sealed"]
     assert units.run("karimov", "find", "Жураев")["hits"] == []
 

@@ -11,7 +11,7 @@ import pytest
 from node.client import connection as node_client
 from tests.support.cluster import seeded, until
 from tests.support.hit_network import HitNetwork
-from tests.support.page_world import Window, serving
+from tests.support.page_world import AGREE, Window, serving
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 
@@ -153,7 +153,7 @@ def test_a_sealed_record_from_the_page_keeps_its_targets_unless_it_is_red(networ
 
     def write(plate: str, tlp: str) -> str:
         form = {"plate": plate, ":tlp": tlp, ":readers": "Umarov"}
-        return window.get(window.send("/new/vehicle", form, press=["Yes"]))
+        return window.get(window.send("/new/vehicle", form, press=[AGREE]))
 
     def targets(plate: str) -> list[str]:
         return [row["mode"] for row in network.json("mia-1", "Tosheva", "hits", plate)["rows"]]

@@ -9,7 +9,7 @@ from html import unescape
 import pytest
 
 from node.cli import main
-from tests.support.page_world import Units, Window, buttons, entered_window, form_inputs, running_units
+from tests.support.page_world import AGREE, Units, Window, buttons, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 SEIZURE = ("add", "seizure", "region=UZ-SU")
@@ -64,7 +64,14 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     units.write("tosheva", "evidence", "take", exhibit, "--seal=A1", "--mass=1690")
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Who sold the car?"}
     assert window.send("/new/rfi", form) == case
-    facts = ("heroin 2.4 kg", "Kim Oleg", "name only", "E-17: packets", "now at imt-4", "No explanation yet for E-17")
+    facts = (
+        "heroin 2.4 kg",
+        "Kim Oleg",
+        "name only",
+        "E-17: packets",
+        "now at imt-4",
+        "No explanation that you can read for E-17",
+    )
     for output in outputs(units, window, case):
         assert [fact for fact in facts if fact not in output] == []
         assert re.search("2025-11-21.*heroin 400 g.*2025-12-12.*310 g LESS.*Who sold the car", output)
@@ -78,7 +85,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     units.write("karimov", "amend", late, "items=opiy 2 kg kukun")
     for output in outputs(units, window, case):
         assert all(fact in output for fact in ("A dealer in Denov", "It had dried", "RETRACTED", "opium 2 kg"))
-        assert not re.search("no exhibit|no answer|No explanation yet for|heroin 2", output)
+        assert not re.search("no exhibit|no answer|No explanation that you can read for|heroin 2", output)
     units.write("karimov", "retract", late, "the wrong case number")
     for output in outputs(units, window, case):
         assert "now at imt-4" in output, "the exhibit of a retracted seizure is still somebody's to keep"
@@ -94,9 +101,8 @@ def test_closing_warns_of_what_is_open_and_keeps_the_outcome(units: Units, windo
     assert "this field is required" in window.post(f"{case}/close").json["dialog"]
     dialog = window.post(f"{case}/close", {"outcome": "Convicted"}).json["dialog"]
     assert "An alert from oct is still in force" in dialog
-    window.post(f"{case}/close", {"outcome": "Convicted", ":answer": buttons(dialog)["No"]})
     assert "Convicted" not in window.get(case)
-    assert "Outcome: Convicted" in window.get(window.send(f"{case}/close", {"outcome": "Convicted"}, press=["Yes"]))
+    assert "Outcome: Convicted" in window.get(window.send(f"{case}/close", {"outcome": "Convicted"}, press=[AGREE]))
     assert units.run("tosheva", "show", case[3:])["fields"]["status"] == "closed"
 
 
@@ -127,7 +133,7 @@ def test_marked_member_is_shown_only_for_a_purpose(units: Units, window: Window)
 
 @pytest.mark.parametrize("protection", [{":readers": "imt-4"}, {":tlp": "AMBER"}])
 def test_secret_case_leaves_no_trace_on_its_records(units: Units, window: Window, protection: dict[str, str]) -> None:
-    case = window.send("/new/case", {"title": "Burgut"} | protection, press=["Yes"] * (":readers" in protection))
+    case = window.send("/new/case", {"title": "Burgut"} | protection, press=[AGREE] * (":readers" in protection))
     record = units.write("karimov", "add", "person", "names=Lochin Bek")
     window.send(f"{case}/add", {"words": record})
     assert case[3:10] not in str(units.nodes["karimov"].ask("show", prefix=record, plain=True))

@@ -8,7 +8,7 @@ import pytest
 
 from node.text.labels import LABELS, is_bookkeeping
 from protocol.schema import resolve, type_names, type_schema
-from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
+from tests.support.page_world import AGREE, Units, Window, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 # Two answers for each field, by its name or else by its kind: one to write, and one to correct it with.
@@ -103,7 +103,7 @@ def test_every_part_of_every_field_is_set_and_corrected(
     screen = window.get(f"{address}/correct")
     assert "nothing was changed" in window.post(f"{address}/correct", form_inputs(screen)).json["dialog"]
     unmarked = fill_in(type_name, screen, 1, seizures) | {"handling.codes": []}
-    window.send(f"{address}/correct", unmarked, press=["Yes"])  # to "Lower the mark?"
+    window.send(f"{address}/correct", unmarked, press=[AGREE])  # to "Lower the mark?"
     corrected = show()
     unchanged = {path for path in paths if value_at(corrected, path) == value_at(written, path)}
     assert unchanged == {*STEP_FIELDS, "links.to", "links.relation", *(["kind"] if type_name == "alert" else [])}

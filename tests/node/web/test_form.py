@@ -1,5 +1,6 @@
 """The page's form follows the rules that it shares with `hamkor new` and `hamkor fix`."""
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,7 +16,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.labels import time_text
 from tests.support.cluster import seeded, until
-from tests.support.page_world import Units, Window, buttons, entered_window, form_inputs, running_units, serving
+from tests.support.page_world import AGREE, Units, Window, buttons, entered_window, form_inputs, running_units, serving
 
 pytestmark = pytest.mark.live
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
@@ -49,9 +50,9 @@ def test_intelligence_is_not_signed_until_its_readers_are_chosen(units: Units, w
     options = [*buttons(window.post("/new/intel", INTEL).json["dialog"])]
     assert options[0] == "every agency"
     assert units.run("tosheva", "find", "Lochin")["hits"] == []
-    assert show(units, window.send("/new/intel", INTEL, press=[options[1], "Yes"]))["sealed"]
+    assert show(units, window.send("/new/intel", INTEL, press=[options[1], AGREE]))["sealed"]
     agency = re.findall(r'name=":choice" value="(\w+)"', window.get("/new/intel"))[0]
-    assert show(units, window.send("/new/intel", INTEL | {":choice": agency}, press=["Yes"]))["sealed"]
+    assert show(units, window.send("/new/intel", INTEL | {":choice": agency}, press=[AGREE]))["sealed"]
     assert not show(units, window.send("/new/intel", INTEL | {":choice": "*"})).get("sealed")
 
 
@@ -188,7 +189,7 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
     seizure_id = window.send("/new/seizure", SEIZURE).removeprefix("/r/")
     form = {"record": seizure_id[:10], "object": "bag", "net_mass_g": "2"}
     assert "The exhibit weighs 2 g" in window.post("/new/evidence", form).json["dialog"]
-    window.send("/new/evidence", form, press=["Yes"])
+    window.send("/new/evidence", form, press=[AGREE])
 
 
 @pytest.mark.slow
@@ -280,10 +281,10 @@ def test_long_lists_are_cut_until_all_is_asked_for(units: Units, window: Window)
 def test_a_record_that_is_signed_and_kept_closes_its_form(units: Units, window: Window) -> None:
     form, drafts = {"title": "Burgut", ":began": 11}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/case/draft", form)
-    assert "Burgut" in drafts.read_text()
+    assert "11" in json.loads(drafts.read_text())
     with patch("node.client.connection._Daemon.submit", side_effect=BusyError("the node does not answer")):
         assert window.send("/new/case", form) == "/"
-    assert not drafts.exists() or "Burgut" not in drafts.read_text()
+    assert not drafts.exists() or "11" not in json.loads(drafts.read_text())
     screen = window.get("/")
     assert "Do NOT enter it again" in screen
     assert "are now stored" in screen
@@ -322,24 +323,24 @@ def test_yesterdays_events_have_their_hour_unless_none_was_given(units: Units, w
 
 
 def test_exhibit_of_a_sealed_seizure_is_sealed_for_the_same_readers(units: Units, window: Window) -> None:
-    seizure = show(units, window.send("/new/seizure", SEIZURE | {":readers": "oct"}, press=["Yes"]))
-    exhibit = show(units, window.send("/new/evidence", {"record": seizure["id"], "object": "bag"}, press=["Yes"]))
+    seizure = show(units, window.send("/new/seizure", SEIZURE | {":readers": "oct"}, press=[AGREE]))
+    exhibit = show(units, window.send("/new/evidence", {"record": seizure["id"], "object": "bag"}, press=[AGREE]))
     assert exhibit["sealed"]["readers"] == seizure["sealed"]["readers"]
 
 
 def test_form_finds_a_phone_beside_a_name_in_a_sealed_record(window: Window) -> None:
-    window.send("/new/intel", INTEL | {"narrative": "Call +998 93 765 43 21", ":readers": "oct"}, press=["Yes"])
+    window.send("/new/intel", INTEL | {"narrative": "Call +998 93 765 43 21", ":readers": "oct"}, press=[AGREE])
     line = {"name": "suspects", "text": "Norqobilov +998 93 765 43 21", "finished": "1"}
     assert "1 intelligence report" in window.post("/new/seizure/line", line).json["html"]
 
 
 def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Units, window: Window) -> None:
-    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "50C505CC", ":readers": "oct"}, press=["Yes"])
+    seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "50C505CC", ":readers": "oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{seizure}/new/rfi")) | {"to": "oct"}
     unsealed = {name: texts for name, texts in form.items() if name != ":sealed"}
     window.post("/new/rfi/draft", unsealed)
     assert not units.key("tosheva").with_suffix(".key.drafts").exists()
     assert "would reveal it" in window.post("/new/rfi", unsealed).json["dialog"]
-    question = show(units, window.send("/new/rfi", form, press=["Yes"]))
+    question = show(units, window.send("/new/rfi", form, press=[AGREE]))
     assert question["sealed"]
     assert "50C505CC" in question["fields"]["question"]

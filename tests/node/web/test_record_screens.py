@@ -6,7 +6,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
+from tests.support.page_world import AGREE, Units, Window, entered_window, form_inputs, running_units
 
 pytestmark = pytest.mark.live
 SEIZURE = ("add", "seizure", "region=UZ-SU", "seized_at=now", "items=geroin 2 kg kukun")
@@ -134,9 +134,9 @@ def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_na
 @pytest.mark.slow
 @pytest.mark.ci
 def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
-    case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=["Yes"])
+    case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Is it known?"}
-    screen = window.get(window.send("/new/rfi", form, press=["Yes"]))
+    screen = window.get(window.send("/new/rfi", form, press=[AGREE]))
     assert part(screen, "<main", 'id="screen"').count('class="notice') == 1
     shown, _summary, folded = part(screen, 'id="outcome"', "</div>").partition("<summary>")
     assert "is now in the case «Omega»" in text_of(shown).replace(f"{case[3:10]} ", "")
@@ -148,9 +148,9 @@ def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
 @pytest.mark.slow
 @pytest.mark.ci
 def test_case_that_is_started_from_a_protected_record_is_as_protected(units: Units, window: Window) -> None:
-    record = window.send("/new/person", {"names": "Sirli Odam", ":readers": "imt-4", ":tlp": "AMBER"}, press=["Yes"])
+    record = window.send("/new/person", {"names": "Sirli Odam", ":readers": "imt-4", ":tlp": "AMBER"}, press=[AGREE])
     form = form_inputs(window.get(window.send(f"{record}/case", press=["Open a new case"])))
     assert (form[":readers"], form[":tlp"]) == (["imt-4"], ["AMBER"])
-    case = window.send("/new/case", form | {"title": "Sir"}, press=["Yes"])
+    case = window.send("/new/case", form | {"title": "Sir"}, press=[AGREE])
     assert "Sirli Odam" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": case}))
     assert "Sir" not in str(units.nodes["karimov"].ask("show", prefix=case[3:], plain=True))

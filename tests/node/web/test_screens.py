@@ -24,11 +24,13 @@ from protocol.body import encode_record
 from protocol.schema import type_names, type_schema
 from tests.support.cluster import seeded, until
 from tests.support.page_world import (
+    AGREE,
     OFFICERS,
     PASSPHRASE,
     PLATE,
     Units,
     Window,
+    button,
     buttons,
     form_inputs,
     running_units,
@@ -254,9 +256,9 @@ def test_readers_are_shown_before_the_signature(units: Units, window: Window) ->
     form = {"to": "oct", "question": "Who is Lochin?", "urgency": "normal", ":sealed": "on"}
     dialog = window.post("/new/rfi", form).json["dialog"]
     assert "A. Karimov" in dialog
-    assert window.post("/new/rfi", form | {":answer": buttons(dialog)["No"]}).json == {}
+    assert [*buttons(dialog)] == ["Sign it as shown"]
     assert units.run("karimov", "find", "Lochin")["hits"] == []
-    screen = window.get(window.send("/new/rfi", form, press=["Yes"]))
+    screen = window.get(window.send("/new/rfi", form, press=[AGREE]))
     assert re.search('(?s)id="readers".*A. Karimov.*id="history".*Lochin', screen)
     assert units.run("karimov", "find", "Lochin")["hits"][0]["sealed"]
     assert "A. Karimov" in window.post("/new/rfi", form).json["dialog"], "and the next time, too"
@@ -269,7 +271,7 @@ def test_exhibit_is_taken_with_its_differences_and_handed_on(units: Units, windo
     give = units.write("karimov", "evidence", "give", record, "--to=imt-4", "--seal=B 1", "--mass=100")
     assert f"/r/{give}/step/take" in window.get("/custody")
     window.get(
-        window.send(f"/r/{give}/step/take", {"seal_no": "B 1", "net_mass_g": "97,5", ":back": "/"}, press=["Yes"])
+        window.send(f"/r/{give}/step/take", {"seal_no": "B 1", "net_mass_g": "97,5", ":back": "/"}, press=[AGREE])
     )
     assert "2.5 g" in window.get("/custody")
     window.send(f"/r/{record}/step/give", {"to": "oct", "seal_no": "B 1", "net_mass_g": "97,5"})
@@ -285,9 +287,9 @@ def test_review_keeps_or_erases_and_erasing_needs_the_passphrase(units: Units, w
     assert kept in window.get("/review")
     window.send(f"/r/{kept}/step/review", {"reason": "the case is open", "erase": "0"})
     address, form = f"/r/{erased}/step/review", {"reason": "no ground is left", "erase": "1"}
-    yes = buttons(window.post(address, form).json["dialog"])["Yes"]
+    yes = button(window.post(address, form).json["dialog"])
     assert 'type="password"' in window.post(address, form | {":answer": yes}).json["dialog"]
-    window.get(window.send(address, form | {":passphrase": PASSPHRASE}, press=["Yes"]))
+    window.get(window.send(address, form | {":passphrase": PASSPHRASE}, press=[AGREE]))
     until(lambda: not re.search("old [ab]", window.get("/review") + window.get(f"/r/{erased}")), 30, "closed")
 
 
@@ -309,12 +311,12 @@ def test_every_type_can_be_written_and_opened(window: Window, name: str) -> None
 @pytest.mark.slow
 @pytest.mark.ci
 def test_steps_on_a_sealed_marked_record(units: Units, window: Window) -> None:
-    address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=["Yes"])
+    address = window.send("/new/case", {"title": "Burgut", ":tlp": "AMBER", ":readers": "Z. Tosheva"}, press=[AGREE])
     assert "Burgut" not in window.get(address)
     assert "Burgut" in window.get(window.send("/purpose", {"why": "case 8, duty officer", ":back": address}))
     assert len(readings(units, "tosheva", address[3:])) == 1
     assert "seen again" in window.get(window.send(f"{address}/step/comment", {"text": "seen again"}))
-    shared = window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=["Yes"]))
+    shared = window.get(window.send(f"{address}/step/tell", {"recipients": "oct"}, press=[AGREE]))
     assert "A. Karimov" in shared
     assert "is shared with" in shared
     assert "Saved on this node; the network has no other node yet." in shared  # whether it was sent
@@ -361,7 +363,7 @@ def test_answer_counts_only_for_the_words_that_were_shown() -> None:
 
     with pytest.raises(UnansweredError) as stop:
         ask("oct")
-    yes, _no = stop.value.options
+    [yes] = stop.value.options
     assert ask("oct", yes)
     with pytest.raises(UnansweredError):
         ask("oct, sss", yes)

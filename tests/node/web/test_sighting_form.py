@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.support.page_world import serving_officer, without_socket_table
+from tests.support.page_world import AGREE, serving_officer, without_socket_table
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.writing_officers import KARIMOV, TOSHEVA, town
 
@@ -47,6 +47,6 @@ def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, 
     dialog = window.post(f"/r/{alert}/found", {}).json["dialog"]
     assert "60C415DA" in dialog
     assert "60C415DA" in town.ok("wanted", "Karimov")
-    window.send(f"/r/{alert}/found", press=["Yes"])
+    window.send(f"/r/{alert}/found", press=[AGREE])
     assert "60C415DA" not in town.run("wanted", "Karimov")[1]
     assert f"/r/{alert}/found" not in window.get("/frame")

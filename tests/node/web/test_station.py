@@ -350,7 +350,7 @@ def test_wrong_passphrases_add_up_over_restarts_and_dialogs(units: Units) -> Non
         erase = phone.send("/new/case", {"title": "To erase", "status": "open"}) + "/step/review"
         fields = {"reason": "mistake", "erase": "1", ":answer": []}
         while options := buttons(dialog := phone.post(erase, fields).json["dialog"]):
-            fields[":answer"].append(options["Yes"])
+            fields[":answer"].append(options["Sign the order to erase"])
         assert "Enter your passphrase" in dialog
         for left in (4, 3, 2, 1):
             assert f"unpaired: {left}" in phone.post(erase, fields | {":passphrase": "wrong"}).json["dialog"]

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.support.cluster import HANGS_S, until
-from tests.support.page_world import Units, form_inputs, running_units, serving
+from tests.support.page_world import AGREE, Units, form_inputs, running_units, serving
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 
@@ -25,7 +25,7 @@ def test_handover_to_a_person_or_a_laboratory_is_confirmed(units: Units) -> None
             exhibit = units.write("tosheva", "add", "evidence", f"exhibit_no=E-{number}", "object=bag")
             until(units.cluster.converged, HANGS_S, "both nodes hold the same")
             fields = {"to": receiver, "seal_no": "A1", "net_mass_g": "5"}
-            answers = ["Yes"] if receiver == "City laboratory" else []  # it is outside the network
+            answers = [AGREE] if receiver == "City laboratory" else []  # it is outside the network
             assert "Sent to oct" in served.window.get(served.window.send(f"/r/{exhibit}/step/give", fields, answers))
 
 

@@ -12,7 +12,7 @@ from node.app.reading import all_matches
 from node.app.subjects.identity import is_unlikely_name, read_subject
 from node.client import connection
 from protocol import list_limits
-from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units
+from tests.support.page_world import AGREE, Units, Window, entered_window, form_inputs, running_units
 from tests.support.subject_screens import SEIZURE, part, search, verdict
 
 
@@ -300,7 +300,7 @@ def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: 
 
 @pytest.mark.live
 def test_sealed_and_marked_records_keep_their_protection(units: Units, window: Window) -> None:
-    window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=["Yes"])
+    window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=[AGREE])
     units.write("karimov", "add", "vehicle", "plate=75H001HA", "make=Burgut", "handling.tlp=AMBER")
     address = window.send("/find", {"words": "75H001HA"})
     screen = window.get(address)

@@ -5,7 +5,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import serving_officer, without_socket_table
+from tests.support.page_world import AGREE, serving_officer, without_socket_table
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, PAST, TOSHEVA
@@ -45,7 +45,7 @@ def test_sealed_case_sends_a_task_to_each_ticked_unit(town, window):
     case = KARIMOV.add("case", ["mia-hq"], title="Burgut")
     form = {"to": ["scc-hq", "imt-4"], "question": "Post", "officers": "Aliyev", "due_at": "2096-01-01 10:00"}
 
-    window.send(f"/r/{case}/step/task", form, press=["Yes"])
+    window.send(f"/r/{case}/step/task", form, press=[AGREE])
 
     rows = town.json("rfi list")["rows"]
     assert sorted((row["to"], row["officer"]) for row in rows) == [(["imt-4"], "Aliyev"), (["scc-hq"], "")]

@@ -6,7 +6,7 @@ from html import unescape
 
 import pytest
 
-from tests.support.page_world import Units, Window, entered_window, form_inputs, running_units, with_ids
+from tests.support.page_world import AGREE, Units, Window, entered_window, form_inputs, running_units, with_ids
 
 pytestmark = pytest.mark.live
 
@@ -169,7 +169,7 @@ def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: 
 def test_sealed_reply_leaves_only_a_pointer_in_plain(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
     assert f"/r/{question}/step/reply-sealed" in window.get(f"/r/{question}")
-    window.send(f"/r/{question}/step/reply", {"answer": "Our source does", "sealed": "1"}, press=["Yes"])
+    window.send(f"/r/{question}/step/reply", {"answer": "Our source does", "sealed": "1"}, press=[AGREE])
     plain_steps = units.nodes["karimov"].ask("show", prefix=question, plain=True)["steps"]
     [pointer] = [step["fields"]["answer"] for step in plain_steps if step["type"] == "reply"]
     assert pointer.startswith("The answer is sealed")
@@ -185,4 +185,4 @@ def test_a_handover_offers_units_and_officers_and_shares_a_sealed_exhibit(units:
     assert {"oct", "A. Karimov"} <= set(offered)
     fields = {"to": "Karimov", "seal_no": "A1", "net_mass_g": "5"}
     assert "cannot read it" in window.post(f"/r/{exhibit}/step/give", fields).json["dialog"]
-    assert "is shared with" in window.get(window.send(f"/r/{exhibit}/step/give", fields, press=["Yes"]))
+    assert "is shared with" in window.get(window.send(f"/r/{exhibit}/step/give", fields, press=[AGREE]))

@@ -8,7 +8,7 @@ from typing import Final
 
 from keys.errors import BusyError, LocalError, UsageError
 from keys.translatable import translatable
-from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.interaction import YesOrNo, agreed, can_ask, notify
 from node.app.core.session import Session
 from node.app.tables.importing.plan import ImportPlan
 from node.text.i18n import _
@@ -76,7 +76,7 @@ def check_changes(plan: ImportPlan) -> None:
     if count <= max(_RETRACTED_SHARE_MAX * plan.origin_size, plan.options.expect or 0):
         return
     question = _("Retract {count} of the {total} records of this source?").format(count=count, total=plan.origin_size)
-    if not can_ask() or not agreed(question, default=False):
+    if not can_ask() or not agreed(YesOrNo(question, _("Retract them")), default=False):
         raise UsageError(
             "nothing was written: {count} of the {total} rows of the source are missing from {file}",
             hint=translatable("if that is correct, add --yes"),

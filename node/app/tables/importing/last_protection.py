@@ -15,7 +15,8 @@ from ledger.search.language.folding import fold, words_of
 from node.api.calls.imports import ImportProtection
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import as_value, send
-from node.app.core.interaction import agreed, notify
+from node.api.source_ids import list_source_ids
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.purpose import to_write
@@ -26,7 +27,7 @@ from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.signing import BATCH_ROWS
 from node.app.tables.limits import batches
 from node.app.writing.protection import Protector
-from node.app.writing.sources import RecordFinder, list_source_ids
+from node.app.writing.sources import RecordFinder
 from node.text.i18n import _
 from node.text.notices import notice_of
 from protocol.codec import Value
@@ -175,5 +176,7 @@ def _confirm_publishing(session: Session, plan: ImportPlan, error: UsageError) -
     if not (plan.options.dry_run or session.is_answering):
         raise error
     notify(notice_of(error, is_alarm=True))
-    if not plan.options.dry_run and not agreed(_("Publish them?"), default=False):
+    if not plan.options.dry_run and not agreed(
+        YesOrNo(_("Publish them?"), _("Let every agency read them")), default=False
+    ):
         raise UsageError("nothing was changed; nothing was written")

@@ -13,7 +13,7 @@ from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import YesOrNo, agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
@@ -97,7 +97,7 @@ class ExhibitRules(Rules):
         changes = describe_condition_changes({"seal_no": last.seal_no, "net_mass_g": last.mass_g}, {**give.fields})
         yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
         if changes and self.session.is_answering:
-            yield RuleFinding(summarize_giving(give.fields), question=_("Hand it over?"))
+            yield RuleFinding(summarize_giving(give.fields), question=YesOrNo(_("Hand it over?"), _("Hand over")))
 
     def _find_earlier_in_file(self, step: RecordChange, exhibit: Target) -> RecordChange | None:
         """Return an earlier line that gives the same exhibit, or answers the same handover. The node knows neither."""
@@ -154,7 +154,8 @@ class ExhibitRules(Rules):
             units = UnitNames(node).match_exactly(typed_name)
         if len(units) != 1 or units[0] == typed_name:
             return typed_name
-        is_meant = agreed(_("Does {name} mean {unit}?").format(name=f"«{typed_name}»", unit=units[0]))
+        question = _("Does {name} mean {unit}?").format(name=f"«{typed_name}»", unit=units[0])
+        is_meant = agreed(YesOrNo(question, units[0], _("Keep it as typed")))
         return units[0] if is_meant else typed_name
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:

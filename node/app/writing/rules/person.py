@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from keys.errors import HamkorError
+from node.app.core.interaction import YesOrNo
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.linked import load_linked
 from node.app.subjects.ending_ties import describe_ending_ties
@@ -24,7 +25,9 @@ class PersonRules(Rules):
         if target is None or not is_retraction or target.agency != self.agency:
             return
         for notice in describe_ending_ties(self.session, [target.record.hex()], has_sealed=target.mine is not None):
-            yield RuleFinding(notice, question=_("Retract it?") if notice.records else "")
+            yield RuleFinding(
+                notice, question=YesOrNo(_("Retract it?"), _("Retract the record")) if notice.records else ""
+            )
 
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)

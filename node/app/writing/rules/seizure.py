@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from ledger.records.document import LINK
 from ledger.records.field_values import time_ms
+from ledger.records.handling import handling_level, is_weaker
 from ledger.records.seized_items import FIGURE_FIELDS
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
@@ -62,7 +63,18 @@ class SeizureRules(Rules):
                 completed[index] = replace(change, fields=fields, after=fields, draft=draft)
             elif isinstance(links, list) and isinstance(links[-1], dict):
                 completed.append(read_step(self.session, change.target, "link", links[-1]))
-        return completed + self._offer_proposals(changes)
+        return completed + self._offer_proposals(changes) + self._offer_marks(changes)
+
+    def _offer_marks(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
+        """Return the corrections that give the exhibits the stricter marks of their seizures."""
+        corrections = []
+        for change in changes:
+            target, mark = change.target, handling_level(change.assigned.get("handling"))
+            if target is not None and target.agency == self.agency and is_weaker(target.marked, mark):
+                from node.app.writing.exhibit_protection import offer_to_mark_exhibits  # imported late: it is rare
+
+                corrections += offer_to_mark_exhibits(self.session, change, target)
+        return corrections
 
     def _offer_proposals(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
         """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""

@@ -1,6 +1,6 @@
 """`hamkor tell`: share sealed records, with all their steps, with more readers (SPEC.md 13.8)."""
 
-from node.app.sealing.share import share_records
+from node.app.writing.exhibit_protection import share_records
 from node.cli.parsing.arguments import Parser, add_key, list_of, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices

@@ -7,6 +7,8 @@ from textwrap import wrap
 from typing import Final
 
 from keys.errors import HamkorError, KeyFileError, UsageError, is_kept
+from node.app.core.draft_cipher import can_decrypt_unasked
+from node.app.core.drafts_file import read_drafts
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
@@ -18,9 +20,9 @@ from node.app.records.drafts import (
     drop,
     follows_protected_record,
     keep,
-    list_drafts,
+    list_draft_times,
     may_be_saved,
-    read_drafts,
+    open_draft,
     references_in,
 )
 from node.app.submission.readers import choose_readers, describe_readers, must_choose_readers
@@ -72,16 +74,16 @@ def add_form_arguments(parser: Parser) -> None:
 
 def _resume_draft(session: TerminalSession, questions: Sequence[Question], *, type_: str) -> Answers | None:
     """Offer the unsent drafts of this type, the latest first. Return the one that the officer continues, or None."""
-    for answers in list_drafts(session, type_):
-        _print_wrapped(
-            _("Unsent draft from {time}: {text}").format(
-                time=when(answers.began_ms), text=summarize_answers(answers, questions) or "-"
-            )
-        )
+    for began_ms in list_draft_times(session, type_):
+        draft = open_draft(session, began_ms) if can_decrypt_unasked(session) else None
+        text = (summarize_answers(draft.answers, questions) or "-") if draft else _("your passphrase opens it")
+        _print_wrapped(_("Unsent draft from {time}: {text}").format(time=when(began_ms), text=text))
         if agreed(_("Continue this draft?")):
-            return answers
+            if draft := draft or open_draft(session, began_ms):
+                return draft.answers
+            alarm(_("This key cannot open the draft."))
         if agreed(_("Delete this draft?"), default=False):
-            drop(session, answers)
+            drop(session, Answers(type_, began_ms=began_ms))
     return None
 
 

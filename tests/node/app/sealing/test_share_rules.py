@@ -1,6 +1,7 @@
 """Who may share which sealed record with whom, and what is signed for it. `test_share.py` has the commands."""
 
-from node.app.sealing.share import check_may_share, share_as_agreed, share_records
+from node.app.sealing.share import check_may_share, share_as_agreed
+from node.app.writing.exhibit_protection import share_records
 from tests.support.sealing_officers import UNCONFIRMED, scripted, staff, talking
 
 __all__ = ["staff"]
@@ -43,7 +44,7 @@ def test_sharing_is_confirmed_after_showing_each_record_by_its_summary_or_only_i
         "who will be able to read it: sss Umarov",
         "They also get its comments and files, and everything added later. This cannot be undone.",
     ]
-    assert (lines, declined.is_declined) == ([*preview, "Sign this?"], True)
+    assert (lines, declined.is_declined) == ([*preview, "Share these records (2) with sss Umarov?"], True)
     with scripted() as lines:
         share(staff, "Karimov", [open_one, marked], "Umarov", yes=False)
     assert (lines, staff.ledger.arrival()) == ([*preview, UNCONFIRMED], arrival)

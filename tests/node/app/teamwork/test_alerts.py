@@ -20,6 +20,7 @@ from tests.support.alert_chains import (
     keeping_store_open,
     list_causes,
 )
+from tests.support.saved_drafts import open_saved
 from tests.support.writing_officers import FUTURE, KARIMOV, PAST, SAIDOV, TOSHEVA, UMAROV, Listener, town
 
 __all__ = ["town"]
@@ -141,7 +142,9 @@ def test_text_that_was_not_sent_is_saved_for_its_own_alert_or_units():
         for options in attempts:
             with pytest.raises(UsageError, match="nothing was written"):
                 send(None, by=officer, person=person, **options)
-    assert [*read_own(own_file(KARIMOV.start_session(), "unsigned")).values()] == ["First", "Second"] * 3
+    session = KARIMOV.start_session()
+    key_path = session.key[0]
+    assert open_saved(own_file(session, "unsigned"), key_path, session.signer(key_path)[0]) == ["First", "Second"] * 3
 
 
 def test_text_that_is_or_follows_a_sealed_alert_is_not_saved_on_disk():

@@ -10,7 +10,7 @@ from keys.keyfile import read_owner
 from ledger.search.reviews import DAY_MS, day_of
 from node.home import open_home
 from node.system.clock import wall_ms
-from tests.support.page_world import serving_home
+from tests.support.page_world import AGREE, serving_home
 from tests.support.sealed_town import PASSPHRASE, town
 
 __all__ = ["town"]
@@ -208,7 +208,7 @@ def test_page_renews_a_watch_and_an_alert(town, later):
         window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
         assert sorted(re.findall(r'id="ending-(\w+)', window.get("/"))) == sorted([record[:7], alert[:7]])
         assert PLATE in window.post(f"/watches/{record}", {"drop": "0"}).json["dialog"]
-        window.send(f"/watches/{record}", {"drop": "0", ":passphrase": PASSPHRASE}, press=["Yes"])
+        window.send(f"/watches/{record}", {"drop": "0", ":passphrase": PASSPHRASE}, press=[AGREE])
         window.send(f"/r/{alert}/step/review", {"reason": "wanted", "erase": "0", ":passphrase": PASSPHRASE})
         assert 'id="endings"' not in window.get("/")
 

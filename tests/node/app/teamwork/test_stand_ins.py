@@ -11,7 +11,7 @@ from node.home import open_home
 from node.system.clock import wall_ms
 from protocol.body import encode_step, with_time
 from protocol.erasure import Erasure, encode_erasure
-from tests.support.page_world import serving_home
+from tests.support.page_world import AGREE, serving_home
 from tests.support.sealed_town import first_screen, town
 
 __all__ = ["town"]
@@ -187,7 +187,7 @@ def test_page_offers_to_reverse_both(town, exhibit, tmp_path):
         for address, fields in forms.items():
             assert address in served.window.get("/")
             served.window.send(
-                address, fields | {":passphrase": "a long pass phrase 1"}, press=["Yes"] if fields else []
+                address, fields | {":passphrase": "a long pass phrase 1"}, press=[AGREE] if fields else []
             )
         assert "IN YOUR PLACE" not in served.window.get("/")
     assert (is_wanted(town), holders(town)) == (True, ["imt-7"])

@@ -8,7 +8,7 @@ from unittest.mock import patch
 import pytest
 
 from keys.errors import UsageError
-from node.app.core.ids_in_text import find_ids
+from ledger.search.language.ids_in_text import find_ids
 from node.app.core.session import Session
 from node.app.writing.protection import Protection, Protector
 from node.app.writing.read import read_record, read_step
@@ -144,7 +144,7 @@ def test_a_person_is_offered_to_share_in_the_same_step(town):
     assert not reads(town, rfi, "Tosheva")
     with answering("yes") as questions:
         assert f"{rfi[:7]} is shared with scc/scc-hq" in town.ok(f"fix {rfi} to=scc-hq", "Karimov")
-    assert questions == [f"Share {rfi[:7]} with them?"]
+    assert questions == ["Share «question: Qorakol» with scc/scc-hq?"]
     town.carry("mia-hq", "scc-hq")
     assert "Qorakol" in town.ok("handover", at="scc-hq").partition("what changed")[0]
 

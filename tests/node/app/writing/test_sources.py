@@ -1,6 +1,6 @@
 """Which records a new one is made from."""
 
-from node.app.writing.sources import list_source_ids
+from node.api.source_ids import list_source_ids
 
 
 def test_record_is_made_from_what_it_ends_repeats_or_identifies_but_not_from_what_it_only_mentions():

@@ -197,8 +197,8 @@ def test_long_record_is_written_and_amended_in_an_editor(
     monkeypatch.setenv("EDITOR", shlex.join([sys.executable, str(editor)]))
     status, _, err = office.run(0, "add", "case", "--edit", by=0)
     assert (status, "your text is saved" in err) == (2, True)
-    (kept,) = [path for path in place.iterdir() if path.is_file() and typed in path.read_text(errors="replace")
-               and path != editor]  # fmt: skip
+    (kept,) = place.glob("*.case.json")
+    assert typed not in kept.read_text()
     assert kept.stat().st_mode & 0o777 == 0o600
     record = office.write(0, "add", "case", "--edit", by=0)
     assert office.json(0, "show", record)["fields"]["narrative"] == typed

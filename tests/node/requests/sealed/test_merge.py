@@ -178,7 +178,7 @@ EMPTY_ANSWERS = {
         ("review", "count", ""),
         ("news", "total", ""),
         ("records", "total", ""),
-        ("alerts", "total open_unlisted", "stand_ins"),
+        ("alerts", "total open_unlisted", ""),
     ],
 )
 def test_counts_and_warnings_of_both_answers_are_added_up(op, numbers, lists):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from node.app.core.ids_in_text import find_ids
+from ledger.search.language.ids_in_text import find_ids
 
 
 def test_ids_are_found_in_every_text_at_any_depth_but_not_in_hashes_and_phones():

@@ -1,0 +1,46 @@
+"""Says from which other records a record is made. It takes their marks, and their limits on sharing."""
+
+import re
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from ledger.records.case_words import CONTINUES
+from ledger.records.causes import ENDING_RELATIONS
+from ledger.records.field_values import names
+from ledger.records.same_person import PERSON_RELATIONS
+from node.api.calls.records import FieldChange, HistoryRow
+from node.api.calls.status import WRITTEN_AGAIN
+from node.api.request import as_value
+from protocol.codec import Value
+
+_SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
+_ID: Final = re.compile("[0-9a-f]{7,64}")
+
+
+def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
+    """Return the ids of what a new record is made from, such as an exhibit's seizure, or an earlier alert or case.
+
+    A person that is tied to another record counts too, so that the tie is never in the less protected one.
+    """
+    ids = names(fields.get("record")) if type_name == "evidence" else []
+    relations = (*_SOURCE_RELATIONS, CONTINUES) if type_name == "case" else _SOURCE_RELATIONS
+    links = fields.get("links")
+    for link in links if isinstance(links, list) else ():
+        if isinstance(link, dict) and link.get("relation") in relations:
+            ids.append(str(link.get("to")))
+    return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
+
+
+def list_source_ids_ever(type_name: str, history: Iterable[HistoryRow]) -> list[str]:
+    """Return every source that these steps of a record have given it. Untying one does not take back what it gave."""
+    versions = (_as_fields(change) for step in history if not step["state"] for change in step["changes"])
+    return [*dict.fromkeys(id_ for fields in versions for id_ in list_source_ids(type_name, fields))]
+
+
+def _as_fields(change: FieldChange) -> dict[str, Value]:
+    """Return a change in a record's history as the fields of a new record."""
+    name, _space, link = change["field"].partition(" ")
+    if name != "link":
+        return {name: as_value(change.get("value"))}
+    relation, _colon, to = link.rpartition(":")
+    return {"links": [{"to": to, "relation": relation}]}

@@ -1,0 +1,108 @@
+"""Offers to do to a seizure's exhibits what is done to the seizure: to share them, or to give them its new mark.
+
+A script is only told.
+"""
+
+from collections.abc import Sequence
+from shlex import quote
+
+from ledger.records.handling import handling_level, is_weaker, with_mark
+from node.api.calls.search import SearchMatch
+from node.app.case_contents.exhibits import find_own_exhibits
+from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.app.reading.sealed import decrypt_threads
+from node.app.sealing.inherited_limits import adds_readers
+from node.app.sealing.share import ShareResult, check_may_share, may_share, read_wish, share_if_confirmed
+from node.app.writing.change import RecordChange
+from node.app.writing.read import read_correction
+from node.app.writing.takeover import read_all_for_writing
+from node.app.writing.target import Target, target_of
+from node.text.i18n import _
+from node.text.labels import value_text
+from node.text.notices import Notice
+from protocol.body import parse_record
+from protocol.compartment import Definition
+from protocol.entry import EntryId
+
+
+def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) -> ShareResult:
+    """Share sealed records with the readers named in `to`, and those of their exhibits that the person agrees to."""
+    view, records, audiences = read_wish(session, ids=ids, to=to)
+    bodies = {record: view.opened.records.items[record].entry.body or b"" for record in records}
+    seizures = [record for record, body in bodies.items() if parse_record(body).type == "seizure"]
+    for seizure in seizures:  # no exhibit is offered before a refusal
+        check_may_share(session, view, seizure, audiences)
+    exhibits = [row for row in _find_exhibits(session, seizures) if row.get("sealed") and _id_of(row) not in records]
+    return share_if_confirmed(session, [*records, *_offer_sharing(session, exhibits, audiences, to)], audiences)
+
+
+def _offer_sharing(
+    session: Session, exhibits: Sequence[SearchMatch], audiences: Sequence[Definition], to: Sequence[str]
+) -> list[EntryId]:
+    """Name the exhibits that these audiences cannot read, and return those that the person wants to share."""
+    if not exhibits:
+        return []
+    with session.node() as node:
+        view = decrypt_threads(session, node, [*map(_id_of, exhibits)])
+    exhibits = [row for row in exhibits if any(adds_readers(view, _id_of(row), audience) for audience in audiences)]
+    if not exhibits:
+        return []
+    readers, ids = ",".join(to), " ".join(row["id"][:10] for row in exhibits)
+    heading = _("{readers} cannot read these exhibits of the seizure:").format(readers=readers)
+    advice = _("To share it: {command}").format(command=f"hamkor tell {ids} --to {quote(readers)}")
+    notify(_list_exhibits(session, heading, exhibits, "" if session.is_answering else advice))
+    if not session.is_answering:
+        return []
+    records = [*map(_id_of, exhibits)]
+    records = [record for record in records if all(may_share(session, view, record, where) for where in audiences)]
+    question = _("Share the exhibits ({count}) with {readers} too?").format(count=len(records), readers=readers)
+    is_agreed = records and agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure")), default=False)
+    return records if is_agreed else []
+
+
+def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: Target) -> list[RecordChange]:
+    """Return the corrections that give a seizure's new mark to its exhibits, if the person agrees to them."""
+    mark = handling_level(correction.after.get("handling"))
+    exhibits = [row for row in _find_exhibits(session, [seizure.record]) if is_weaker(row["marked"], mark)]
+    if not exhibits:
+        return []
+    is_asked = session.is_answering and not correction.is_imported
+    heading = _("These exhibits of the seizure are not marked {mark}:").format(mark=mark)
+    advice = _("To mark one: {command}").format(command="hamkor fix ID handling.tlp=… handling.codes=…")
+    notify(_list_exhibits(session, heading, exhibits, "" if is_asked else advice))
+    if not is_asked:
+        return []
+    if others := sorted({row["author"]["agency"] for row in exhibits} - {session.key[1].agency}):
+        notify(Notice(_("For the exhibits of {agencies}, this is only a proposal.").format(agencies=", ".join(others))))
+    question = _("Mark the exhibits ({count}) {mark} too?").format(count=len(exhibits), mark=mark)
+    if not agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure"))):
+        return []
+    targets = [target_of(session, row["id"], content=True) for row in exhibits]
+    return [
+        read_correction(session, target, {"handling": with_mark(target.values.get("handling"), mark)})
+        for target in targets
+    ]
+
+
+def _find_exhibits(session: Session, seizures: Sequence[EntryId]) -> list[SearchMatch]:
+    if not seizures:
+        return []
+    reading = read_all_for_writing(session)
+    with open_reading(reading) as node:
+        return find_own_exhibits(reading, node, [seizure.hex() for seizure in seizures])
+
+
+def _list_exhibits(session: Session, heading: str, exhibits: Sequence[SearchMatch], advice: str) -> Notice:
+    """The list is never cut, since it is what the person agrees to. A marked exhibit is named only for a purpose."""
+    lines = [heading]
+    for row in exhibits:
+        name = row["marked"] if row["marked"] and not session.purpose() else value_text(row["fields"].get("exhibit_no"))
+        lines.append(f"  {row['short']}  {name}")
+    ids = tuple(row["id"] for row in exhibits)
+    return Notice("\n".join(lines), advice and f"\n{advice}", is_alarm=True, kind="custody", records=ids)
+
+
+def _id_of(row: SearchMatch) -> EntryId:
+    return EntryId(bytes.fromhex(row["id"]))

@@ -1,0 +1,116 @@
+"""A purpose, `tell`, an exhibit and a paired device get round no record's protection."""
+
+from pathlib import Path
+
+import pytest
+
+from keys.errors import KeyFileError
+from keys.keyfile import read_owner
+from node.app.station.guests import refuse_guest
+from node.client import open_node
+from node.home import open_home
+from tests.support.sealed_town import answering, town
+
+__all__ = ["town"]
+
+SEIZURE = "add seizure seized_at='10.03.2026 10:00' region=UZ-FA 'items=opiy 9 kg kukun' --yes"
+
+
+def write(town, line, by="Karimov"):
+    return town.json(line, by)["ids"][0]
+
+
+def published_purposes(town):
+    return town.ok("consultations")
+
+
+@pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "show {}",
+        "find {}",
+        "add person 'names=Aliyev Vali' --to Karimov --yes",
+        "add evidence exhibit_no=1 object=bag record={} --yes",
+        "fix {} vehicles=01A222AA",
+        "tell {} --to Saidov,Tosheva --yes",
+    ],
+)
+def test_purpose_for_a_sealed_record_is_not_published(town, line, readers):
+    write(town, "add vehicle plate=01A111AA handling.tlp=AMBER")
+    record = write(town, f"{SEIZURE if line != 'show {}' else 'add case title=Lochin --yes'} --to {readers}")
+    town.run("find 01A999AA --why 'routine check'", "Karimov")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HAMKOR_WHY", "the deputy governor")
+        assert town.run(line.format(record), "Karimov")[0] in (0, 1)
+    assert "routine check" in published_purposes(town)
+    assert "deputy governor" not in published_purposes(town)
+
+
+@pytest.mark.parametrize("line", ["show {}", "find 01A111AA", "find 01A999AA", "export stick"])
+def test_purpose_cannot_name_a_sealed_record_whatever_is_found(town, line):
+    vehicle, tip = write(town, "add vehicle plate=01A111AA handling.tlp=AMBER"), town.report("Tip --to Karimov")
+    assert "cannot name the sealed record" in town.refused(f"{line.format(vehicle)} --why 'source of {tip[:7]}ning'")
+    town.ok(f"show {vehicle} --why 'beside {vehicle[:7]}'")
+    assert tip[:7] not in published_purposes(town)
+
+
+@pytest.mark.parametrize("mark", ["handling.codes=H1", "handling.tlp=RED"])
+@pytest.mark.parametrize("untying", ["", "fix {} --unset record --why 'case 7'"])
+def test_exhibit_goes_no_further_than_its_seizure_may(town, mark, untying):
+    seizure = write(town, f"{SEIZURE} {mark} --to Tosheva")
+    exhibit = write(town, f"add evidence exhibit_no=2 object=opium record={seizure} --yes", "Tosheva")
+    if untying:
+        town.ok(untying.format(exhibit), "Tosheva")
+    assert f"comes from {seizure[:7]}" in town.refused(f"tell {exhibit} --to Umarov --yes", "Tosheva")
+    town.ok(f"tell {seizure} --to Umarov --yes", "Karimov")
+    town.ok(f"tell {exhibit} --to Umarov --yes", "Tosheva")
+
+
+def test_update_of_a_foreign_alert_goes_no_further_than_that_alert_may(town):
+    alert = write(
+        town, "add alert kind=alert status=actual to=scc-hq instruction=Stop handling.codes=H1 --to scc-hq --yes"
+    )
+    update = write(town, f"alert send --update {alert} Armed --yes --why 'case 7'", "Tosheva")
+    assert f"comes from {alert[:7]}" in town.refused(f"tell {update} --to Umarov --yes", "Tosheva")
+
+
+@pytest.mark.parametrize(("answers", "is_shared"), [(("yes", "yes"), True), (("no", "yes"), False), ((), False)])
+def test_sharing_a_seizure_names_its_exhibits_and_offers_them(town, answers, is_shared):
+    seizure = write(town, f"{SEIZURE} --to mia-hq")
+    exhibit = write(town, f"add evidence exhibit_no=E-77 object=slabs record={seizure} --yes")
+    with answering(*answers):
+        assert "E-77" in town.ok(f"tell {seizure} --to Tosheva {'' if answers else '--yes'}", "Karimov")
+    town.carry("mia-hq", "scc-hq")
+    assert ("slabs" in town.run(f"show {exhibit}", "Tosheva", "scc-hq")[1]) == is_shared
+
+
+@pytest.mark.parametrize("readers", ["", "--to mia-hq"])
+@pytest.mark.parametrize("answer", ["yes", "no", ""])
+def test_marking_a_seizure_names_its_exhibits_and_offers_them(town, answer, readers):
+    seizure = write(town, f"{SEIZURE} {readers}")
+    exhibit = write(town, f"add evidence exhibit_no=E-77 object=slabs record={seizure} --yes")
+    if answer:
+        with answering(answer):
+            told = town.ok(f"fix {seizure} handling.tlp=AMBER", "Karimov")
+    else:
+        told = town.ok(f"fix {seizure} handling.tlp=AMBER", "Karimov")
+    assert "E-77" in told
+    assert ("marked AMBER" in "".join(town.run(f"show {exhibit}", "Karimov")[1:])) == (answer == "yes")
+
+
+@pytest.mark.parametrize(
+    ("station", "officers"),
+    [("mia-hq", {"Karimov", "Saidov"}), ("imt-4", {"Yusupov", "Aliyev"}), ("scc-hq", {"Tosheva"})],
+)
+def test_station_lets_in_only_those_who_read_all_that_its_node_shows(town, station, officers):
+    town.carry("mia-hq", station)
+    home, admitted = open_home(Path(station)), set()
+    for name in ("Karimov", "Saidov", "Yusupov", "Tosheva", "Aliyev", "Umarov"):
+        with open_node(home) as node:
+            try:
+                refuse_guest(home, node, read_owner(Path(f"{name}.key")).public)
+            except KeyFileError:
+                continue
+        admitted.add(name)
+    assert admitted == officers

@@ -1,0 +1,94 @@
+"""A form is signed once, comes back from the disk with its choices, and names what it asks about."""
+
+import re
+from collections.abc import Iterator
+from urllib.parse import urlencode
+
+import pytest
+
+from tests.support.cluster import until
+from tests.support.page_world import AGREE, Units, Window, buttons, entered_window, form_inputs, running_units
+
+pytestmark = pytest.mark.live
+SEIZURE = {"items": "opium 3.2 kg powder", "place": "Boysun", "seized_at": "14.03.2025 22:40"}
+
+
+@pytest.fixture(scope="module")
+def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
+    with pytest.MonkeyPatch.context() as patch, running_units(tmp_path_factory.mktemp("whole"), 2) as running:
+        patch.setenv("HOME", str(running.folder))
+        yield running
+
+
+@pytest.fixture
+def window(units: Units) -> Iterator[Window]:
+    with entered_window(units) as entered:
+        yield entered
+
+
+def arrive(units: Units, record: str) -> str:
+    until(units.cluster.converged, 60, "both nodes hold the same")
+    until(lambda: "summary" in (units.nodes["tosheva"].ask("show", prefix=record) or {}), 60, "the node decrypts it")
+    return f"/r/{record}"
+
+
+def test_one_form_in_two_windows_is_one_record_unless_the_officer_wants_a_second(window):
+    form = SEIZURE | {":began": 21}
+    first = window.send("/new/seizure", form | {":once": "one window"})
+    window.get(first)
+    assert window.send("/new/seizure", form | {":once": "the other"}) == first
+    assert "signed already" in window.get(first)
+    changed = form | {":once": "the other", "items": "heroin 5 g powder"}
+    assert window.send("/new/seizure", changed, press=["Sign a second one"]) != first
+
+
+def test_draft_comes_back_from_the_disk_with_its_case_and_is_encrypted_there(units):
+    case = units.write("tosheva", "add", "case", "title=Anor")
+    choices = {":case": [case], ":link": ["on"], "urgency": ["urgent"], "to": ["oct"]}
+    with entered_window(units) as window:
+        window.request(
+            "POST",
+            "/new/rfi/draft",
+            urlencode({"question": "Who is Lochin?", ":began": 31} | choices, doseq=True).encode(),
+        )
+    assert "Lochin" not in units.key("tosheva").with_suffix(".key.drafts").read_text()
+    with entered_window(units) as window:
+        assert choices.items() <= form_inputs(window.get("/new/rfi?draft=31")).items()
+
+
+def test_step_and_record_show_all_their_errors_at_once(units, window):
+    exhibit = units.write("tosheva", "add", "evidence", "exhibit_no=1", "object=bag")
+    dialog = window.post(f"/r/{exhibit}/step/give", {"net_mass_g": "much"}).json["dialog"]
+    assert dialog.count('class="problem') == 3
+    refusal = window.post("/new/seizure", {"phones": "12", "seized_at": "now"}).json
+    assert {row["line"][0] for row in (refusal, *refusal["further"])} == {"items", "place", "phones"}
+
+
+def test_sharing_question_names_the_record_and_its_new_readers(units, window):
+    case = units.write("tosheva", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
+    dialog = window.post(f"/r/{case}/step/tell", {"recipients": "oct"}).json["dialog"]
+    assert re.search('id="asked".*Burgut.*oct', dialog)
+    assert [*buttons(dialog)] == ["Share with mia/oct"]
+
+
+def test_purpose_that_names_a_sealed_record_is_refused_where_it_is_typed(units, window):
+    case = units.write("tosheva", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
+    assert "cannot name the sealed record" in window.post("/purpose", {"why": f"case {case[:7]}"}).json["dialog"]
+
+
+def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window):
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L604TB", "--yes", "Stop")
+    address = window.request("GET", f"{arrive(units, alert)}/new/seizure", Accept="application/json").json["go"]
+    form = form_inputs(window.get(address)) | SEIZURE
+    assert form[":readers"] == ["imt-4, oct"]
+    window.send("/new/seizure", form | {"vehicles": "75L604TB"}, press=[AGREE])
+    until(lambda: units.run("karimov", "find", "type:seizure", "75L604TB")["hits"], 60, "the sender reads it")
+
+
+def test_guest_sees_their_own_step_at_once(units):
+    case = units.write("karimov", "add", "case", "title=Lochin", "--to=oct", "--yes")
+    units.run("karimov", "tell", case, "--to=imt-4", "--yes")
+    arrive(units, case)
+    units.nodes["karimov"].stop()
+    units.write("tosheva", "comment", case, "Seen by us")
+    assert [step["type"] for step in units.run("tosheva", "show", case)["steps"]] == ["tell", "comment"]
