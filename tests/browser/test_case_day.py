@@ -81,7 +81,7 @@ def test_case_is_closed_after_a_warning_and_printed(officer: Officer) -> None:
     officer.fill("#close input", "Passed to the prosecutor")
     officer.click("#close button")
     officer.see("dialog", "E-17 has not been accepted by imt-4")
-    officer.follow("dialog button", "Yes")
+    officer.follow("dialog [name=':answer']")
     officer.see("#status", "concluded")
     officer.click("#paper")
     script = "document.querySelector('#viewer iframe').contentDocument.body?.innerText ?? ''"

@@ -68,7 +68,7 @@ def test_all_that_waits_is_settled_on_the_first_screen(units: Units, officer: Of
     officer.fill("[name=net_mass_g]", "3090")
     officer.click("[id^=exhibit] button")
     officer.see("dialog", "310 g LESS")
-    officer.follow("dialog button", "Yes")
+    officer.follow("dialog [name=':answer']")
     assert "24.35 → 24.04" in officer.see("[id^=proposal]")
     officer.follow("[id^=proposal] button", "Accept")
     officer.follow("[id^=procedure] .button")

@@ -152,7 +152,7 @@ def test_stop_reaches_the_sender_who_cancels_the_alert(players: Players) -> None
     coordinator.window.shoot("coordinator-card")
     coordinator.tap("#alarms .signal .danger", "Cancel the alert")
     coordinator.see("dialog", PLATE)
-    coordinator.tap("dialog button", "Yes")
+    coordinator.tap("dialog [name=':answer']")
     team.see("#alarms .over", "The target has been found.")
     team.window.shoot("team-cancelled")
     team.tap("#alarms .acknowledge button")
