@@ -165,3 +165,8 @@ def notice_text(notice: "Notice") -> str:
 
 def _cannot_ask(question: str) -> UsageError:
     return UsageError("input is needed, but there is no terminal to ask on: {question}", question=question)
+
+
+def id_and_name(short_id: str, name: str) -> str:
+    """Return a record's name with the id for commands. The page would turn that id into the name a second time."""
+    return f"{short_id} {name}" if current_prompter().can_type_commands else name

@@ -36,6 +36,8 @@ from node.text.formatting import who_of
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
+from node.text.prompter import id_and_name
+from node.text.summaries import row_text
 from protocol.body import encode_step
 from protocol.compartment import Definition, definition
 from protocol.entry import EntryId
@@ -174,12 +176,12 @@ def notify_of_sharing(
 
 
 def name_sealed_record(decrypted: DecryptedView, record: EntryId) -> str:
-    """Return a record's id, type and summary. The text of a marked one is shown only for a purpose."""
+    """Return a record's type and summary. The text of a marked one is shown only for a purpose."""
     request = ShowRequest(prefix=record.hex())
     view = request.answer_from(decrypted.desk.look_up(request.as_map()))
     assert view is not None, "the record has just been decrypted"
-    about = view["marked"] or view.get("summary", "")
-    return " ".join(f"{record.hex()[:7]} {type_label(view['type'])}: {about}".split())
+    about = view["marked"] or row_text(view)
+    return " ".join(f"{type_label(view['type'])}: {about}".split())
 
 
 def word_sharing_question(
@@ -190,7 +192,7 @@ def word_sharing_question(
     if len(records) > 1:
         question = _("Share these records ({count}) with {readers}?").format(count=len(records), readers=readers)
     else:
-        name = name_sealed_record(decrypted, records[0]).partition(" ")[2]
+        name = name_sealed_record(decrypted, records[0])
         question = _("Share «{record}» with {readers}?").format(record=name, readers=readers)
     return YesOrNo(question, _("Share with {readers}").format(readers=readers), no)
 
@@ -284,7 +286,7 @@ def _confirm_sharing(
 ) -> bool:
     """Show the records and their new readers, and return whether the person agrees."""
     for record in records if len(records) > 1 or not session.is_answering else ():
-        notify(Notice(name_sealed_record(decrypted, record)))
+        notify(Notice(id_and_name(record.hex()[:7], name_sealed_record(decrypted, record))))
     notify_of_sharing(session, node, decrypted, records, audiences)
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()

@@ -13,7 +13,7 @@ from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_stale_mass
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
-from node.api.row_state import is_in_force
+from node.api.row_state import is_standing
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
@@ -53,8 +53,9 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
 
 
 def _list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:
-    """Return the units that must learn of a seizure, because an alert of theirs in force has led to it."""
-    return [*dict.fromkeys(sender_name(row) for row in rows if type_name == "seizure" and is_in_force(row))]
+    """Return the units whose alerts have led to a seizure. One is often cancelled as soon as its target is stopped."""
+    alerts = (row for row in rows if row["type"] == "alert" and is_standing(row))
+    return [*dict.fromkeys(map(sender_name, alerts))] if type_name == "seizure" else []
 
 
 def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[str, Sequence[str]]:

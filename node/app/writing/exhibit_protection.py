@@ -22,6 +22,7 @@ from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.labels import value_text
 from node.text.notices import Notice
+from node.text.prompter import id_and_name
 from protocol.body import parse_record
 from protocol.compartment import Definition
 from protocol.entry import EntryId
@@ -49,14 +50,14 @@ def _offer_sharing(
     exhibits = [row for row in exhibits if any(adds_readers(view, _id_of(row), audience) for audience in audiences)]
     if not exhibits:
         return []
-    readers, ids = ",".join(to), " ".join(row["id"][:10] for row in exhibits)
-    heading = _("{readers} cannot read these exhibits of the seizure:").format(readers=readers)
-    advice = _("To share it: {command}").format(command=f"hamkor tell {ids} --to {quote(readers)}")
-    notify(_list_exhibits(session, heading, exhibits, "" if session.is_answering else advice))
+    readers, records = ",".join(to), [*map(_id_of, exhibits)]
+    records = [record for record in records if all(may_share(session, view, record, where) for where in audiences)]
+    command = f"hamkor tell {' '.join(record.hex()[:10] for record in records)} --to {quote(readers)}"
+    advice = _("To share it: {command}").format(command=command) if records and not session.is_answering else ""
+    heading = _("These exhibits of the seizure cannot be read by {readers}:").format(readers=readers)
+    notify(_list_exhibits(session, heading, exhibits, advice))
     if not session.is_answering:
         return []
-    records = [*map(_id_of, exhibits)]
-    records = [record for record in records if all(may_share(session, view, record, where) for where in audiences)]
     question = _("Share the exhibits ({count}) with {readers} too?").format(count=len(records), readers=readers)
     is_agreed = records and agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure")), default=False)
     return records if is_agreed else []
@@ -99,7 +100,7 @@ def _list_exhibits(session: Session, heading: str, exhibits: Sequence[SearchMatc
     lines = [heading]
     for row in exhibits:
         name = row["marked"] if row["marked"] and not session.purpose() else value_text(row["fields"].get("exhibit_no"))
-        lines.append(f"  {row['short']}  {name}")
+        lines.append(f"  {id_and_name(row['short'], name)}")
     ids = tuple(row["id"] for row in exhibits)
     return Notice("\n".join(lines), advice and f"\n{advice}", is_alarm=True, kind="custody", records=ids)
 

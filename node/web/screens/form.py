@@ -6,7 +6,7 @@ outlasts the page. Both keep the same inputs, so a form comes back from either w
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
 from starlette.responses import JSONResponse, Response
@@ -16,6 +16,7 @@ from keys.translatable import TranslatableMessage
 from node.api.calls.search import SearchMatch
 from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case
+from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import answer_menu, implied_answers
@@ -32,6 +33,7 @@ from node.app.submission.next_steps import FormStart, complete_links, start_from
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.app.writing.addressees import ADDRESSED
+from node.app.writing.protection import Protector
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
@@ -43,6 +45,7 @@ from node.web.core.rendering import render
 from node.web.core.request import PageCall, Responder
 from node.web.core.unsent import TypedForm
 from node.web.screens.files import listed_uploads, open_uploads
+from protocol.codec import Value
 from protocol.schema import resolve, type_schema
 
 
@@ -202,6 +205,8 @@ def write(call: PageCall) -> Response:
         nonlocal record
         readers = _require_readers(call, answers)
         complete_links(answers, source)
+        if call.field(":origin") == "sealed":
+            _confirm_if_plain(call, answers.type, answers.fields(questions), readers)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files).written
@@ -217,6 +222,13 @@ def write(call: PageCall) -> Response:
 
     refusal = refuse_open_lines(answers, questions, lines, _describe_missing_readers(call, answers))
     return refusal or call.run(sign, lambda: f"/r/{case or record}")
+
+
+def _confirm_if_plain(call: PageCall, type_name: str, fields: Mapping[str, Value], readers: Readers) -> None:
+    """Ask before a sealed record's words are signed for all, as in an exhibit whose seizure was taken out."""
+    if not Protector(call.session).plan(type_name, fields, readers).is_sealed:
+        question = _("This form began with a sealed record, but it is no longer sealed. Let every agency read it?")
+        agreed(YesOrNo(question, _("Let every agency read it")), default=False)  # the page has no other answer
 
 
 def _describe_missing_readers(call: PageCall, answers: Answers) -> str:

@@ -76,8 +76,21 @@ def test_purpose_that_names_a_sealed_record_is_refused_where_it_is_typed(units, 
     assert "cannot name the sealed record" in window.post("/purpose", {"why": f"case {case[:7]}"}).json["dialog"]
 
 
-def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window):
+def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, window):
+    fields = [f"{name}={text}" for name, text in SEIZURE.items()]
+    seizure = units.write("tosheva", "add", "seizure", "region=UZ-SU", *fields, "--to=imt-4", "--yes")
+    address = window.request("GET", f"/r/{seizure}/new/evidence", Accept="application/json").json["go"]
+    form = form_inputs(window.get(address)) | {"exhibit_no": "9"}
+    assert "no longer sealed" not in window.post("/new/evidence", form).json.get("dialog", "")
+    unsealed = form | {"record": "", ":began": 41}
+    assert [*buttons(window.post("/new/evidence", unsealed).json["dialog"])] == ["Let every agency read it"]
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancelled):
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L604TB", "--yes", "Stop")
+    if is_cancelled:
+        units.run("karimov", "alert", "cancel", alert, "Stopped", "--yes")
     address = window.request("GET", f"{arrive(units, alert)}/new/seizure", Accept="application/json").json["go"]
     form = form_inputs(window.get(address)) | SEIZURE
     assert form[":readers"] == ["imt-4, oct"]
