@@ -4,7 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from ledger.hits.keeping import NewTarget, TargetChanges
+from ledger.hits.forms import group_by_text
+from ledger.hits.keeping import NamedSelectors, NewTarget, TargetChanges, batch_selectors
 from ledger.hits.papers import HitMessages, OwnTarget
 from protocol.hit import KEEP, Selector
 
@@ -34,6 +35,21 @@ def list_undecided(papers: HitMessages, targets: Iterable[OwnTarget]) -> list[tu
     return [(target, selectors) for target, selectors in rests if selectors]
 
 
+def list_never_kept(papers: HitMessages, target: OwnTarget, named: NamedSelectors) -> list[Selector]:
+    """Return what a target's record has come to name since, and none of its targets keeps.
+
+    Once their time is over, a correction gets no target by itself.
+    """
+    own_targets = (other for other in papers.targets.values() if other.body.record == target.body.record)
+    kept_forms = {form for other in own_targets for form in other.masks}
+    return [
+        selector
+        for group in group_by_text(named.selectors)
+        if group[0].forms[0] not in kept_forms and named.entered_ms.get(group[0].forms[0], 0) > target.from_ms
+        for selector in group
+    ]
+
+
 def renew(
     papers: HitMessages, undecided: Sequence[tuple[OwnTarget, list[Selector]]], room: int, now_ms: int
 ) -> TargetChanges:
@@ -43,7 +59,8 @@ def renew(
     """
     changes = TargetChanges()
     for target, selectors in undecided:
-        changes.write.append(NewTarget(target.readers, replace(target.body, selectors=tuple(selectors))))
+        batches = batch_selectors(selectors)
+        changes.write += [NewTarget(target.readers, replace(target.body, selectors=batch)) for batch in batches]
         changes.added += selectors
         room -= len(selectors) if target.body.mode == KEEP else 0
         if target.body.mode == KEEP and room >= 0 and now_ms < papers.until_ms(target):

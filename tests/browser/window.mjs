@@ -226,7 +226,7 @@ const SCENES = {
     await press("Escape");
     seen.keptText = await page.inputValue("[name=names]");
     await page.click("#writing:not([aria-busy]) .primary");
-    await follow("dialog button:text-is('Yes')");
+    await follow("dialog button:text-is('Sign it as shown')");
     seen.photoWidth = await page.locator(".photo").evaluate(photo => photo.decode().then(() => photo.naturalWidth));
     await shoot("sealed");
     await page.click(".photo");

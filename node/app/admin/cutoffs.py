@@ -15,6 +15,7 @@ from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.authority.evaluate import Authority
 from ledger.entries.checkpoint_store import list_attested_heads
+from ledger.entries.late_bodies import find_first_missing
 from ledger.entries.ledger import Ledger
 from ledger.entries.shortfall import PeerHolding, count_lacking, measure_shortfall
 from ledger.entries.what_counts import end_of
@@ -98,7 +99,16 @@ def warn_of_unseen_losses(session: Session, before: Authority, after: Authority)
     reasons = _find_missing(session, shortened).reasons if shortened else []
     if reasons:
         reasons.append(_("Those entries become void too, and are not counted above."))
-    return [Notice(reason, is_alarm=True) for reason in reasons]
+    return [Notice(reason, is_alarm=True) for reason in (*reasons, *_describe_withheld(session.home, shortened))]
+
+
+def _describe_withheld(home: Home, keys: Collection[PublicKey]) -> list[str]:
+    """Say so if entries of these logs are here without their texts, as those in an invitation are."""
+    with open_reader(home) as ledger:
+        lacking = [key for key in find_first_missing(ledger) if key in keys]
+        names = _list_names(ledger, lacking)
+    text = _("Entries of {names} came without their texts. The records and alerts among them are not shown above.")
+    return [text.format(names=names)] if lacking else []
 
 
 def _find_missing(session: Session, ends: Mapping[PublicKey, int]) -> _MissingEntries:

@@ -11,7 +11,7 @@ from keys.translatable import translatable
 from ledger.hits.forms import forms_of, list_texts
 from ledger.hits.keeping import TargetChanges, count_room, list_standing, withdraw
 from ledger.hits.papers import OwnTarget
-from ledger.hits.renewal import renew
+from ledger.hits.renewal import list_undecided, renew
 from node.api.calls.hits import ID_DIGITS_MIN, HitApprovalRow, HitTargetRow
 from node.api.incomplete import Claim
 from node.app.core.interaction import can_ask, confirmed, notify
@@ -101,11 +101,18 @@ def renew_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResul
     if opened is None:
         return DECLINED
     papers, ids = opened.clerk.papers, {bytes.fromhex(row["id"]) for row in kept.rows}
-    undecided = [*opened.records.list_undecided(papers, (one for one in papers.targets.values() if one.id in ids))]
-    if not undecided:
-        return DECLINED.with_notices(Notice(_("no watched target matches these words")))
+    targets = [target for target in papers.targets.values() if target.id in ids]
+    undecided = [*opened.records.list_undecided(papers, targets)]
     room = count_room(papers, session.officer.name, kept.now_ms)
     changes = renew(papers, undecided, room, kept.now_ms)
+    # A node that cannot read a record would go on listing what the record no longer names.
+    for target, selectors in list_undecided(papers, targets):
+        unnamed = [selector for selector in selectors if selector not in changes.added]
+        if unnamed and papers.until_ms(target) <= kept.now_ms:
+            changes.drop.append(target)
+            changes.removed += unnamed
+    if not (changes.write or changes.drop):
+        return DECLINED.with_notices(Notice(_("no watched target matches these words")))
     if not confirmed(yes=session.yes):
         return DECLINED.with_notices(Notice(_("nothing was signed")))
     result = WriteResult(tuple(write_changes_of_targets(session, node, changes)))

@@ -12,7 +12,7 @@ from ledger.hits.forms import list_compared, unique_selectors
 from ledger.hits.keeping import NamedSelectors, TargetChanges, follow_record
 from ledger.hits.papers import HitMessages, OwnTarget
 from ledger.hits.record_targets import RecordVersion, mark_of_reason, read_history, read_record, reason_for_mark
-from ledger.hits.renewal import list_undecided
+from ledger.hits.renewal import list_never_kept, list_undecided
 from node.api.calls.records import RecordAnswer
 from node.api.row_state import cause_in
 from node.requests.sealed.index import DecryptedIndex
@@ -71,11 +71,17 @@ class SourceRecords:
     def list_undecided(
         self, papers: HitMessages, targets: Iterable[OwnTarget]
     ) -> Iterator[tuple[OwnTarget, list[Selector]]]:
-        """Yield what `list_undecided` returns, without the selectors that a target's record no longer names."""
-        for target, selectors in list_undecided(papers, targets):
+        """Yield what `list_undecided` returns, as a target's record is now. It may have been corrected meanwhile."""
+        undecided = list_undecided(papers, targets)
+        by_age = sorted((target for target, _selectors in undecided), key=lambda target: (target.from_ms, target.id))
+        latest = {target.body.record: target.id for target in by_age}
+        for target, selectors in undecided:
             record = None if target.body.record is None else self.get(target.body.record)
             named_forms = {selector.forms[0] for selector in (record.named.selectors if record else selectors)}
-            if wanted := [selector for selector in selectors if not named_forms.isdisjoint(selector.forms)]:
+            wanted = [selector for selector in selectors if not named_forms.isdisjoint(selector.forms)]
+            if record is not None and latest[target.body.record] == target.id:
+                wanted += list_never_kept(papers, target, record.named)
+            if wanted:
                 yield target, wanted
 
     def plan_changes(

@@ -130,3 +130,9 @@ def test_logs_that_do_not_fit_are_refused_with_the_cause(town, monkeypatch):
 def test_the_text_is_the_same_invitation(town, chief):
     invite(town)
     assert town.json("invite --text")["text"] == to_text(Path("new.inv").read_bytes())
+
+
+def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chief):
+    invite(town)
+    town.ok(SETUP, at="post")
+    assert "are not shown above" in town.ok("revoke Chief --all --reason stolen --yes", "mia", "post")

@@ -318,3 +318,22 @@ def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later)
     later(470)
     assert "in force again" not in "".join(town.run(f"fix {alert} valid_until=+9d --clock-is-right", "Karimov")[1:])
     assert "it is EXPIRED" in town.ok(f"review keep {alert} --reason wanted --clock-is-right", "Karimov")
+
+
+@pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
+def test_record_that_is_corrected_after_its_watch_has_ended_is_renewed_as_it_is_now(town, later, readers):
+    record = watch_record(town, readers=readers)
+    later(182)
+    town.ok(f"fix {record} plate=50A026AA --clock-is-right", "Karimov")
+    assert list_ending(town) == [record]
+    assert "now watches: 50A026AA" in town.ok(f"hits --renew {record[:7]} --yes", "Karimov")
+    assert list_ending(town) == []
+
+
+def test_renewal_names_silent_and_open_watches_apart(town, later):
+    watch_record(town)
+    town.run("hit 50A001AA --silent --why 'case 7' --wait 0", "Karimov")
+    later(170)
+    told = town.ok("hits --renew --yes --clock-is-right", "Karimov")
+    assert f"now watches: {PLATE}\n" in told
+    assert re.search("silently watch: 50A001AA(?!,)", told)
