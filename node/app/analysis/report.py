@@ -115,6 +115,8 @@ def gather_report(
     scope: _Scope = {**session.purpose()}
     if not sealed:
         scope["plain"] = True
+    elif session.purpose():  # merely counting a marked plain record of another type would publish the purpose
+        session.memory.is_about_sealed, counts_all_types = True, False
     with open_reading(session) as node:
         typed, words = words, read_search(session, node, words, for_figures=True)
         query = parse_query(words, wall_ms())

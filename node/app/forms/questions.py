@@ -105,6 +105,7 @@ class Answers:
     typed: str = ""  # its last line, while that is not understood yet
     is_for_everybody: bool = False  # the officer has chosen that every agency reads the record
     open_texts: dict[str, list[str]] = field(default_factory=dict)  # by question, lines that the page left open
+    has_draft: bool = False  # they were saved or opened, and this program has not deleted that draft since
 
     def not_understood(self, name: str = "") -> list[str]:
         """Return the lines that were typed for a question, or for any, and that have no value yet."""

@@ -125,8 +125,9 @@ def describe_left_out(search: DiscreetSearch, alerts: LoadedAlerts) -> list[Noti
     notices = []
     if alerts.marked_left_out:
         text = _("marked alerts that were NOT compared: {count}").format(count=alerts.marked_left_out)
-        advice = "" if search.session.purpose() else _("add --why TEXT to include them")
-        notices.append(Notice(text, advice, kind="not_compared"))
+        session = search.session
+        advice = _("add --why TEXT to include them") if session.accepts_why else _("set HAMKOR_WHY to include them")
+        notices.append(Notice(text, "" if session.purpose() else advice, kind="not_compared"))
     if doubts := summarize_doubts(search.node.coverage, FAULTS - {"locked", "clock"}, _DOUBT_CHARS_MAX):
         notices.append(Notice(_("the wanted list {doubts}").format(doubts=doubts), kind="not_compared"))
     return [*notices, *(Notice(gap, kind="not_compared") for gap in search.list_gaps())]

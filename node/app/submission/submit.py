@@ -5,12 +5,13 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from keys.errors import HamkorError, is_kept
+from keys.errors import HamkorError, UsageError, is_kept
+from node.app.core.interaction import YesOrNo, agreed, can_ask
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question
-from node.app.records.drafts import drop, note_record_id
+from node.app.records.drafts import drop, is_gone, note_record_id
 from node.app.submission.answers import add_implied_answers, move_plate_words
 from node.app.submission.readers import choose_readers
 from node.app.writing.path import WriteBatch, preview, write_changes
@@ -47,6 +48,10 @@ def submit_form(
 
     If this raises HamkorError, the draft stays unless the record was signed. Later failures are in the result.
     """
+    if is_gone(session, answers) and can_ask():
+        question = _("This draft was signed or deleted in another window or terminal. Sign it here all the same?")
+        if not agreed(YesOrNo(question, _("Sign it here")), default=False):
+            raise UsageError("nothing was signed")
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)

@@ -9,9 +9,11 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.wanted_list import Sought, read_sought
+from node.api.calls.search import FindRequest
 from node.app.core.interaction import agreed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
 from node.app.subjects.prior_records import describe_other_names
@@ -19,8 +21,10 @@ from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_o
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
+from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.prompter import id_and_name
 from node.text.record_state import sender_name
 from node.text.summaries import describe_comparison, row_text
 from protocol.codec import Value
@@ -86,6 +90,8 @@ def _compare_with_wanted(
 ) -> tuple[LoadedAlerts, list[WantingAlert], list[Notice]]:
     """Return the loaded alerts and their matches, and say which were left out or have another name of the person."""
     with open_reading(session) as node, open_discreet_search(session, node) as search:
+        if session.purpose() and _has_sealed_alerts(node):  # which alert is meant is known only after the search
+            session.memory.is_about_sealed = True
         alerts = load_wanted(search, sought)
         left_out = describe_left_out(search, alerts)
         matches = alerts.compare(sought)
@@ -101,10 +107,17 @@ def _compare_with_wanted(
     return alerts, matches, left_out
 
 
+def _has_sealed_alerts(node: Node) -> bool:
+    """Return whether the officer can read a sealed alert that has not expired. Nothing marked is read for that."""
+    request = FindRequest(words="type:alert", unexpired_alerts=True, brief_fields=["kind"])
+    return any(row.get("sealed") for row in find_all(node, request)["hits"])
+
+
 def _describe_match(words: str, alert: WantingAlert) -> Notice:
     row = alert.row
     if not alert.match.doubt:
-        return Notice(_("To {unit}, in reply to: {text}").format(unit=sender_name(row), text=row_text(row)))
+        text = id_and_name(row["short"], row_text(row))
+        return Notice(_("To {unit}, in reply to: {text}").format(unit=sender_name(row), text=text))
     text = _("Nothing is written on alert {id}, which only possibly wants {target} ({why}): {text}")
     return Notice(
         text.format(id=row["short"], target=words, why=describe_comparison(row), text=row_text(row)),

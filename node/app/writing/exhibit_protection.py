@@ -20,9 +20,9 @@ from node.app.writing.read import read_correction
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
-from node.text.labels import value_text
 from node.text.notices import Notice
 from node.text.prompter import id_and_name
+from node.text.summaries import row_text
 from protocol.body import parse_record
 from protocol.compartment import Definition
 from protocol.entry import EntryId
@@ -99,7 +99,7 @@ def _list_exhibits(session: Session, heading: str, exhibits: Sequence[SearchMatc
     """The list is never cut, since it is what the person agrees to. A marked exhibit is named only for a purpose."""
     lines = [heading]
     for row in exhibits:
-        name = row["marked"] if row["marked"] and not session.purpose() else value_text(row["fields"].get("exhibit_no"))
+        name = row["marked"] if row["marked"] and not session.purpose() else row_text(row)
         lines.append(f"  {id_and_name(row['short'], name)}")
     ids = tuple(row["id"] for row in exhibits)
     return Notice("\n".join(lines), advice and f"\n{advice}", is_alarm=True, kind="custody", records=ids)

@@ -85,6 +85,7 @@ def session_of(args: Namespace) -> "TerminalSession":
         passphrase_fd=options.get("passphrase_fd"),
         accepts_passphrase_fd="passphrase_fd" in options,
         why=options.get("why"),
+        accepts_why="why" in options,
         json=bool(options.get("json")),
         may_sign="key" in options and not only_reads(options),
         is_scripted=bool(options.get("json")),

@@ -17,7 +17,14 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
-from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
+from node.api.masking import (
+    PURPOSE_WITHHELD,
+    content_rows,
+    drop_links,
+    hide_or_collect,
+    pop_counted_records,
+    record_id_of,
+)
 from node.api.signed_reading import check_purpose
 from node.api.table import spec_of
 from node.requests.readings.journal import JournalLine, ReadingJournal
@@ -115,12 +122,16 @@ class Disclosure:
             return answer
         if not read_records and (follows or not plain_searched + sealed_searched):
             return answer
+        if any(row.get("sealed") for row in rows):
+            request = {"public_why": _SECRET_PURPOSE, **request}
         return self._log_answer(request, answer, read_records, own=not plain_searched)
 
     def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
         """Do as `note` does for the marked records that an answer shows, or for a search that shows none."""
-        request = request if records else self._without_secret_purpose(request, own=own)
-        return self.note(request, answer, self._add_to_reading(request, records, own=own))
+        logged = request if records else self._without_secret_purpose(request, own=own)
+        if logged is not request and request.get("public_why") and isinstance(answer, dict):
+            answer[PURPOSE_WITHHELD] = True
+        return self.note(logged, answer, self._add_to_reading(logged, records, own=own))
 
     def _without_secret_purpose(self, request: Request, *, own: bool = False) -> Request:
         """Return a search that shows no marked record as it is to be logged, if it is made for a sealed record."""
@@ -160,11 +171,12 @@ class Disclosure:
             return self.notes(request, records, own=own)
         read = self.notes(request, ())[0].read
         officer = request.get("officer") if request.get("sign") is True else None
-        earlier = _select_same_purpose(self._journal.open_lines(reading), read)
+        open_lines = self._journal.open_lines(reading)
+        earlier = _select_same_purpose(open_lines, read)
         covering = [line for line in earlier if officer is None or line.read.officer == officer]
         if _is_logged(covering, records, own=own):
             return []
-        replaced, kept_records = [], set[EntryId]()
+        replaced, kept_records = _list_stand_ins(open_lines, read), set[EntryId]()
         for added_ns, group in _group_by_time_added(earlier).items():
             group_records, signer = _records_of(group), group[0].read.officer
             is_absorbed = signer == officer or (signer is None and group_records <= records)
@@ -292,6 +304,12 @@ def _select_same_purpose(lines: Iterable[JournalLine], read: Consultation) -> li
         for line in lines
         if (line.read.why, line.read.command, line.read.user) == (read.why, read.command, read.user)
     ]
+
+
+def _list_stand_ins(lines: Iterable[JournalLine], read: Consultation) -> list[int]:
+    """Return `added_ns` of the same command's searches that were logged without the purpose which `read` has."""
+    searches = (line for line in lines if line.added_ns and not line.read.records and line.read.officer is None)
+    return [line.added_ns for line in searches if line.read.command == read.command and line.read.why != read.why]
 
 
 def _group_by_time_added(lines: Sequence[JournalLine]) -> dict[int, list[JournalLine]]:

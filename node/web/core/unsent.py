@@ -7,6 +7,7 @@ It outlasts the login, so a key that closes loses nothing, and it is shown only 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
+from pathlib import Path
 from typing import Final
 
 from keys.entropy import system_entropy
@@ -14,6 +15,7 @@ from node.app.writing.target import Target
 from node.web.core.tokens import Tokens
 
 _FORMS_MAX: Final = 50
+_PROTECTING: Final = (":choice", ":readers", ":sealed", ":tlp", "handling.", "record")  # beginnings of names
 _CHOICES: Final = (":choice", ":file", ":link", ":readers", ":sealed", ":tlp")  # they are no fields of the record
 
 
@@ -26,6 +28,10 @@ class TypedForm:
     time_ms: int
     is_touched: bool = True  # False while it holds only what was filled in for the officer
     once: str = ""  # the token with which every window sends it, so that it is signed once
+
+    def list_protection(self) -> list[tuple[str, str]]:
+        """Return the inputs that decide who will read the record."""
+        return [(name, text) for name, text in self.fields if text and name.startswith(_PROTECTING)]
 
     def texts(self) -> dict[str, list[str]]:
         """Return the texts of the inputs by their names."""
@@ -48,6 +54,8 @@ class UnsentInput:
     token: str = field(default_factory=lambda: system_entropy(16).hex())  # names it in a request after the login ended
     forms: dict[str, TypedForm] = field(default_factory=dict)  # the latest last
     uploads: dict[str, tuple[str, bytearray]] = field(default_factory=dict)  # token -> name and content
+    key_path: Path | None = None  # beside which the officer's drafts are
+    saved_drafts: set[int] = field(default_factory=set)  # when each form was begun that has a draft there
     corrections: Tokens[Target] = field(default_factory=Tokens)  # records as their forms showed them
     sent_forms: Tokens[str] = field(default_factory=Tokens)  # where each led, by its token and by `name_content`
 

@@ -24,7 +24,7 @@ from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.records.correct import current_answers
-from node.app.records.drafts import PageInputs, SavedDraft, drop, keep, list_drafts, open_draft
+from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
@@ -71,6 +71,7 @@ def new(call: PageCall) -> Response:
         texts = spell_out_times(call.session, type_name, questions, form.texts(), form.time_ms)
     elif draft is not None:
         texts = _saved_texts(call, draft, questions)
+        unsent.saved_drafts.add(began_ms)
     else:
         texts = _default_texts(call, Answers(type_name, began_ms=began_ms))
         texts = spell_out_times(call.session, type_name, questions, texts, wall_ms())
@@ -172,9 +173,17 @@ def keep_draft(call: PageCall) -> Response:
     is_secret = call.field(":sealed") or call.field(":origin") or must_choose_readers(answers, readers)
     if names := [file.name for file in listed_uploads(call, call.fields(":file"))]:
         answers.open_texts["photos"] = names  # the files themselves are held only in memory
-    is_sent = call.shift.sent_forms.get(str(answers.began_ms))
+    if is_gone(call.session, answers):
+        return Response(status_code=204)
+    unsent, began_ms = call.shift.typed, answers.began_ms
     inputs = PageInputs([(name, text) for name, text in call.inputs if name != ":once"], wall_ms())
-    if is_secret or is_sent or not keep(call.session, as_draft(answers, questions), readers=readers, inputs=inputs):
+    reported = unsent.forms.get(_address(answers.type, began_ms))  # it may be later than this request
+    is_outdated = reported is not None and reported.list_protection() != TypedForm("", *inputs).list_protection()
+    may_keep = not (is_secret or is_outdated or unsent.sent_forms.get(str(began_ms)))
+    if may_keep and keep(call.session, as_draft(answers, questions), readers=readers, inputs=inputs):
+        unsent.saved_drafts.add(began_ms)
+    else:
+        unsent.saved_drafts.discard(began_ms)
         drop(call.session, answers)
     return Response(status_code=204)
 
@@ -200,6 +209,7 @@ def write(call: PageCall) -> Response:
             f"/r/{record_id}", str(answers.began_ms)
         )  # a draft that is still under way is not kept
         call.shift.typed.forms.pop(_address(answers.type, answers.began_ms), None)
+        call.shift.typed.saved_drafts.discard(answers.began_ms)
 
     def sign() -> WriteResult:
         nonlocal record
@@ -316,6 +326,7 @@ def _parse_form(call: PageCall, questions: Sequence[Question]) -> tuple[Answers,
     if tlp := call.field(":tlp"):
         presets["handling"] = {"tlp": tlp}
     empty = Answers(type_name, given=presets, began_ms=began_ms, is_for_everybody=call.field(":choice") == EVERY_AGENCY)
+    empty.has_draft = began_ms in call.shift.typed.saved_drafts
     lines = parse_lines(call, empty, questions)
     return answers_from(empty, lines), lines
 

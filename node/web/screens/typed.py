@@ -2,6 +2,7 @@
 
 import re
 from contextlib import suppress
+from dataclasses import replace
 from typing import Final
 
 from starlette.responses import JSONResponse, Response
@@ -9,6 +10,9 @@ from starlette.responses import JSONResponse, Response
 from keys.errors import UsageError
 from node.api.calls.records import RecordRequest, ShowRequest
 from node.api.request import send
+from node.app.core.session import Session
+from node.app.forms.questions import Answers
+from node.app.records.drafts import drop, is_gone
 from node.client import Node
 from node.client.connection import borrow_node
 from node.system.clock import wall_ms
@@ -31,13 +35,25 @@ def keep_typed(call: PageCall) -> Response:
     if unsent is None:
         return Response(status_code=409)
     is_signed = any(unsent.sent_forms.get(call.field(name)) for name in (":once", ":began") if call.field(name))
-    unsent.keep(
-        call.field(":key"), TypedForm(call.back(), [] if is_signed else fields, wall_ms(), once=call.field(":once"))
-    )
+    form = TypedForm(call.back(), [] if is_signed else fields, wall_ms(), once=call.field(":once"))
+    before = unsent.forms.get(call.field(":key"))
+    if call.number(":began") and form.list_protection() != (before.list_protection() if before else []):
+        _drop_outdated_draft(unsent, call.number(":began"))
+    unsent.keep(call.field(":key"), form)
     if call.field(":restarted") and call.field(":once") and (shift := call.workplace.shift) is not None:
         text = _("You sent this before the station restarted. Check whether it is on record before you send it again.")
         shift.announce([(text, True)])
     return Response(status_code=204)
+
+
+def _drop_outdated_draft(unsent: UnsentInput, began_ms: int) -> None:
+    """A draft is saved only a moment later, and not after Lock. It must not come back with less protection."""
+    session, answers = Session(key_option=unsent.key_path), Answers("", began_ms=began_ms)
+    if unsent.key_path is not None and not is_gone(
+        session, replace(answers, has_draft=began_ms in unsent.saved_drafts)
+    ):
+        unsent.saved_drafts.discard(began_ms)
+        drop(session, answers)
 
 
 def list_gone(call: PageCall) -> Response:

@@ -264,3 +264,16 @@ def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window
 @pytest.mark.parametrize("content", [b"", b"\xff\x00\x01", b"PK\x03\x04 broken", b"a;b\n1;2", b"[1]", b"hamkor bundle"])
 def test_file_that_is_no_table_gets_a_sentence(window: Window, content: bytes) -> None:
     assert 'role="alert"' in window.get(drop(window, "odd.csv", content))
+
+
+def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Units, window: Window) -> None:
+    for mark in ((), ("handling.tlp=AMBER",)):
+        fields = ("kind=alert", "status=actual", "to=imt-4", "targets=75W404WW", "instruction=Stop")
+        units.write("tosheva", "add", "alert", *fields, *mark)
+    address = drop(window, "wanted.csv", b"date,region,drug,amount,plate\n09.05.2022,Buxoro,opium,5 g,75W404WW\n")
+    screen = window.get(address)
+    confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
+    form = {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1], "confirmed": confirmed}
+    outcome = window.get(window.send(address, form))
+    assert "75W404WW is WANTED" in outcome
+    assert "NOT compared: 1" in outcome

@@ -340,7 +340,8 @@ def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Un
     unsealed = {name: texts for name, texts in form.items() if name != ":sealed"}
     window.post("/new/rfi/draft", unsealed)
     assert not units.key("tosheva").with_suffix(".key.drafts").exists()
-    assert "would reveal it" in window.post("/new/rfi", unsealed).json["dialog"]
+    agreed = buttons(window.post("/new/rfi", unsealed).json["dialog"])["Let every agency read it"]
+    assert "would reveal it" in window.post("/new/rfi", unsealed | {":answer": agreed}).json["dialog"]
     question = show(units, window.send("/new/rfi", form, press=[AGREE]))
     assert question["sealed"]
     assert "50C505CC" in question["fields"]["question"]

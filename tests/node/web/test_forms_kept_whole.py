@@ -98,6 +98,30 @@ def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancel
     until(lambda: units.run("karimov", "find", "type:seizure", "75L604TB")["hits"], 60, "the sender reads it")
 
 
+def save_draft(window, type_name, fields):
+    window.request("POST", f"/new/{type_name}/draft", urlencode(fields).encode())
+
+
+def test_draft_does_not_outlast_a_tick_that_only_the_memory_has_heard_of(units):
+    form = {"instruction": "Informant Qodir", "to": "oct", ":began": 51}
+    with entered_window(units) as window:
+        owner = re.search(r'data-owner="(\w+)"', window.get("/new/alert"))[1]
+        save_draft(window, "alert", form)
+        ticked = form | {":sealed": "on", ":owner": owner, ":key": "/new/alert?draft=51"}
+        window.request("POST", "/typed", urlencode(ticked).encode())
+        save_draft(window, "alert", form)  # it was sent before the tick, and comes late
+    with entered_window(units) as window:
+        assert "Qodir" not in window.get("/new/alert?draft=51")
+
+
+def test_draft_that_a_terminal_has_signed_is_not_signed_again_unasked(units, window):
+    form = SEIZURE | {":began": 61, "seized_at": "02.02.2024 10:00"}
+    save_draft(window, "seizure", form)
+    units.key("tosheva").with_suffix(".key.drafts").unlink()
+    save_draft(window, "seizure", form)
+    assert [*buttons(window.post("/new/seizure", form).json["dialog"])] == ["Sign it here"]
+
+
 def test_guest_sees_their_own_step_at_once(units):
     case = units.write("karimov", "add", "case", "title=Lochin", "--to=oct", "--yes")
     units.run("karimov", "tell", case, "--to=imt-4", "--yes")

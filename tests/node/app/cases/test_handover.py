@@ -129,7 +129,7 @@ def test_second_case_survives_the_erasure_of_the_first(town: Town, protection: s
     assert "first-tip" in read(town, f"show {second}", "Tosheva")
     town.ok(f"fix {second} title=Lochin {WHY}", "Tosheva")
     if "RED" in protection:
-        assert "must share that case" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
+        assert "must share that with them first" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
 
 
 @pytest.mark.ci
@@ -221,14 +221,14 @@ def test_giver_is_offered_to_share_and_its_limits_follow_the_case(town: Town) ->
     assert "share it first" in town.refused(transfer, "Karimov")
     with answering("yes", "yes") as questions:
         town.ok(transfer, "Karimov")
-    assert questions[1] == "Share these records (1) with them?"
+    assert questions[1] == "Share «intelligence report: 1, shared-tip» with scc/scc-hq?"
     put_report(town, first, "kept-tip", "handling.tlp=RED --to Saidov")
 
     assert "sealed for others or not on this node: 1" in town.ok(f"step {first} takeover", "Tosheva")
     [second] = find("agency:scc", "Saidov")
     page = read(town, f"show {second}", "Tosheva")
     assert ("shared-tip" in page, "kept-tip" in page) == (True, False)
-    assert "must share that case" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
+    assert "must share that with them first" in town.refused(f"tell {second} --to sss-hq --yes", "Tosheva")
     assert "Only mia can choose a weaker mark" in town.refused(f"fix {second} --unset handling {WHY}", "Tosheva")
     assert "link stays" in town.refused(f"link {second} {first} --relation continues_case --remove", "Tosheva")
     town.ok(f"tell {first} --to sss-hq --yes", "Karimov")

@@ -372,3 +372,9 @@ def test_feed_names_only_the_targets_that_are_doubtful(net):
         notice for notice in net.client("mia").feed("alert", rows, source="r").notices if notice.kind == "target"
     ]
     assert "01A7*7BC" in str(notice)
+
+
+def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
+    town.ok("add alert kind=alert status=actual to=scc-hq targets=01A111AA instruction=x handling.tlp=AMBER", "Karimov")
+    assert "set HAMKOR_WHY" in town.ok("new vehicle plate=01A222AA", "Karimov")
+    assert "add --why" in town.ok("add vehicle plate=01A333AA", "Karimov")

@@ -24,6 +24,12 @@ def published_purposes(town):
     return town.ok("consultations")
 
 
+def list_published(town, words, sealed_record):
+    """Return the readings with these words that are not sealed for the readers of that record."""
+    rows = [row for row in town.json("consultations")["pending"] if words in row["why"]]
+    return [row for row in rows if [record["id"] for record in row["records"]] != [sealed_record]]
+
+
 @pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
 @pytest.mark.parametrize(
     "line",
@@ -114,3 +120,30 @@ def test_station_lets_in_only_those_who_read_all_that_its_node_shows(town, stati
                 continue
         admitted.add(name)
     assert admitted == officers
+
+
+@pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
+@pytest.mark.parametrize("words", ["{}", "02R222RR"])
+def test_purpose_of_a_stop_on_a_sealed_alert_is_not_published(town, words, readers):
+    line = "add alert kind=alert status=actual to=mia-hq instruction=Stop --yes"
+    write(town, f"{line} targets=60A001AA handling.tlp=AMBER")
+    alert = write(town, f"{line} targets=02R222RR handling.tlp=RED --to {readers}")
+    town.ok(f"alert sighting {words.format(alert[:7])} stopped --why 'the deputy governor'", "Karimov")
+    assert list_published(town, "deputy governor", alert) == []
+
+
+@pytest.mark.parametrize("protection", ["--to mia-hq", "--to Karimov", "handling.tlp=RED"])
+@pytest.mark.parametrize("line", ["find Qirgiy", "report today --sealed -o paper.html", "export t.csv today --sealed"])
+def test_search_that_shows_a_sealed_record_and_no_marked_plain_one_keeps_its_purpose(town, line, protection):
+    write(town, "add case title=Other handling.tlp=AMBER")
+    seizure = write(town, f"add seizure seized_at=now region=UZ-FA 'items=opiy 9 kg' place=Qirgiy --yes {protection}")
+    town.ok(f"{line.replace('t.csv today', 't.csv type:seizure')} --why 'the deputy governor'", "Karimov")
+    assert list_published(town, "deputy governor", seizure) == []
+
+
+def test_search_that_finds_nothing_is_one_signed_reading_although_the_officer_has_sealed_records(town):
+    write(town, "add case title=Other handling.tlp=AMBER")
+    write(town, "add case title=Qirgiy --to Karimov --yes")
+    town.run("find 01A999AA --why 'routine check'", "Karimov")
+    [reading] = town.json("consultations")["pending"]
+    assert (reading["why"], bool(reading["officer"])) == ("routine check", True)
