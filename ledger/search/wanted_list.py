@@ -24,7 +24,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.document_numbers import isolate_document, separate_numbers
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.fragments import fragment_tokens, list_fragment_keys
+from ledger.search.language.fragments import fragment_tokens, list_fragment_keys, list_inner_parts
 from ledger.search.language.name_words import POLITE_ENDING
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import (
@@ -56,7 +56,8 @@ WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
-_PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
+PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
+_PLATE_CHARS_MAX: Final = 13  # with the letters of a country
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
 _PACKED_CHARS_MAX: Final = 500
@@ -149,6 +150,8 @@ class WantedList:
         for part in parts:
             for token in self._list_beginning_with(part) if is_beginning else [part]:
                 yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
+        for token in _list_tokens_within(sought):
+            yield from (self._match(place, "similar") for place in self._numbers.get(token, ()))
 
     def _match(self, place: _Place, doubt: WantedDoubt, person: PersonVerdict | None = None) -> WantedMatch:
         alert = self._alerts[place.position]
@@ -231,7 +234,7 @@ class WantedList:
         for word in list_name_words(person):
             keys = (word, *sought_keys(word))
             counts.update(set[_Place]().union(*(self._names.get(key, ()) for key in keys)))
-        if not person.readings:
+        if not person.readings or any(surname == given_name for surname, given_name in person.readings):  # Ahmad Ahmad
             return [*counts]
         return [place for place, count in counts.items() if count > 1 or place.target in self._short_targets]
 
@@ -250,9 +253,18 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
     exact = [NumberReading(kind, sought.value).token for kind in kinds]
     if complete_imei(sought.value[:IMEI_DIGITS]) == sought.value:
         exact.append(NumberReading("number", sought.value[:IMEI_DIGITS]).token)
-    if sought.kind == "phone" or (sought.kind == "number" and len(sought.value) < _PART_CHARS_MIN):
+    is_short = len(sought.value) < PART_CHARS_MIN
+    if sought.kind == "phone" or (sought.kind == "number" and is_short):
         return exact, [], False
-    return exact, *list_fragment_keys(sought.value, "p" if sought.kind == "plate" else "ptn")
+    return exact, *list_fragment_keys(sought.value, "p" if is_short else "pn" if sought.kind == "plate" else "ptn")
+
+
+def _list_tokens_within(sought: Sought) -> list[str]:
+    """Return the tokens of the targets that would be a part of a plate: without its region, or its country."""
+    if sought.kind == "phone" or len(sought.value) > _PLATE_CHARS_MAX:
+        return []
+    parts = (part for part in list_inner_parts(sought.value) if len(part) >= PART_CHARS_MIN)
+    return [NumberReading("number", part).token for part in parts]
 
 
 def list_name_words(person: PersonDescription) -> list[str]:
@@ -272,7 +284,8 @@ def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
             terms += map(make_sound_term, list_name_words(describe_suspect(one.value)))
         else:
             exact, parts, is_beginning = list_number_keys(one)
-            terms += [*(f'"{token}"' for token in exact), *(f'"{part}"{" *" * is_beginning}' for part in parts)]
+            terms += (f'"{token}"' for token in (*exact, *_list_tokens_within(one)))
+            terms += (f'"{part}"{" *" * is_beginning}' for part in parts)
     return replace(query, exact=_NO_WORD, coarse=any_of(terms) or _NO_WORD)  # only `coarse` is matched with all keys
 
 

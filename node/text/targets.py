@@ -10,6 +10,7 @@ from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, read_target
+from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
@@ -35,9 +36,9 @@ def describe_target(target: str) -> TargetDescription:
     if reading.is_ambiguous and not is_usual_phone:
         return TargetDescription(" / ".join(numbers), _("It can be read in several ways, and all of them are wanted."))
     persons = [person for person in reading.persons if _looks_like_name(person) or not numbers]
-    if not numbers and not persons:
+    if not persons and all(len(number.value) < PART_CHARS_MIN for number in reading.numbers):
         doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
-        return TargetDescription(_("only these words"), doubt)
+        return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
     return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), _find_doubt(reading, persons))
 
 

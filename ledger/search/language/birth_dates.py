@@ -37,7 +37,9 @@ _ROUGH_BEFORE: Final = re.compile(  # «примерно 1980», or the end of �
 _ROUGH_AFTER: Final = re.compile(
     r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida))"
 )
-_FURTHER_WORD: Final = re.compile(r" *(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b)[a-z]{2}")
+_FURTHER_WORD: Final = re.compile(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
+    r"[ /]*(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b|t\.? ?[+\d])[a-z](?!-?\d)"
+)
 _BIRTH_WORD: Final = re.compile(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930

@@ -11,7 +11,7 @@ from ledger.search.language.name_words import is_given_name
 
 _LETTERS_MIN: Final = 3  # of a word and of its plain form
 _LETTERS_MAX: Final = 40
-_LAST_LETTERS: Final = ("a", "e", "i", "o", "u", "m", "y", "x", "ning", "dan")  # spares most words the rules
+_LAST_LETTERS: Final = ("a", "e", "i", "o", "u", "m", "y", "x", "ning", "dan", "lar")  # spares most words the rules
 _RULES: Final = tuple(  # on folded words: (the declined form, its plain forms)
     (re.compile(declined), plain.split())
     for declined, plain in (
@@ -34,6 +34,7 @@ _RULES: Final = tuple(  # on folded words: (the declined form, its plain forms)
         # Uzbek, in both alphabets.
         (r"(.+)(?:ning|ni|niki|gacha|ga|dagi|dan|da)", "{0}"),
         (r"(.+[kq])[kq]a(?:cha)?", "{0}"),  # Otabekka
+        (r"(.+(?:[oe]v|in)a?)lar(?:ning|ni|ga|dan|da)?", "{0}"),  # Karimovlar, as Каримовы above
     )
 )
 _ADJECTIVE: Final = re.compile(r"(.{3,})(?<![oe]v)(?:im|om|(?<=[hj])em)")  # Белым, Толстом; but not Карим

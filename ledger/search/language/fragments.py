@@ -28,6 +28,7 @@ _INITIALS: Final = (
     re.compile(rf"\b(?P<surname>{_SURNAME}),?\s(?P<initial>{_INITIAL})(?:\.|$)"),
     re.compile(rf"\b(?P<initial>{_INITIAL})\.\s?(?:{_INITIAL}\.\s?)?(?P<surname>{_SURNAME})"),
 )
+_GROUP: Final = re.compile(r"\d+|\D+")
 _PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
 
 
@@ -52,6 +53,17 @@ def fragment_tokens(token: str) -> list[str]:
         tails = [tail.replace("o", "0") for tail in (key, *tails)]
     tokens = [f"zqm{kind}{tail}" for tail in tails]
     return tokens if kind == "p" else [*tokens, "zqen" + key[::-1].replace("o", "0")]
+
+
+def list_inner_parts(number: str) -> list[str]:
+    """Return the runs of a number's groups that have both letters and digits, apart from the whole.
+
+    >>> list_inner_parts("01A555BC")
+    ['01A', '01A555', 'A555', 'A555BC', '555BC']
+    """
+    groups = _GROUP.findall(number)
+    spans = ((start, end) for start in range(len(groups)) for end in range(start + 2, len(groups) + 1))
+    return ["".join(groups[start:end]) for start, end in spans if end - start < len(groups)]
 
 
 def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:

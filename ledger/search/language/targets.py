@@ -18,6 +18,7 @@ NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
 
 _CLAUSE_END: Final = re.compile(r"[,;()]")
+_BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) ")
 _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
@@ -26,6 +27,7 @@ _SHORT_NAME: Final = re.compile(r"(?:[^\W\d]{2,3},? ){2,3}(?:19|20)\d\d")  # Kim
 _YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
+_LISTED_CHARS_MIN: Final = 7  # a shorter piece may belong to its neighbour, as in 1234567/2026
 _CACHED_TARGETS_MAX: Final = 4096
 
 
@@ -51,6 +53,8 @@ class UnderstoodTarget(NamedTuple):
 @lru_cache(_CACHED_TARGETS_MAX)
 def read_target(text: str) -> UnderstoodTarget:
     """Read a target, which is typed freely. Cost: about 0.3 ms if it has words."""
+    if several := _read_several_numbers(text):
+        return UnderstoodTarget(several, (), is_ambiguous=False)
     if whole := _read_whole_number(text):
         return UnderstoodTarget(whole, (), is_ambiguous=len(whole) > 1)
     persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
@@ -61,7 +65,7 @@ def read_target(text: str) -> UnderstoodTarget:
 
 def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the `numbers` of `read_target`, which is quicker."""
-    return _read_whole_number(text) or find_numbers(text)
+    return _read_several_numbers(text) or _read_whole_number(text) or find_numbers(text)
 
 
 def complete_imei(number: str) -> str | None:
@@ -128,6 +132,15 @@ def find_plates(text: str) -> list[str]:
         if len(piece) <= _NUMBER_CHARS_MAX and _LETTER_O.search(piece) and (plate := read_plate(piece)):
             found += [] if plate in kyrgyz else [plate]
     return found
+
+
+def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:
+    """Return the numbers of a text that only lists some, such as those of a truck and its trailer."""
+    pieces = _BETWEEN_NUMBERS.split(text)
+    if len(pieces) < 2 or any(len(compact_number(piece)) < _LISTED_CHARS_MIN for piece in pieces):
+        return ()
+    readings = [_read_whole_number(piece.strip()) for piece in pieces]
+    return tuple(dict.fromkeys(number for numbers in readings for number in numbers)) if all(readings) else ()
 
 
 def _read_whole_number(text: str) -> tuple[NumberReading, ...]:

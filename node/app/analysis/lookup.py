@@ -26,6 +26,7 @@ _Listing = TypeVar("_Listing")
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
 _FILTER: Final = re.compile(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
 _MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
+_MAY_BE_PLATE: Final = re.compile(r"\d[ -]?[^\W\d]+[ -]?\d|[^\W\d][ -]?\d+[ -]?[^\W\d]")  # three groups or more
 _TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")
 
 
@@ -81,10 +82,14 @@ def look_up(
 
 
 def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:
-    """Return False if the list surely has nothing to say. A number finds its alerts, unless it is in quotes."""
+    """Return False if the list surely has nothing to say.
+
+    A number finds its alerts, unless it is in quotes. A plate does not find those that want only a part of it.
+    """
     words = _FILTER.sub("", query)
     has_alerts = any(row["type"] == "alert" for row in found)
-    return bool(_MAY_BE_NAME.search(words)) or ((has_alerts or '"' in words) and any(map(str.isdigit, words)))
+    may_need_list = has_alerts or '"' in words or _MAY_BE_PLATE.search(words) is not None
+    return bool(_MAY_BE_NAME.search(words)) or (may_need_list and any(map(str.isdigit, words)))
 
 
 def list_latest(

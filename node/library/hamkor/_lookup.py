@@ -12,6 +12,7 @@ from node.app.analysis.lookup import look_up
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.records.find import read_search
+from node.app.subjects.linked_records import LinkedRecord
 from node.app.subjects.other_names import describe_way
 from node.client import Node
 from node.requests.feed.answers import change_of
@@ -37,7 +38,7 @@ def find_records(session: Session, node: Node, words: str) -> Found:
         if record.row["id"] in states
     )
     found.linked_alerts = tuple(
-        {"record": to_record(states[alert.row["id"]]), "via": describe_way_to_alert(alert)}
+        {"record": _to_linked_alert(states[alert.row["id"]], alert), "via": describe_way_to_alert(alert)}
         for alert in alerts
         if alert.row["id"] in states
     )
@@ -49,7 +50,16 @@ def to_record(state: StateRow) -> Record:
     record = change_of(state)
     if "handover" in state and state["state"] != "gone":
         record["handover"] = state["handover"]
-    if "wanted" in (match := cast("SearchMatch", state)):
+    return _add_verdict(record, cast("SearchMatch", state))
+
+
+def _to_linked_alert(state: StateRow, alert: LinkedRecord[SearchMatch]) -> Record:
+    """The list's verdict on a linked vehicle or person would be taken for one on the words."""
+    return _add_verdict(to_record(state), alert.row) if alert.lead.is_own else to_record(state)
+
+
+def _add_verdict(record: Record, match: SearchMatch) -> Record:
+    if "wanted" in match:
         record["wanted"], record["comparison"] = match["wanted"], match.get("comparison", "same")
     return record
 

@@ -22,7 +22,9 @@ __all__ = ["net", "town"]
 THINGS = {
     ("vehicles", "01M223MM"): ("01M223MM", "O1M223MM", "белая Нексия, 01 М 223 ММ"),
     ("vehicles", "01123ABC"): ("01 123 ABC", "01 KG 123 ABC"),
-    ("vehicles", "34ABC123"): ("34 ABC 123",),
+    ("vehicles", "34ABC123"): ("34 ABC 123", "DAF 34 ABC 123", "34 GHK 111 / 34 ABC 123"),
+    ("vehicles", "01A555BC"): ("A 555 BC",),
+    ("suspects", "Ahmad Ahmad 1980"): ("Ахмад Ахмад",),
     ("phones", "+998935550011"): ("93 555 00 11", "tel. +998 93 555-00-11"),
     ("suspects", "Ergashev Bobur 1980"): ("Ergashev Bobur, Nexia 2015", "Эргашев Бобур 1991", "Эргашев Б."),
     ("suspects", "Ahmadi Nasim 1981"): ("Ahmadi Mohammad Nasim 1981", "Nasim Ahmadi"),
