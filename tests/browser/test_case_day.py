@@ -42,7 +42,7 @@ def test_case_is_opened_and_filled(officer: Officer) -> None:
     officer.follow("#new-case")
     officer.fill("[name=title]", "Sariosiyo channel")
     officer.follow("#writing .primary")
-    officer.see("#story", "Nothing is in this case yet")
+    officer.see("#story", "no record that you can read")
     officer.inspect("case-empty")
     officer.fill("#add-record input", "01 A 777 BC")
     officer.click("#add-record button")

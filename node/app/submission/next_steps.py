@@ -49,6 +49,8 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
     is_sealed = is_secret and any(row.get("sealed") for row in rows)
+    if is_secret:
+        texts |= _strictest_handling_texts(rows)
     return FormStart(texts, is_sealed, is_marked=is_secret, readers=_list_senders(type_name, rows))
 
 
@@ -94,10 +96,9 @@ def start_case(session: Session, ids: Sequence[str], by_name_ids: Sequence[str] 
     """Return the start of a case for these records. It is sealed if one of them is, and has their strictest mark."""
     with open_reading(session) as node:
         records = load_linked(session, node, [*ids, *by_name_ids])
-    mark = strictest(*(record["marked"] for record in records))
-    texts = _handling_texts({"handling": with_mark(None, mark)}) if mark else {}
+    texts = _strictest_handling_texts(records)
     is_sealed = any(record.get("sealed") for record in records)
-    return FormStart(texts, is_sealed, is_marked=bool(mark), members=ids, members_by_name=by_name_ids)
+    return FormStart(texts, is_sealed, is_marked=bool(texts), members=ids, members_by_name=by_name_ids)
 
 
 def complete_links(answers: Answers, source: str) -> None:
@@ -106,6 +107,10 @@ def complete_links(answers: Answers, source: str) -> None:
     if source and source_link not in answers.values.get("links", ()):
         answers.values.setdefault("links", []).append(source_link)
         answers.lines.setdefault("links", []).append(link_text(source_link))
+
+
+def _strictest_handling_texts(rows: Iterable[EntryView]) -> dict[str, Sequence[str]]:
+    return _handling_texts({"handling": with_mark(None, strictest(*(row["marked"] for row in rows)))})
 
 
 def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:

@@ -15,6 +15,7 @@ from node.app.reading.freshness import check_freshness
 from node.app.subjects.identity import read_subject
 from node.app.submission.next_steps import start_from_dossier
 from node.text.cut_list import CutList, cut_list
+from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
 from node.web.screens.asking import hit_line
 from node.web.screens.case import add_records_to_case
@@ -77,7 +78,11 @@ def new_about_subject(call: PageCall) -> Response:
     dossier = _load(call)
     if dossier is None:
         return call.go("/")
-    return open_form(call, call.part("type"), start_from_dossier(dossier, call.part("type")))
+    start = start_from_dossier(dossier, call.part("type"))
+    if not dossier.events and call.session.coverage.marked:
+        text = _("Marked records were not searched. If this is from one, begin on its screen to protect it.")
+        call.shift.announce([(text, True)])
+    return open_form(call, call.part("type"), start)
 
 
 def add_subject_to_case(call: PageCall) -> Response:

@@ -309,3 +309,13 @@ def test_sealed_and_marked_records_keep_their_protection(units: Units, window: W
     screen = window.get(window.send("/purpose", {"why": "case 7, duty officer", ":back": address}))
     assert "Burgut" in screen
     assert "AMBER" in screen.partition('class="banner')[2][:40]
+
+
+@pytest.mark.live
+def test_form_that_begins_on_a_marked_plate_keeps_the_mark_or_warns(units: Units, window: Window) -> None:
+    units.write("karimov", "add", "vehicle", "plate=75H002HA", "handling.tlp=AMBER", "handling.codes=H1")
+    address = window.send("/find", {"words": "75H002HA"})
+    assert "Marked records were not searched" in window.follow(f"{address}/new/alert")
+    window.send("/purpose", {"why": "case 7, duty officer", ":back": address})
+    form = form_inputs(window.follow(f"{address}/new/alert"))
+    assert (form[":tlp"], form["handling.codes"]) == (["AMBER"], ["H1"])
