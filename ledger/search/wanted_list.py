@@ -22,9 +22,9 @@ from itertools import takewhile
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.document_numbers import isolate_document, separate_numbers
+from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.fragments import fragment_tokens, list_fragment_keys, list_inner_parts
+from ledger.search.language.fragments import find_initials, fragment_tokens, list_fragment_keys, list_inner_parts
 from ledger.search.language.name_words import POLITE_ENDING
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import (
@@ -34,6 +34,7 @@ from ledger.search.language.person_comparison import (
     Sameness,
     describe_person,
     describe_suspect,
+    fits_initial,
 )
 from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
@@ -43,6 +44,7 @@ from ledger.search.language.targets import (
     NumberKind,
     NumberReading,
     complete_imei,
+    find_declarations,
     find_numbers,
     find_plates,
     read_target,
@@ -225,6 +227,9 @@ class WantedList:
                 verdict = find_person(person, [{"targets": [place.target]}])
             else:  # a text that repeats a target's name means that person, with that year of birth
                 verdict = find_person(person, [{"targets": [*alert.targets], "instruction": [*alert.texts]}])
+            has_initial = any(fits_initial(person, *short) for short in self._initials_in_texts.get(place, ()))
+            if has_initial and verdict.sameness == Sameness.DIFFERENT and not verdict.is_namesake:
+                verdict = PersonVerdict(Sameness.POSSIBLY, "part_of_name", is_in_text=True)
             if verdict.sameness != Sameness.DIFFERENT:
                 yield self._match(place, verdict.doubt, verdict)
 
@@ -236,12 +241,25 @@ class WantedList:
             counts.update(set[_Place]().union(*(self._names.get(key, ()) for key in keys)))
         if not person.readings or any(surname == given_name for surname, given_name in person.readings):  # Ahmad Ahmad
             return [*counts]
-        return [place for place, count in counts.items() if count > 1 or place.target in self._short_targets]
+        return [
+            place
+            for place, count in counts.items()
+            if count > 1 or place.target in self._short_targets or place in self._initials_in_texts
+        ]
+
+    @cached_property
+    def _initials_in_texts(self) -> Mapping[_Place, list[tuple[str, str]]]:
+        return {
+            _Place(position, ""): found
+            for position, alert in enumerate(self._alerts)
+            if (found := [short for text in alert.texts for short in find_initials(text)])
+        }
 
     @cached_property
     def _short_targets(self) -> set[str]:
-        """The targets that may be a part of a name, such as a surname with initials."""
-        return {target for alert in self._alerts for target in alert.targets if not read_target(target).persons}
+        """The targets that may have a part of a name, such as a surname with initials."""
+        targets = {target for alert in self._alerts for target in alert.targets}
+        return {target for target in targets if not read_target(target).persons or find_initials(target)}
 
 
 def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
@@ -260,7 +278,7 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
 
 
 def _list_tokens_within(sought: Sought) -> list[str]:
-    """Return the tokens of the targets that would be a part of a plate: without its region, or its country."""
+    """Return the tokens of the targets that would be a part of a plate or document: without its region or series."""
     if sought.kind == "phone" or len(sought.value) > _PLATE_CHARS_MAX:
         return []
     parts = (part for part in list_inner_parts(sought.value) if len(part) >= PART_CHARS_MIN)
@@ -297,7 +315,9 @@ def list_sought(fields: Mapping[str, object]) -> Iterator[tuple[str, list[Sought
 
 
 def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
-    """Yield the plates in a record's running texts, and the numbers that stand beside a person's name."""
+    """Yield the plates and declarations in a record's texts, and the numbers that stand beside a person's name."""
+    for _field, text in texts_holding(fields, "prose", "label"):
+        yield from (Sought("number", number) for number in (find_declarations(text) if "/" in text else ()))
     for _field, text in texts_holding(fields, "prose"):
         yield from (Sought("plate", plate) for plate in find_plates(text))
     for _field, text in texts_holding(fields, "person", "own_name"):
@@ -327,6 +347,8 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
             return _read_plate_field(text, str(fields.get("country") or _HOME_COUNTRY))
         case "phone":
             return [Sought("phone", phone)] if (phone := phone_written(text)) else read_sought(text)
+        case "number" if DECLARATION.search(text):
+            return read_sought(text)
         case "number":
             numbers = dict.fromkeys(map(compact_number, (text, isolate_document(text) or separate_numbers(text))))
             return [Sought("number", number) for number in numbers if number]

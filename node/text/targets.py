@@ -27,7 +27,7 @@ def describe_target(target: str) -> TargetDescription:
     reading = read_target(target)
     labels = {"plate": _("plate"), "phone": _("phone"), "number": _("number")}
     is_usual_phone = reading.is_ambiguous and phone_written(target) is not None
-    numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers[: 1 if is_usual_phone else None]]
+    numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers]
     if _UNKNOWN_SIGN.search(target):
         doubt = _("A * or ? does not stand for any sign, so this may never be matched.")
         return TargetDescription(

@@ -23,7 +23,11 @@ _WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
 _JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
 _APART: Final = re.compile(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
 _ENDING: Final = re.compile(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
-_AFTER_SERIES: Final = re.compile(r"(?<=\b[A-ZА-Я]{2}),? ?(?:№|(?i:номер|nomer|raqami|number)) ?(?=\d{7}\b)")
+_AFTER_SERIES: Final = re.compile(
+    r"(?<=\b[A-ZА-Я]{2})(?i:,? ?(?:№|номер|nomer|raqami|number)| (?:seriya|серия)\w{0,2},?(?: №| raqami)?) ?(?=\d{7}\b)"
+)
+# A customs declaration: the post, the date, and a number that begins anew every year.
+DECLARATION: Final = re.compile(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2} ?/ ?\d{6,7}(?!\d)")
 
 
 def separate_numbers(text: str) -> str:

@@ -56,14 +56,15 @@ def fragment_tokens(token: str) -> list[str]:
 
 
 def list_inner_parts(number: str) -> list[str]:
-    """Return the runs of a number's groups that have both letters and digits, apart from the whole.
+    """Return the runs of a number's groups that have letters and digits, or seven digits, apart from the whole.
 
     >>> list_inner_parts("01A555BC")
     ['01A', '01A555', 'A555', 'A555BC', '555BC']
     """
     groups = _GROUP.findall(number)
     spans = ((start, end) for start in range(len(groups)) for end in range(start + 2, len(groups) + 1))
-    return ["".join(groups[start:end]) for start, end in spans if end - start < len(groups)]
+    runs = ["".join(groups[start:end]) for start, end in spans]
+    return [part for part in (*runs, *re.findall(r"\d{7,}", number)) if part != number]
 
 
 def fragment_terms(text: str, kinds: str = "ptn") -> list[str]:
@@ -89,10 +90,14 @@ def list_fragment_keys(text: str, kinds: str) -> tuple[list[str], bool]:
 
 def initial_tokens(text: str) -> list[str]:
     """Return the index tokens for the surnames in a text that stand next to an initial."""
+    return [token for surname, initial in find_initials(text) for token in name_tokens(surname, initial)]
+
+
+def find_initials(text: str) -> list[tuple[str, str]]:
+    """Return each word of a text that may be a surname with an initial beside it, and that initial."""
     if not _ANY_INITIAL.search(text):
         return []
-    matches = [match for pattern in _INITIALS for match in pattern.finditer(text)]
-    return [token for match in matches for token in name_tokens(match["surname"], match["initial"])]
+    return [(match["surname"], match["initial"]) for pattern in _INITIALS for match in pattern.finditer(text)]
 
 
 def name_tokens(surname: str, first_name: str) -> list[str]:

@@ -4,16 +4,17 @@ import re
 
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
+from ledger.search.language.fragments import find_initials
 from ledger.search.language.person_comparison import describe_person
 from ledger.search.language.person_names import is_other_surname
 
 
 def split_people(text: str) -> list[str]:
-    """Split «Бобоев Рустам, Каримов Олим 1980» before each further whole name, so that the year stays with it."""
+    """Split «Бобоев Рустам, Каримов Олим 1980» before each further name, so that the year stays with it."""
     people: list[str] = []
-    for piece in re.split(r"[,;]| (?:и|va|and) ", text) if len(text.split()) > 3 else [text]:
+    for piece in re.split(r"[,;]| (?:и|va|and) |(?=\()", text) if len(text.split()) > 3 else [text]:
         if people and not (_has_whole_name(piece) and _has_whole_name(people[-1])):
-            people[-1] += f",{piece}" if piece.startswith(" ") else f", {piece}"
+            people[-1] += piece if piece.startswith("(") else f",{piece}" if piece.startswith(" ") else f", {piece}"
         else:
             people.append(piece)
     return people if len(people) > 1 else [text]
@@ -24,4 +25,5 @@ def _has_whole_name(text: str) -> bool:
         return False
     if is_other_surname(text):
         return False
-    return any(name_words.is_surname(surname) for surname, _given_name in describe_person(text).readings)
+    surnames = [surname for surname, _given_name in describe_person(text).readings]
+    return any(map(name_words.is_surname, surnames or (fold(surname) for surname, _initial in find_initials(text))))

@@ -128,6 +128,8 @@ def describe_suspect(text: str, born: str = "") -> PersonDescription:
     person = describe_person(text, born)
     if born or not person.born:
         return person
+    if sum(map(name_words.is_surname, person.words)) > 1:  # the year may be that of a false passport
+        return without_birth(person)
     return replace(person, born=_find_birth_beside_name(text, read_person(text), "9999"))
 
 
@@ -142,6 +144,16 @@ def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonV
     if doubt := verdict.doubt or _find_contradiction(one, other):
         verdict = verdict._replace(sameness=Sameness.POSSIBLY, doubt=doubt)
     return verdict._replace(is_dated=is_dated)
+
+
+def fits_initial(person: PersonDescription, surname: str, initial: str) -> bool:
+    """Return whether a surname in any case, with an initial, may be this person's: «задержать Каримова О.»."""
+    return any(
+        compare_words(own_surname, fold(surname)) >= NameAgreement.WRITTEN_DECLINED
+        and name_words.is_surname(own_surname)
+        and _may_begin(given_name, fold(initial))
+        for own_surname, given_name in person.readings
+    )
 
 
 def read_whole_person(text: str) -> PersonDescription | None:

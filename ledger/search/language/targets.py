@@ -5,7 +5,7 @@ from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.document_numbers import isolate_document, separate_numbers
+from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
 from ledger.search.language.labels import split_label
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
@@ -23,7 +23,7 @@ _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
-_SHORT_NAME: Final = re.compile(r"(?:[^\W\d]{2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
+_SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
@@ -99,7 +99,9 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the plates, phones and other numbers in a running text."""
     if not any(map(str.isdigit, text)):
         return ()
-    found = [NumberReading("plate", plate) for plate in find_plates(text)]
+    found = [NumberReading("number", number) for number in find_declarations(text)]
+    text = DECLARATION.sub(",", text)
+    found += [NumberReading("plate", plate) for plate in find_plates(text)]
     found += [NumberReading("phone", phone) for phone in phones(text)]
     known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
     for number in _find_other_numbers(separate_numbers(text)):
@@ -122,6 +124,10 @@ def _find_other_numbers(text: str) -> list[str]:
     return [value for value in values if not any(value != other and value in other for other in values)]
 
 
+def find_declarations(text: str) -> list[str]:
+    return [*map(compact_number, DECLARATION.findall(text))]
+
+
 def find_plates(text: str) -> list[str]:
     """Return the plates in a text, also those that have the letter O for a zero, or KG beside them."""
     kyrgyz = {compact_number(match[1] or match[2]) for match in _KYRGYZ_LETTERS.finditer(text.upper())}
@@ -136,7 +142,7 @@ def find_plates(text: str) -> list[str]:
 
 def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the numbers of a text that only lists some, such as those of a truck and its trailer."""
-    pieces = _BETWEEN_NUMBERS.split(text)
+    pieces = [] if DECLARATION.search(text) else _BETWEEN_NUMBERS.split(text)
     if len(pieces) < 2 or any(len(compact_number(piece)) < _LISTED_CHARS_MIN for piece in pieces):
         return ()
     readings = [_read_whole_number(piece.strip()) for piece in pieces]
@@ -145,7 +151,7 @@ def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:
 
 def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
     """Return the readings of a text that is one plate, phone or other number, perhaps after a label."""
-    if not any(map(str.isdigit, text)) or _SHORT_NAME.fullmatch(text.strip()):
+    if not any(map(str.isdigit, text)) or _SHORT_NAME.fullmatch(text.strip()) or DECLARATION.search(text):
         return ()
     label, value = split_label(text)
     if label != "number":
@@ -157,7 +163,8 @@ def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
         return (NumberReading("number", document),)
     value = separate_numbers(value).strip(" ,")
     compact = compact_number(value)
-    has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in value.split())  # MSKU 1234567 has none
+    words = (re.sub(r"\W", "", word) for word in re.split(r"[\s-]", value))  # Yo'ldoshev is one word
+    has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in words)  # MSKU 1234567 has none
     is_one_number = compact.isascii() and len(compact) <= _NUMBER_CHARS_MAX and not has_word
     if is_one_number and (label == "number" or not (plates(value) or phones(value))) and "," not in value:
         is_plausible = plate_key(value) or len(compact) > 12  # such as a foreign plate of an unknown shape, or a VIN

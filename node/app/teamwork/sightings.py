@@ -42,12 +42,13 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     sought = _list_sought(words)
     loaded, matches, left_out = _compare_with_wanted(session, sought)
     wanting = [alert for alert in matches if not alert.match.doubt]
-    if not wanting and _ID.fullmatch(words):
-        for notice in left_out if any(one.kind in ("plate", "phone") for one in sought) else ():
-            notify(notice)
-        return write_step(session, target_of(session, words, "alert"), "sighting", fields)
+    is_taken_for_id = not wanting and _ID.fullmatch(words) is not None
+    if is_taken_for_id and not any(one.kind in ("plate", "phone") for one in sought):
+        matches, left_out = [], []
     for notice in [*(_describe_match(words, alert) for alert in matches), *left_out]:
         notify(notice)
+    if is_taken_for_id:
+        return write_step(session, target_of(session, words, "alert"), "sighting", fields)
     if not wanting:
         raise UsageError(
             "no alert in force that could be searched wants {target}; nothing was written",

@@ -14,6 +14,8 @@ def verdict(alert, **fields):
     ("target", "born"),
     [
         ("Ergashev Bobur 1980", "1980"),
+        ("Yo'ldoshev Ulug'bek 1985", "1985"),
+        ("Jo‘rayev Ali 1990", "1990"),
         ("Ergashev Bobur (1980), Nexia 2005", "1980"),
         ("Каримов Олим Акмалович, 05.07.1975", "1975-07-05"),
         ("Hamidov Olim Rustam o‘g‘li 1990", "1990"),
@@ -61,6 +63,16 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("16 PRS 333", {"plate": "TR16PRS333"}, "similar"),
         ("34 GHK 111 / 34 LMN 222", {"plate": "34LMN222"}, "wanted"),
         ("34 GHK 111 va 34 LMN 222", {"plate": "34GHK111"}, "wanted"),
+        ("Sattorov E., Mahmudov F.", {"suspects": ["Mahmudov Farhod"]}, "part_of_name"),
+        ("Jurayev Anvar va Rasulov D.", {"suspects": ["Rasulov Doniyor"]}, "part_of_name"),
+        ("Назаров Олим 1980", {"suspects": ["Юсупов Б.К. и Назаров О.А."]}, "part_of_name"),
+        ("Саидов Рустам 1973", {"suspects": ["Саидов Рустам (по паспорту Алиев Тимур 1979 г.р.)"]}, "wanted"),
+        ("Саидов Рустам 1973", {"suspects": ["Саидов Рустам он же Алиев Тимур 1979 г.р."]}, "date_of_birth"),
+        ("26010/12.03.2026/0001234", {"declaration_no": "26010/12.03.2026/0001234"}, "wanted"),
+        ("декларация 26010/12.03.2026/0001234", {"number": "26010/12.03.2026/0001234"}, "wanted"),
+        ("26010/12.03.2026/0001234", {"number": "26010/15.04.2025/0001234"}, None),
+        ("AE seriyali 7778889 raqamli pasport", {"number": "AE7778889"}, "wanted"),
+        ("pasport 7778889", {"number": "AE7778889"}, "similar"),
         ("Ahmad Ahmad 1980", {"suspects": ["Ahmad Ahmad 1980"]}, "wanted"),
         ("Саид Саид", {"suspects": ["Said Said"]}, "wanted"),
         ("Ahmad Noorzai", {"suspects": ["Ahmad Ahmad"]}, None),
@@ -127,3 +139,8 @@ def test_no_label_and_no_range_of_years_is_a_number():
         ("phone", "+998901112233"),
         ("name", "nazirov karim"),
     ]
+
+
+@pytest.mark.parametrize(("owner", "expected"), [("Каримов Олим Алиевич", ["part_of_name"]), ("Каримов Рустам", [])])
+def test_surname_with_initials_in_a_text_is_possibly_wanted(owner, expected):
+    assert verdict(WantedAlert("a", [], ["Задержать Каримова О.А., везёт героин"]), owner=owner) == expected

@@ -165,7 +165,7 @@ def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
     ("target", "meaning", "is_asked"),
     [
         ("O1M223MM", "plate 01M223MM.", False),
-        ("90 123 45 67", "phone +998901234567.", False),
+        ("90 123 45 67", "phone +998901234567; phone +992901234567.", False),
         ("паспорт AC 1239876", "number AC1239876.", False),
         ("Ergashev Bobur 1980, белая Нексия 01A777BC", "plate 01A777BC; person Ergashev Bobur, born 1980.", False),
         ("Ergashev Bobur, Nexia 2005", "of any year of birth. 2005 is not taken for the year of birth.", True),
@@ -380,3 +380,8 @@ def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
     town.ok("add alert kind=alert status=actual to=scc-hq targets=01A111AA instruction=x handling.tlp=AMBER", "Karimov")
     assert "set HAMKOR_WHY" in town.ok("new vehicle plate=01A222AA", "Karimov")
     assert "add --why" in town.ok("add vehicle plate=01A333AA", "Karimov")
+
+
+def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
+    alert = town.json("alert send --to mia-hq --target 01A777BC 'Call 93 555 00 11' --yes", "Karimov")["ids"][0]
+    assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
