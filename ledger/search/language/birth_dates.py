@@ -40,6 +40,11 @@ _ROUGH_AFTER: Final = re.compile(
 _FURTHER_WORD: Final = re.compile(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
     r"[ /]*(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b|t\.? ?[+\d])[a-z](?!-?\d)"
 )
+_RELATIVE_BEFORE: Final = re.compile(  # «с дочерью 2020 г.р.»
+    r"(?<![a-z])(?:sin|doch|reben|rebyon|det|jen|muj|brat|sestr|suprug|vnu[kc]|child|wife|bolasi|xotini|farzandi)"
+    r"(?:om|[ey]*ryu|ok|kom|i|mi|a|oy|em|ka|koy)?(?![a-z])[^,;\d]*$"
+)
+_RELATIVE_AFTER: Final = re.compile(r" *(?:ogli|qizi|kizi|(?:bola|aka|uka|opa)si|xotini|farzandi|singlisi)(?![a-z])")
 _BIRTH_WORD: Final = re.compile(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
@@ -82,7 +87,10 @@ def list_possible_births(folded: str) -> Iterator[BirthDate]:
 
 
 def is_certain_birth(folded: str, birth: BirthDate) -> bool:
-    """Return False for a rough year, and for one that the next word gives to something else: «2005 года выпуска»."""
+    """Return False for a rough year, a relative's, and one that the next word gives away: «2005 года выпуска»."""
+    context_start = max(0, birth.start - _CONTEXT_CHARS)
+    if _RELATIVE_BEFORE.search(folded, context_start, birth.start) or _RELATIVE_AFTER.match(folded, birth.end):
+        return False
     number = _DATE.search(folded, birth.start)
     start, end = number.span() if number else (birth.start, birth.end)
     is_rough = any(_ROUGH_BEFORE.search(folded, max(0, at - _CONTEXT_CHARS), at) for at in (birth.start, start))

@@ -4,7 +4,7 @@ import re
 from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
-from ledger.records.lookalikes import compact_number
+from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
 from ledger.search.language.labels import split_label
 from ledger.search.language.people_lists import split_people
@@ -23,6 +23,7 @@ _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
+_PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
 IMEI_DIGITS: Final = 14  # without the check digit
@@ -101,7 +102,9 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         return ()
     found = [NumberReading("number", number) for number in find_declarations(text)]
     text = DECLARATION.sub(",", text)
-    found += [NumberReading("plate", plate) for plate in find_plates(text)]
+    found_plates = find_plates(text)
+    found += [NumberReading("plate", plate) for plate in found_plates]
+    text = _PASSPORT.sub(r"; \g<0>;", _drop_plates(text, found_plates))  # no number runs on into its neighbour
     found += [NumberReading("phone", phone) for phone in phones(text)]
     known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
     for number in _find_other_numbers(separate_numbers(text)):
@@ -109,6 +112,14 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         if not any(spelling in value or value in spelling for value in known):
             found.append(NumberReading("number", number))
     return tuple(dict.fromkeys(found))
+
+
+def _drop_plates(text: str, found_plates: list[str]) -> str:
+    if found_plates:
+        pattern = "|".join("[ -]?".join(plate) for plate in found_plates)
+        for match in reversed([*re.finditer(rf"\b(?:{pattern})\b", text.translate(LOOKALIKES), re.IGNORECASE)]):
+            text = f"{text[: match.start()]};{text[match.end() :]}"
+    return text
 
 
 def _find_other_numbers(text: str) -> list[str]:
@@ -163,6 +174,8 @@ def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
         return (NumberReading("number", document),)
     value = separate_numbers(value).strip(" ,")
     compact = compact_number(value)
+    if any(compact_number(part) != compact for part in (*plates(value), *_PASSPORT.findall(value))):
+        return ()
     words = (re.sub(r"\W", "", word) for word in re.split(r"[\s-]", value))  # Yo'ldoshev is one word
     has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in words)  # MSKU 1234567 has none
     is_one_number = compact.isascii() and len(compact) <= _NUMBER_CHARS_MAX and not has_word

@@ -76,14 +76,19 @@ def _list_sought(words: str) -> list[Sought]:
 
 
 def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:
-    """Return for each alert what it wants itself. The other typed words may be what only a sealed alert wants."""
+    """Return for each alert the typed words that it wants. The others may be what only a sealed alert wants."""
     targets: dict[str, str] = {}
     for one in sought:
         for row, match in loaded.compare([one]):
             if not match.doubt:
-                name = (match.target or describe_suspect(one.value).name) if one.kind == "name" else ""
-                targets.setdefault(row["id"], name or one.value)
+                targets.setdefault(row["id"], _keep_person(one.value) if one.kind == "name" else one.value)
     return targets
+
+
+def _keep_person(words: str) -> str:
+    """Return the name and date of birth in the officer's own words."""
+    person = describe_suspect(words)
+    return " ".join(filter(None, (person.name, *(father.typed for father in person.fathers), person.born)))
 
 
 def _compare_with_wanted(

@@ -385,3 +385,10 @@ def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
 def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
     alert = town.json("alert send --to mia-hq --target 01A777BC 'Call 93 555 00 11' --yes", "Karimov")["ids"][0]
     assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
+
+
+def test_stop_on_several_alerts_signs_only_what_the_officer_typed(town):
+    for target in ("Aliyev Sardor 1970, 01A777BC", "Aliyev Sardor 1995"):
+        town.ok(f"alert send --to mia-hq --target '{target}' Stop --yes", "Karimov")
+    ids = town.json("alert sighting 'Aliyev Sardor' stopped", "Karimov")["ids"]
+    assert [town.json(f"show {id_}")["fields"]["target"] for id_ in ids] == ["Aliyev Sardor"] * 2
