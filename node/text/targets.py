@@ -14,6 +14,7 @@ from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
+_OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,4}(?!\d)")  # as in a plate, and no year
 _LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
 
 
@@ -64,6 +65,10 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
         if years:
             text = _("{year} is not taken for the year of birth. If it is that, write «born {year}».")
             return text.format(year=years[0])
+        digits = (run for run in _OTHER_DIGITS.findall(person.text) if not any(run in n.value for n in reading.numbers))
+        if run := next(digits, ""):
+            text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
+            return text.format(digits=run)
         compared = {word for reading_words in person.readings for word in reading_words}
         fathers = words_of(fold(" ".join(father.typed for father in person.fathers)))
         unused = [word for word in re.findall(r"\w+", person.text) if word.istitle() and is_surname(fold(word))]

@@ -19,7 +19,8 @@ _BORN_WORD: Final = (
     r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
 )
 _DATE: Final = re.compile(
-    rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)|{_YEAR}[./-]\d\d(?:[./-]\d\d)?"
+    rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)"
+    rf"|{_YEAR}[./-](?:\d\d[./-]\d\d|0\d|1[0-2])"  # 1985-86 is a range
     rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z]))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
     rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
     rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
@@ -35,7 +36,9 @@ _ROUGH_BEFORE: Final = re.compile(  # «примерно 1980», or the end of �
     rf"|{_YEAR} ?(?:[-–—/]|ili|yoki|or))[ (]*$"
 )
 _ROUGH_AFTER: Final = re.compile(
-    r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida))"
+    r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida)"
+    rf"|[(,] ?(?:ili|yoki|or|po (?:pasportu|dokumentam)|(?:pasport|hujjat)\w*(?: boyicha)?) {_YEAR}(?!\d)"
+    rf"|\({_YEAR}[ )])"
 )
 _FURTHER_WORD: Final = re.compile(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
     r"[ /]*(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b|t\.? ?[+\d])[a-z](?!-?\d)"

@@ -165,6 +165,7 @@ def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
     ("target", "meaning", "is_asked"),
     [
         ("O1M223MM", "plate 01M223MM.", False),
+        ("Karimov Olim 1985, Volvo KLM 482", "482 is not compared", True),
         ("90 123 45 67", "phone +998901234567; phone +992901234567.", False),
         ("паспорт AC 1239876", "number AC1239876.", False),
         ("Ergashev Bobur 1980, белая Нексия 01A777BC", "plate 01A777BC; person Ergashev Bobur, born 1980.", False),
