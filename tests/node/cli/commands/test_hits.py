@@ -177,9 +177,8 @@ def test_a_target_that_is_dropped_or_erased_is_not_hit(net: HitNetwork) -> None:
     net.settle()
     assert {net.nodes["mia-1"].ask("erasure", prefix=one)["state"] for one in gone} == {"erased"}
     assert net.nodes["mia-1"].ask("erasure", prefix=other)["state"] == "closed", "the second key did not name it"
-    for plate in ("70A001AA", "70A002AA"):
-        statuses = (ask(net, plate)[0] for _attempt in range(3))
-        assert next((status for status in statuses if status != 9), 9) == 1  # 9 says that the answer is incomplete
+    answers = [ask(net, plate) for plate in ("70A001AA", "70A002AA")]
+    assert [status for status, _said in answers] == [1, 1], answers
     assert rows(net, "scc-hq", "Nazarova", "70A002AA") == []
 
 
