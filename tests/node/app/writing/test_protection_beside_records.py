@@ -133,11 +133,11 @@ def test_purpose_of_a_stop_on_a_sealed_alert_is_not_published(town, words, reade
 
 
 @pytest.mark.parametrize("protection", ["--to mia-hq", "--to Karimov", "handling.tlp=RED"])
-@pytest.mark.parametrize("line", ["find Qirgiy", "report today --sealed -o paper.html", "export t.csv today --sealed"])
+@pytest.mark.parametrize("line", ["find Qirgiy", "report today --sealed -o paper.html", "export t.csv Qirgiy --sealed"])
 def test_search_that_shows_a_sealed_record_and_no_marked_plain_one_keeps_its_purpose(town, line, protection):
     write(town, "add case title=Other handling.tlp=AMBER")
     seizure = write(town, f"add seizure seized_at=now region=UZ-FA 'items=opiy 9 kg' place=Qirgiy --yes {protection}")
-    town.ok(f"{line.replace('t.csv today', 't.csv type:seizure')} --why 'the deputy governor'", "Karimov")
+    town.ok(f"{line} --why 'the deputy governor'", "Karimov")
     assert list_published(town, "deputy governor", seizure) == []
 
 
