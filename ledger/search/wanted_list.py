@@ -36,7 +36,7 @@ from ledger.search.language.person_comparison import (
     describe_suspect,
     fits_initial,
 )
-from ledger.search.language.plate_numbers import has_uzbek_shape, read_wanted_plates
+from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import (
@@ -59,7 +59,6 @@ WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
-_PLATE_CHARS_MAX: Final = 13  # with the letters of a country
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
 _PACKED_CHARS_MAX: Final = 500
@@ -274,12 +273,14 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
     is_short = len(sought.value) < PART_CHARS_MIN
     if sought.kind == "phone" or (sought.kind == "number" and is_short):
         return exact, [], False
-    return exact, *list_fragment_keys(sought.value, "p" if is_short else "pn" if sought.kind == "plate" else "ptn")
+    if sought.kind == "plate":
+        return exact, *list_fragment_keys(sought.value, "p" if is_short else "pn")
+    return exact, *list_fragment_keys(sought.value, "ptn")
 
 
 def _list_tokens_within(sought: Sought) -> list[str]:
     """Return the tokens of the targets that would be a part of a plate or document: without its region or series."""
-    if sought.kind == "phone" or len(sought.value) > _PLATE_CHARS_MAX:
+    if sought.kind == "phone" or len(sought.value) > PLATE_CHARS_MAX:
         return []
     parts = (part for part in list_inner_parts(sought.value) if len(part) >= PART_CHARS_MIN)
     return [NumberReading("number", part).token for part in parts]

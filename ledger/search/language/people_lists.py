@@ -13,10 +13,12 @@ def split_people(text: str) -> list[str]:
     """Split «Бобоев Рустам, Каримов Олим 1980» before each further name, so that the year stays with it."""
     people: list[str] = []
     for piece in re.split(r"[,;]| (?:и|va|and) |(?=\()", text) if len(text.split()) > 3 else [text]:
-        if people and not (_has_whole_name(piece) and _has_whole_name(people[-1])):
-            people[-1] += piece if piece.startswith("(") else f",{piece}" if piece.startswith(" ") else f", {piece}"
-        else:
+        if not people or (_has_whole_name(piece) and _has_whole_name(people[-1])):
             people.append(piece)
+        elif piece.startswith("("):
+            people[-1] += piece
+        else:
+            people[-1] += f", {piece.removeprefix(' ')}"
     return people if len(people) > 1 else [text]
 
 

@@ -275,10 +275,10 @@ def _lacks_only_surname(part: PersonDescription, whole: PersonDescription) -> bo
     """Return whether a given name with a patronymic, in any form, is that of somebody who has a surname too."""
     if part.readings and not part.father_as_surname:
         return False
-    fathers = product(part.father_as_surname or part.fathers, whole.fathers)
-    given_names = [given_name for _surname, given_name in part.readings] or part.words[:1]
     if not part.readings and len(part.words) != 2:
         return False
+    fathers = product(part.father_as_surname or part.fathers, whole.fathers)
+    given_names = [given_name for _surname, given_name in part.readings] or part.words[:1]
     has_given_name = any(_is_among(given_name, given_names) for _surname, given_name in whole.readings)
     return has_given_name and any(_is_same_father(*both) for both in fathers)
 

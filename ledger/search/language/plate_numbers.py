@@ -12,7 +12,8 @@ _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
 _KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
 _UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
-_LENGTH_MIN, _LENGTH_MAX = 6, 13  # letters and digits, with those of a country
+_LENGTH_MIN: Final = 6
+PLATE_CHARS_MAX: Final = 13  # letters and digits, with those of a country
 
 
 def read_plate(text: str) -> str | None:
@@ -40,7 +41,7 @@ def plate_readings(text: str) -> list[str]:
         return [without, with_letters] if plate == without else [with_letters, without]
     if plate is not None:
         return [plate]
-    zeros = [index for index, sign in enumerate(key) if sign == "0"] if len(key) <= _LENGTH_MAX else []
+    zeros = [index for index, sign in enumerate(key) if sign == "0"] if len(key) <= PLATE_CHARS_MAX else []
     return [] if key.isdigit() else list(filter(_is_plate, (f"{key[:at]}O{key[at + 1 :]}" for at in zeros)))
 
 
@@ -58,7 +59,7 @@ def has_uzbek_shape(plate: str) -> bool:
 
 def _guess_plate(key: str) -> str | None:
     """Return the plate that these letters and digits are, if need be without a country's letters or with 0 for O."""
-    if not _LENGTH_MIN <= len(key) <= _LENGTH_MAX or not key.isascii() or key.isdigit():
+    if not _LENGTH_MIN <= len(key) <= PLATE_CHARS_MAX or not key.isascii() or key.isdigit():
         return None
     candidates = [key, *(match[1] for pattern in _WITH_COUNTRY if (match := pattern.fullmatch(key)))]
     exact = next(filter(_is_plate, candidates), None)

@@ -173,13 +173,13 @@ def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
     if not (plates(value) or phones(value)) and (document := isolate_document(value)):
         return (NumberReading("number", document),)
     value = separate_numbers(value).strip(" ,")
-    compact = compact_number(value)
-    if any(compact_number(part) != compact for part in (*plates(value), *_PASSPORT.findall(value))):
+    compact, known_plates = compact_number(value), plates(value)
+    if any(compact_number(part) != compact for part in (*known_plates, *_PASSPORT.findall(value))):
         return ()
     words = (re.sub(r"\W", "", word) for word in re.split(r"[\s-]", value))  # Yo'ldoshev is one word
     has_word = any(word.isalpha() and len(word) > 3 + word.isupper() for word in words)  # MSKU 1234567 has none
     is_one_number = compact.isascii() and len(compact) <= _NUMBER_CHARS_MAX and not has_word
-    if is_one_number and (label == "number" or not (plates(value) or phones(value))) and "," not in value:
+    if is_one_number and (label == "number" or not (known_plates or phones(value))) and "," not in value:
         is_plausible = plate_key(value) or len(compact) > 12  # such as a foreign plate of an unknown shape, or a VIN
         return (NumberReading("number", compact),) if is_plausible else ()
     return ()

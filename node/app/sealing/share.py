@@ -27,7 +27,7 @@ from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.app.sealing.shown_ties import describe_shown_ties
 from node.client import Node
-from node.client.sealed_access import DecryptedView, Sealed
+from node.client.sealed_access import DecryptedView
 from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
 from node.client.writing import date_for_sealing
 from node.requests.views.reader_names import compartment_text
@@ -81,27 +81,24 @@ def share_if_confirmed(session: Session, records: Sequence[EntryId], audiences: 
     Nothing is signed if the officer may not share one of the records.
     """
     with session.node() as node:
-        sealed = fetch_threads(session.home, node, session.key[1].public, records)
-        return _share(session, node, sealed, records, audiences, is_agreed=False)
+        return _share(session, node, records, audiences, is_agreed=False)
 
 
 def share_as_agreed(session: Session, records: Sequence[EntryId], audiences: Sequence[Definition]) -> ShareResult:
     """Do what `share_if_confirmed` does, as a part of a write whose readers the officer has been shown."""
     with session.node() as node:
-        sealed = fetch_threads(session.home, node, session.key[1].public, records)
-        return _share(session, node, sealed, records, audiences, is_agreed=True)
+        return _share(session, node, records, audiences, is_agreed=True)
 
 
 def _share(
     session: Session,
     node: Node,
-    sealed: Sealed,
     entry_ids: Sequence[EntryId],
     audiences: Sequence[Definition],
     *,
     is_agreed: bool,
 ) -> ShareResult:
-    """Share the records with these ids, whose threads `sealed` has."""
+    sealed = fetch_threads(session.home, node, session.key[1].public, entry_ids)
     readers = tuple(compartment_text(sealed.held, audience) for audience in audiences)
     session.guard_memory()
     decrypted = complete_threads(node, sealed.open(session.signer(session.key[0])[0]), entry_ids)

@@ -39,14 +39,8 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
             notify(replace(notice, advice="\n  " + advice.format(option=f"--target {quote(name.subject.text)}")))
             continue
         notify(notice)
-        if agreed(
-            YesOrNo(
-                _("Add «{name}» to the targets?").format(name=name.subject.text),
-                _("Add this name"),
-                _("Go on without it"),
-            ),
-            default=False,
-        ):
+        question = _("Add «{name}» to the targets?").format(name=name.subject.text)
+        if agreed(YesOrNo(question, _("Add this name"), _("Go on without it")), default=False):
             accepted.append(name.subject.text)
     if not accepted:
         return alert

@@ -50,11 +50,8 @@ def offer_proposal(session: Session, change: RecordChange, counted: ShowAnswer) 
         question = _("Correct report {id} in the same way?").format(id=counted["short"])
     else:
         question = _("Propose this correction to {agency}?").format(agency=target.agency)
-    return (
-        [proposal]
-        if shown and agreed(YesOrNo(question, _("Correct both reports"), _("Correct only this one")), default=True)
-        else []
-    )
+    question = YesOrNo(question, _("Correct both reports"), _("Correct only this one"))
+    return [proposal] if shown and agreed(question, default=True) else []
 
 
 def _carry_over(change: RecordChange, fields: Mapping[str, Value]) -> dict[str, Value]:

@@ -94,8 +94,9 @@ class Dialogue(PagePrompter):
     def agree(self, question: str, *, default: bool) -> bool:
         """A question that does not label its buttons confirms what is about to be signed."""
         yes, no = (question.yes, question.no) if isinstance(question, YesOrNo) else (_("Sign it as shown"), "")
-        likeliest = 0 if default else 1 if no else None
-        return self._answer(question, [*filter(None, (yes, no))], likeliest) == 0
+        if no:
+            return self._answer(question, [yes, no], 0 if default else 1) == 0
+        return self._answer(question, [yes], 0 if default else None) == 0
 
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""

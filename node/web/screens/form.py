@@ -205,9 +205,8 @@ def write(call: PageCall) -> Response:
     add_implied_answers(session, questions, answers)  # so that a question which they answer is not reported as open
 
     def close_form(record_id: str) -> None:
-        call.shift.sent_forms.add(
-            f"/r/{record_id}", str(answers.began_ms)
-        )  # a draft that is still under way is not kept
+        # After this, a draft that is still under way is not kept.
+        call.shift.sent_forms.add(f"/r/{record_id}", str(answers.began_ms))
         call.shift.typed.forms.pop(_address(answers.type, answers.began_ms), None)
         call.shift.typed.saved_drafts.discard(answers.began_ms)
 

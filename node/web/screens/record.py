@@ -97,9 +97,8 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
 def give_purpose(call: PageCall) -> Response:
     """Show a screen with its marked records. The purpose holds until the officer opens another screen."""
     check_purpose(call.field("why"))
-    send(
-        call.session, ConsultRequest(records=[], **call.session.purpose(call.field("why")))
-    )  # checks, and logs nothing
+    # For a reading of no records, the node only checks the purpose, and logs nothing.
+    send(call.session, ConsultRequest(records=[], **call.session.purpose(call.field("why"))))
     call.shift.purpose, call.shift.purpose_address = call.field("why"), call.back().partition("?")[0]
     return call.go(call.back())
 

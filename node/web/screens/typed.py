@@ -2,7 +2,6 @@
 
 import re
 from contextlib import suppress
-from dataclasses import replace
 from typing import Final
 
 from starlette.responses import JSONResponse, Response
@@ -48,10 +47,11 @@ def keep_typed(call: PageCall) -> Response:
 
 def _drop_outdated_draft(unsent: UnsentInput, began_ms: int) -> None:
     """A draft is saved only a moment later, and not after Lock. It must not come back with less protection."""
-    session, answers = Session(key_option=unsent.key_path), Answers("", began_ms=began_ms)
-    if unsent.key_path is not None and not is_gone(
-        session, replace(answers, has_draft=began_ms in unsent.saved_drafts)
-    ):
+    if unsent.key_path is None:
+        return
+    session = Session(key_option=unsent.key_path)
+    answers = Answers("", began_ms=began_ms, has_draft=began_ms in unsent.saved_drafts)
+    if not is_gone(session, answers):
         unsent.saved_drafts.discard(began_ms)
         drop(session, answers)
 

@@ -176,7 +176,6 @@ def _confirm_publishing(session: Session, plan: ImportPlan, error: UsageError) -
     if not (plan.options.dry_run or session.is_answering):
         raise error
     notify(notice_of(error, is_alarm=True))
-    if not plan.options.dry_run and not agreed(
-        YesOrNo(_("Publish them?"), _("Let every agency read them")), default=False
-    ):
+    question = YesOrNo(_("Publish them?"), _("Let every agency read them"))
+    if not plan.options.dry_run and not agreed(question, default=False):
         raise UsageError("nothing was changed; nothing was written")

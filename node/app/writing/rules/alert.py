@@ -35,11 +35,10 @@ class AlertRules(AddressedRules):
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)
-        findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned.get("targets")))
-        if change.assigned.get("targets"):  # of the many rows of a file, only what is doubtful is named
-            yield from (
-                finding for finding in findings if finding.question or not (change.is_imported or change.position)
-            )
+        if change.assigned.get("targets"):
+            findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
+            is_row = change.is_imported or change.position  # of the many rows of a file, only a doubt is named
+            yield from (finding for finding in findings if finding.question or not is_row)
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
         from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
