@@ -1,6 +1,6 @@
 """Renders the form of a whole record, new or corrected, and parses what it posts."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from itertools import zip_longest
 from typing import Final
 
@@ -81,11 +81,11 @@ def parse_lines(call: PageCall, before: Answers, questions: Sequence[Question]) 
 
 
 def refuse_open_lines(
-    answers: Answers, questions: Sequence[Question], lines: FormLines, readers_problem: str = ""
+    answers: Answers, questions: Sequence[Question], lines: FormLines, check_readers: Callable[[], str] = str
 ) -> Response | None:
     """Return a response that points to every line which prevents signing, or None if there is none.
 
-    `readers_problem` is shown with them. Alone, it is left to the action.
+    The problem that `check_readers` finds is shown with them. Alone, it is left to the action.
     """
     refused = []
     for question in questions:
@@ -95,7 +95,7 @@ def refuse_open_lines(
         for index, line in open_lines:
             html = render("reading", line=line, known={}, is_refused=True)
             refused.append({"line": [question.name, index], "html": html})
-    return JSONResponse({**refused[0], "further": refused[1:], "readers": readers_problem}, 422) if refused else None
+    return JSONResponse({**refused[0], "further": refused[1:], "readers": check_readers()}, 422) if refused else None
 
 
 def _posted(call: PageCall, question: Question) -> list[str]:

@@ -34,11 +34,13 @@ from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reade
 from node.app.submission.submit import submit_form
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.protection import Protector
+from node.app.writing.record_readers import ReaderPlanner
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
 from node.text.notices import Notice, notice_of
 from node.text.targets import describe_target
+from node.web.core.dialogue import UnansweredError
 from node.web.core.form_view import FormLines, parse_lines, refuse_open_lines, render_form
 from node.web.core.lines import answers_from, draft_texts, parse_line, spell_out_times
 from node.web.core.rendering import render
@@ -229,7 +231,7 @@ def write(call: PageCall) -> Response:
             return written.with_notices(*add_to_case(session, record, case).notices)
         return written.with_notices(*_add_members(call, record).notices)
 
-    refusal = refuse_open_lines(answers, questions, lines, _describe_missing_readers(call, answers))
+    refusal = refuse_open_lines(answers, questions, lines, lambda: _describe_wrong_readers(call, answers))
     return refusal or call.run(sign, lambda: f"/r/{case or record}")
 
 
@@ -240,11 +242,17 @@ def _confirm_if_plain(call: PageCall, type_name: str, fields: Mapping[str, Value
         agreed(YesOrNo(question, _("Let every agency read it")), default=False)  # the page has no other answer
 
 
-def _describe_missing_readers(call: PageCall, answers: Answers) -> str:
+def _describe_wrong_readers(call: PageCall, answers: Answers) -> str:
+    """Say that the readers are missing, or that one of them is unknown; "" if they are in order."""
+    if answers.type in ADDRESSED and not _named_readers(call):
+        return ""  # its readers are the addressees, who have a line of their own
     try:
-        readers = _require_readers(call, answers)
+        if readers := _require_readers(call, answers):
+            ReaderPlanner(call.session).resolve(answers.type, answers.given, readers)
+    except UnansweredError as unclear:
+        return " ".join(unclear.lines) or unclear.question
     except UsageError as error:
-        return "" if answers.type in ADDRESSED else notice_of(error).text  # there the addressees are what is missing
+        return notice_of(error).text
     return _("Choose who may read it.") if must_choose_readers(answers, readers) else ""
 
 

@@ -64,6 +64,14 @@ def test_step_and_record_show_all_their_errors_at_once(units, window):
     assert {row["line"][0] for row in (refusal, *refusal["further"])} == {"items", "place", "phones"}
 
 
+def test_unknown_reader_is_shown_with_the_other_errors(window):
+    def describe(readers):
+        return window.post("/new/seizure", {"seized_at": "now", ":readers": readers}).json["readers"]
+
+    assert "nobody-at-all" in describe("nobody-at-all")
+    assert describe("oct") == ""
+
+
 def test_sharing_question_names_the_record_and_its_new_readers(units, window):
     case = units.write("tosheva", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
     dialog = window.post(f"/r/{case}/step/tell", {"recipients": "oct"}).json["dialog"]
