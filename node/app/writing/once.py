@@ -10,7 +10,7 @@ import json
 from collections.abc import Callable
 from functools import partial
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from keys.once_notes import open_once_notes
 from node.api.calls.writing import StoredRequest
 from node.api.request import send
@@ -18,15 +18,25 @@ from node.app.core.kept_entries import was_signed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.client.writing import resubmit
+from node.text.i18n import _
+from node.text.notices import Notice, notice_of
 from protocol.codec import Value
 from protocol.ids import EntryId
 
 
-def write_once(session: Session, name: str, request: Value, write: Callable[[], WriteResult]) -> WriteResult:
+def write_once(
+    session: Session,
+    name: str,
+    request: Value,
+    write: Callable[[], WriteResult],
+    compare: Callable[[], None] | None = None,
+) -> WriteResult:
     """Call `write`, unless the session's key has signed under `name`. Then the result has the id of that entry.
 
     That holds also if the entry was corrected, retracted or erased since. `request` is what the caller asked for,
     before words such as "now" are read. Raises UsageError if the name was used for another request.
+
+    A repeat calls `compare`, which says what in the request is wanted. The program may never have got the first answer.
     """
     key_path = session.key[0]
     raw_name, raw_request = name.encode(), json.dumps(request, sort_keys=True).encode()
@@ -38,7 +48,8 @@ def write_once(session: Session, name: str, request: Value, write: Callable[[], 
                     "nothing was written: this key has written other content under the same name, as {id}",
                     id=earlier.entry_id.hex(),
                 )
-            return _confirm(session, EntryId(earlier.entry_id))
+            confirmed = _confirm(session, EntryId(earlier.entry_id))
+            return confirmed.with_notices(*_compare_again(compare)) if compare else confirmed
         session.memory.signed.before_first = partial(notes.add, raw_name, raw_request)
         try:
             return write()
@@ -62,6 +73,16 @@ def _confirm(session: Session, entry_id: EntryId) -> WriteResult:
     if not is_stored:
         _send_pending(session)
     return WriteResult((entry_id,))
+
+
+def _compare_again(compare: Callable[[], None]) -> list[Notice]:
+    """A failure is only a notice, since the entry is signed. Its record may have been erased since, for example."""
+    try:
+        compare()
+    except HamkorError as error:
+        text = _("It was signed before, and was NOT compared with the alerts again: {why}")
+        return [Notice(text.format(why=notice_of(error).text), kind="not_compared")]
+    return []
 
 
 def _send_pending(session: Session) -> None:

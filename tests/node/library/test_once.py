@@ -10,7 +10,7 @@ import pytest
 import hamkor
 from node.app.writing import once
 from tests.support.crashing_writes import STAGES, WRITES, crash_at, write_and_die
-from tests.support.library_network import SEIZURE, carry, run_json
+from tests.support.library_network import ALERT, SEIZURE, carry, run_json
 from tests.support.library_network import net as net
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
@@ -148,3 +148,14 @@ def test_threads_that_use_the_same_name_write_one_record(net):
         results = [*threads.map(lambda _number: client.add("case", {"title": "Burgut"}, once="1"), range(4))]
     assert sorted(written.is_new for written in results) == [False, False, False, True]
     assert [record["id"] for record in client.find("type:case")] == [*{written.id for written in results}]
+
+
+def test_repeat_says_again_what_is_wanted(net):
+    client = net.client("scc")
+    alert = client.add("alert", {**ALERT, "targets": ["01A777BC", "01B222BB"]}).id
+    for _attempt in range(2):
+        added = client.add("vehicle", {"plate": "01 a 777 bc"}, once="car")
+        assert [(notice.kind, notice.records) for notice in added.notices] == [("wanted", (alert,))]
+    for _attempt in range(2):
+        fixed = client.fix(added.id, {"plate": "01 b 222 bb"}, once="slip")
+        assert [notice.records for notice in fixed.notices if notice.kind == "wanted"] == [(alert,)]
