@@ -36,6 +36,7 @@ from ledger.search.language.person_comparison import (
     describe_suspect,
     fits_initial,
 )
+from ledger.search.language.phone_numbers import NATIONAL_DIGITS
 from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
@@ -49,6 +50,7 @@ from ledger.search.language.targets import (
     find_plates,
     read_target,
 )
+from ledger.search.language.unknown_plates import find_unknown_plates
 from ledger.search.query import Query, any_of, make_sound_term
 from ledger.search.record_persons import find_person, read_stated_birth
 from protocol.field_meanings import FieldText, texts_holding
@@ -279,11 +281,12 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
 
 
 def _list_tokens_within(sought: Sought) -> list[str]:
-    """Return the tokens of the targets that would be a part of a plate or document: without its region or series."""
-    if sought.kind == "phone" or len(sought.value) > PLATE_CHARS_MAX:
-        return []
-    parts = (part for part in list_inner_parts(sought.value) if len(part) >= PART_CHARS_MIN)
-    return [NumberReading("number", part).token for part in parts]
+    """Return the tokens of the targets that would be this number without its region, series or operator's code."""
+    if sought.kind == "phone":
+        parts = [sought.value[-length:] for length in range(PART_CHARS_MIN, NATIONAL_DIGITS)]
+    else:
+        parts = list_inner_parts(sought.value) if len(sought.value) <= PLATE_CHARS_MAX else []
+    return [NumberReading("number", part).token for part in parts if len(part) >= PART_CHARS_MIN]
 
 
 def list_name_words(person: PersonDescription) -> list[str]:
@@ -320,7 +323,10 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
     for _field, text in texts_holding(fields, "prose", "label"):
         yield from (Sought("number", number) for number in (find_declarations(text) if "/" in text else ()))
     for _field, text in texts_holding(fields, "prose"):
-        yield from (Sought("plate", plate) for plate in find_plates(text))
+        known_plates = find_plates(text)
+        yield from (Sought("plate", plate) for plate in known_plates)
+        others = (other for other in find_unknown_plates(text) if not any(plate in other for plate in known_plates))
+        yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
     for _field, text in texts_holding(fields, "person", "own_name"):
         yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
 

@@ -8,13 +8,15 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
+from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, read_target
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
-_OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,4}(?!\d)")  # as in a plate, and no year
+_OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
+_DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
 _LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
 
 
@@ -40,7 +42,8 @@ def describe_target(target: str) -> TargetDescription:
     if not persons and all(len(number.value) < PART_CHARS_MIN for number in reading.numbers):
         doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
         return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
-    return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), _find_doubt(reading, persons))
+    doubt = _find_doubt(reading, persons) or _find_doubt_of_numbers(target, reading)
+    return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), doubt)
 
 
 def _describe_person(person: PersonDescription) -> str:
@@ -65,10 +68,6 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
         if years:
             text = _("{year} is not taken for the year of birth. If it is that, write «born {year}».")
             return text.format(year=years[0])
-        digits = (run for run in _OTHER_DIGITS.findall(person.text) if not any(run in n.value for n in reading.numbers))
-        if run := next(digits, ""):
-            text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
-            return text.format(digits=run)
         compared = {word for reading_words in person.readings for word in reading_words}
         fathers = words_of(fold(" ".join(father.typed for father in person.fathers)))
         unused = [word for word in re.findall(r"\w+", person.text) if word.istitle() and is_surname(fold(word))]
@@ -76,6 +75,20 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
             return _("{word} is not compared. If it is another name, make it a target of its own.").format(
                 word=unused[0]
             )
+    return ""
+
+
+def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
+    """Name the first digits that are in no plate, phone or number, wherever in the target they stand."""
+    values = [number.value for number in reading.numbers]
+    for digits in _OTHER_DIGITS.findall(ascii_digits(target)):
+        if not any(_DIALLED_PREFIX.sub("", digits) in value for value in values):
+            text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
+            return text.format(digits=digits)
+    for value in values:
+        if value.isdigit() and len(value) < NATIONAL_DIGITS:
+            text = _("{digits} may be only a part of a phone or number. The whole is then only possibly wanted.")
+            return text.format(digits=value)
     return ""
 
 

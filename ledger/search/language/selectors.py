@@ -104,7 +104,7 @@ _SOLID: Final = re.compile(  # or a VIN
 )
 _FOUR_DIGITS: Final = re.compile(r"\d{4}")
 _NUMBER_MIN, _NUMBER_MAX = 7, 20  # letters and digits
-_WORDS: Final = frozenset(  # the only letters in an amount or a date, which is no plate
+AMOUNT_AND_DATE_WORDS: Final = frozenset(  # the only letters in an amount or a date, which is no plate
     {
         "KG", "GR", "MG", "ML", "KM", "CM", "MM", "MB", "GB", "TA", "USD", "UZS", "SUM", "SOM", "RUB", "EUR", "KZT",
         "PCS", "OF", "IN", "AT", "TO", "ON", "BY", "OR", "NO", "AND", "FOR", "THE", "HA", "OT", "CO", "HE", "JAN",
@@ -249,7 +249,7 @@ def plates(text: str) -> list[str]:
         return []
     unique_plates: dict[str, None] = {}
     for match in _PLATE.findall(_to_latin(text)):
-        if not _WORDS.issuperset(_LETTERS.findall(match)):
+        if not AMOUNT_AND_DATE_WORDS.issuperset(_LETTERS.findall(match)):
             unique_plates[match.replace(" ", "").replace("-", "")] = None
     return list(unique_plates)
 

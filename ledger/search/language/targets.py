@@ -13,6 +13,7 @@ from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import read_phone
 from ledger.search.language.plate_numbers import read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
+from ledger.search.language.unknown_plates import find_unknown_plates
 
 NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
@@ -25,7 +26,8 @@ _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many let
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
-_YEARS: Final = re.compile(r"(?:(?:19|20)\d\d){2}")  # 1980-1985
+_YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
+_OTHER_ENDINGS: Final = re.compile(r"(\+?\d(?:[ ()-]{0,2}\d){6,14})((?: ?/ ?\d\d(?![ -]?\d))+)")  # 90 123 45 67/68
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
 _LISTED_CHARS_MIN: Final = 7  # a shorter piece may belong to its neighbour, as in 1234567/2026
@@ -54,6 +56,7 @@ class UnderstoodTarget(NamedTuple):
 @lru_cache(_CACHED_TARGETS_MAX)
 def read_target(text: str) -> UnderstoodTarget:
     """Read a target, which is typed freely. Cost: about 0.3 ms if it has words."""
+    text = _spell_out_phones(text)
     if several := _read_several_numbers(text):
         return UnderstoodTarget(several, (), is_ambiguous=False)
     if whole := _read_whole_number(text):
@@ -66,6 +69,7 @@ def read_target(text: str) -> UnderstoodTarget:
 
 def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the `numbers` of `read_target`, which is quicker."""
+    text = _spell_out_phones(text)
     return _read_several_numbers(text) or _read_whole_number(text) or find_numbers(text)
 
 
@@ -101,7 +105,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     if not any(map(str.isdigit, text)):
         return ()
     found = [NumberReading("number", number) for number in find_declarations(text)]
-    text = DECLARATION.sub(",", text)
+    text = _spell_out_phones(DECLARATION.sub(",", text))
     found_plates = find_plates(text)
     found += [NumberReading("plate", plate) for plate in found_plates]
     text = _PASSPORT.sub(r"; \g<0>;", _drop_plates(text, found_plates))  # no number runs on into its neighbour
@@ -112,6 +116,16 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         if not any(spelling in value or value in spelling for value in known):
             found.append(NumberReading("number", number))
     return tuple(dict.fromkeys(found))
+
+
+def _spell_out_phones(text: str) -> str:
+    """Return a text with two whole phones in place of "90 123 45 67/68"."""
+
+    def spell_out(match: re.Match[str]) -> str:
+        phone, endings = match[1], re.findall(r"\d\d", match[2])
+        return ", ".join([phone, *(phone[:-2] + ending for ending in endings)]) if phones(phone) else match[0]
+
+    return _OTHER_ENDINGS.sub(spell_out, text) if "/" in text else text
 
 
 def _drop_plates(text: str, found_plates: list[str]) -> str:
@@ -129,7 +143,7 @@ def _find_other_numbers(text: str) -> list[str]:
     in_any_case = [value for value in numbers(text.upper()) if value in solid or _SERIES.fullmatch(value)]
     values = [
         value
-        for value in dict.fromkeys([*in_capitals, *in_any_case])
+        for value in dict.fromkeys([*in_capitals, *in_any_case, *find_unknown_plates(text)])
         if not (split_label(value).kind or _YEARS.fullmatch(value))
     ]
     return [value for value in values if not any(value != other and value in other for other in values)]

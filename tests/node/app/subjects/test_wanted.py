@@ -165,7 +165,10 @@ def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
     ("target", "meaning", "is_asked"),
     [
         ("O1M223MM", "plate 01M223MM.", False),
-        ("Karimov Olim 1985, Volvo KLM 482", "482 is not compared", True),
+        ("Karimov Olim 1985, Volvo KLM 482", "number KLM482; person Karimov Olim, born 1985.", False),
+        ("Karimov Olim 1985, Volvo 482", "482 is not compared", True),
+        ("01A777BC, прицеп 4821", "4821 is not compared", True),
+        ("тел. 234-44-56", "2344456 may be only a part of a phone or number", True),
         ("90 123 45 67", "phone +998901234567; phone +992901234567.", False),
         ("паспорт AC 1239876", "number AC1239876.", False),
         ("Ergashev Bobur 1980, белая Нексия 01A777BC", "plate 01A777BC; person Ergashev Bobur, born 1980.", False),

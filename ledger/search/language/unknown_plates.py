@@ -1,0 +1,55 @@
+"""Finds what may be a plate of an unknown shape among other words, as in "Volvo KLM 482" or "Nexia A 778 BC"."""
+
+import re
+from itertools import groupby
+from typing import Final
+
+from ledger.records.lookalikes import LOOKALIKES
+from ledger.search.language.labels import split_label
+from ledger.search.language.selectors import AMOUNT_AND_DATE_WORDS
+
+_THREE_DIGITS: Final = re.compile(r"\d{3}")
+_PIECE: Final = re.compile(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # an amount or a date, a word, or a sign
+_GROUP: Final = re.compile(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
+_YEAR: Final = re.compile(r"(?:19|20)\d\d\D*")
+_SHORT_WORDS: Final = AMOUNT_AND_DATE_WORDS | frozenset(
+    {
+        *("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL"),  # makes
+        *("CF", "FH", "FM", "TGA", "TGX", "XF"),  # models of trucks
+        *("VA", "DA", "GA", "DAN", "BOR", "YIL", "UY", "DOM", "KV", "KB", "SM", "CT", "YK", "JK"),
+    }
+)
+_DIGITS_MIN, _DIGITS_MAX = 3, 6
+_CHARS_MIN, _CHARS_MAX = 5, 10
+
+
+def find_unknown_plates(text: str) -> list[str]:
+    """Return each run of short groups of letters and digits. Plates of a known shape are among them.
+
+    >>> find_unknown_plates("Karimov Ali 1985, BMW klm 482, 180 sm")
+    ['KLM482']
+    """
+    if not _THREE_DIGITS.search(text):
+        return []
+    runs = ([*run] for is_group, run in groupby(_PIECE.findall(text), _is_group) if is_group)
+    candidates = ("".join(_drop_lower_case_words(run)).translate(LOOKALIKES).upper() for run in runs)
+    return [*filter(_is_plausible, candidates)]
+
+
+def _is_group(word: str) -> bool:
+    latin = word.translate(LOOKALIKES).upper()
+    if not _GROUP.fullmatch(latin) or _YEAR.fullmatch(latin) or latin in _SHORT_WORDS:
+        return False
+    is_name = word.isalpha() and len(word) > 1 and word.istitle()
+    return not is_name and not (word.isalpha() and split_label(f"{word} 1").kind)
+
+
+def _drop_lower_case_words(run: list[str]) -> list[str]:
+    """Beside a plate in capitals, small letters are a word of the sentence: «с A 778 BC»."""
+    return [word for word in run if not word.islower()] if any(word.isupper() for word in run) else run
+
+
+def _is_plausible(plate: str) -> bool:
+    digits = sum(map(str.isdigit, plate))
+    has_letters = not AMOUNT_AND_DATE_WORDS.issuperset(re.findall("[A-Z]+", plate))
+    return has_letters and _DIGITS_MIN <= digits <= _DIGITS_MAX and _CHARS_MIN <= len(plate) <= _CHARS_MAX
