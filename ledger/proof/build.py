@@ -8,7 +8,7 @@ and revocations of all keys that occur in it, and the council's decisions. A che
 from the one that this ledger gives for its state.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import Final
@@ -54,17 +54,26 @@ class _CoveringCheckpoint:
 
 
 def build_proof(
-    ledger: Ledger, record: EntryId, steps: Iterable[EntryId], seals: Mapping[EntryId, Seal] = MappingProxyType({})
+    ledger: Ledger,
+    record: EntryId,
+    steps: Iterable[EntryId],
+    seals: Mapping[EntryId, Seal] = MappingProxyType({}),
+    withheld_ids: Collection[EntryId] = (),
 ) -> Proof:
     """Return the proof of a record, without its HTML page. If too few agencies attest it, its verdict will say so.
 
     `steps` are the ids of the steps on the record, in any order; those that do not count are left out. `seals` has the
     keys of the sealed entries, including the record itself. Anybody who has the proof can read these entries.
+    `withheld_ids` are those of further plain steps, of which it gets only the headers.
 
     Raises LocalError if the record is not stored here, does not count, or is too large. Cost: O(acts), plus two past
     ledger roots for each agency, each at one hash per entry that is new since the root before it.
     """
-    return _assemble_proof(ledger, _load_record_entries(ledger, record, steps, seals), seals)
+    entries = _load_record_entries(ledger, record, [*steps, *withheld_ids], seals)
+    proof = _assemble_proof(ledger, entries, seals)
+    pairs = zip(entries, proof.entries, strict=True)
+    items = (replace(item, body=None) if entry.id in withheld_ids else item for entry, item in pairs)
+    return replace(proof, entries=tuple(items))
 
 
 def build_erased(ledger: Ledger, known: EntryId) -> Proof:
@@ -328,7 +337,7 @@ class _CheckpointSearch:
 
 
 def _find_past_certificates(ledger: Ledger, entries: Sequence[Entry]) -> dict[PublicKey, Standing]:
-    """Return, for each author who has moved since, the certificate of the unit in which they first wrote on the record.
+    """Return, for each author who has a newer one, the certificate under which they first wrote on the record.
 
     A proof can hold only one certificate of a key. Whoever ordered an erasure keeps the present one, which gives the
     right to do so.
@@ -338,8 +347,7 @@ def _find_past_certificates(ledger: Ledger, entries: Sequence[Entry]) -> dict[Pu
         if key in postings.careers.recertified:
             seq, career = min(entry.seq for entry in entries if entry.key == key), postings.careers.of(key)
             posting = posting_at(postings.of(key, seq), seq)
-            if posting.certificate.unit != career[-1].unit:
-                act_id = posting.corrected_by or posting.certificate.act
+            if (act_id := posting.corrected_by or posting.certificate.act) != career[-1].act:
                 past[key] = next(certificate for certificate in career if certificate.act == act_id)
     return past
 

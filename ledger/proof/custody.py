@@ -4,15 +4,16 @@ Nothing is decided here. `trace_custody` decides, as it does for the lists, and 
 what that needs.
 """
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Final
 
 from ledger.proof.signers import ProofSigners
 from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement
 from ledger.records.document import Operation
-from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_handover, compare_with_last
-from ledger.records.lab_results import BEFORE, LATER, LabResult
+from ledger.records.exhibit_accounts import ACCOUNT, RESULT
+from ledger.records.exhibits import Handover, compare_handover, compare_with_last
+from ledger.records.holder_statements import BEFORE, LATER, HolderStatement
 from ledger.records.view import plain
 from ledger.search.exhibit_state import ExhibitState, trace_custody
 from protocol.codec import Value
@@ -20,10 +21,13 @@ from protocol.entry import EntryId
 
 Row = dict[str, Value]
 _STATED_FIELDS: Final = (*CONDITION_FIELDS, "to", "for_unit", "reason", "remark")
-_RESULT_FIELDS: Final = ("substance", "substance_as_written", "used_g", "report_no")
+_OWN_FIELDS: Final = {
+    RESULT: ("substance", "substance_as_written", "used_g", "report_no", "purity_pct"),
+    ACCOUNT: ("what", "used_g", "document_no", "text"),
+}
 _FINDINGS: Final = (  # other steps decide them
     "differences", "alternatives", "doubt", "is_order_open", "has_no_effect",
-    "lacks_receipt", "is_withdrawn", "timing",
+    "lacks_receipt", "is_withdrawn", "timing", "accounted_g", "contradicts_handover", "is_return",
 )  # fmt: skip
 _MINUTE_MS: Final = 60_000  # the precision of shown times
 
@@ -90,16 +94,15 @@ class _Chain:
         self._ids = {creation.id, *(step.id for step in steps)}
         self._places = {(step.author, step.seq) for step in steps}
         self._last_ids = {receipt.id for receipt in state.last_receipts}
+        self._returns = state.list_returns()
         self._early_ids = self._find_early_steps()
 
     def list_rows(self) -> Iterator[Row]:
         """Yield the registration, the steps in their order, and then the answers to handovers that are not here."""
         rows = {row["id"]: row for row in self._describe_steps()}
-        yield self._make_row(self._creation)
+        yield self._make_row(self._creation) | {"gap": self._signers.find_gap(self._creation, self._creation)}
         yield from (rows[step.id.hex()] for step in self._state.list_steps())
-        for step in sorted(self._steps, key=lambda step: (step.author, step.seq)):
-            if step.step in ANSWER_STEPS and step.id.hex() not in rows:
-                yield self._make_row(step) | {"lacks_give": True}
+        yield from (self._make_row(step) | {"lacks_give": True} for step in self._state.stray_answers)
 
     def _describe_steps(self) -> Iterator[Row]:
         for correction in self._state.corrections:
@@ -110,18 +113,20 @@ class _Chain:
         for handover in self._state.handovers:
             yield self._describe_give(handover)
             yield from (self._describe_answer(handover, answer) for answer in handover.answers)
-        yield from map(self._describe_result, self._state.results)
+        yield from map(self._describe_statement, self._state.statements)
 
-    def _describe_result(self, result: LabResult) -> Row:
-        step = result.step
-        stated = {name: plain(step.fields.get(name)) for name in _RESULT_FIELDS}
+    def _describe_statement(self, statement: HolderStatement) -> Row:
+        step, give = statement.step, statement.give
+        stated = {name: plain(step.fields.get(name)) for name in _OWN_FIELDS[step.step]}
         findings: Row = {
             "gap": self._signers.find_gap(step, step),
-            "lacks_receipt": not result.has_held,
-            "is_withdrawn": result.is_withdrawn,
-            "timing": {"give": result.give.id.hex(), "signed": result.timing} if result.give else None,
+            "lacks_receipt": not statement.has_held,
+            "is_withdrawn": statement.is_withdrawn,
+            "timing": {"give": give.id.hex(), "signed": statement.timing} if give else None,
+            "accounted_g": f"{statement.used_g:f}" if statement.is_in_sequence and statement.used_g else None,
+            "contradicts_handover": statement.contradicts_handover,
         }
-        return self._make_row(step) | stated | findings
+        return self._make_row(step) | stated | findings | self._describe_comparison(step)
 
     def _describe_give(self, handover: Handover) -> Row:
         give, state = handover.give, self._state
@@ -132,15 +137,24 @@ class _Chain:
             "is_taken": handover.take is not None,
             "is_called_off": handover.take is None and bool(handover.called_off),
             "has_other_takes": bool(handover.other_takes),
+            "is_return": give.id in self._returns,
         }
-        if (comparison := state.comparisons.get(give.id)) is None:
-            return row
-        is_complete = self._ids.issuperset(give.refs) and self._places.issuperset((give.saw or {}).items())
+        return row | self._describe_comparison(give)
+
+    def _describe_comparison(self, step: Operation) -> Row:
+        """Describe how a `give`, `result` or `account` differs from the statement before it, if it does."""
+        if (comparison := self._state.comparisons.get(step.id)) is None:
+            return {}
+        between = [step, *(said.step for statements in comparison.stated_by.values() for said in statements)]
+        if self._signers.knows_no_places and any(other.step in _OWN_FIELDS for other in between):
+            return {}  # it may be the statement of a unit that did not hold the exhibit
+        is_complete = self._ids.issuperset(step.refs) and self._places.issuperset((step.saw or {}).items())
         uncertain: Row = {
             name: [*values] for name, values in comparison.alternatives.items() if name not in comparison.stated_by
         }
-        return row | {
-            "differences": [self._describe_difference(name, said, give) for name, said in comparison.stated_by.items()],
+        differences = comparison.stated_by.items()
+        return {
+            "differences": [self._describe_difference(name, said, comparison.compared) for name, said in differences],
             "alternatives": uncertain,
             "lacks_steps": comparison.source is self._creation and not is_complete,
         }
@@ -151,24 +165,26 @@ class _Chain:
         row = self._make_row(answer) | {
             "give": give.id.hex(),
             "gap": self._signers.find_gap(answer, give),
+            "is_return": give.id in self._returns,
             "has_no_effect": not any(step is answer for step in effective),
         }
         if answer is not handover.take:
             return row
         grams, seal_differs = compare_handover(give.fields, answer.fields)
         differences: list[Value] = [
-            self._describe_difference(name, [read_statement(give, name)], answer)
+            self._describe_difference(name, [read_statement(give, name)], answer.fields)
             for name, differs in (("seal_no", seal_differs), ("net_mass_g", grams))
             if differs
         ]
         return row | {"differences": differences, "overrides": bool(handover.called_off)}
 
-    def _describe_difference(self, name: str, earlier: Sequence[Statement], later: Operation) -> Row:
+    def _describe_difference(self, name: str, earlier: Sequence[Statement], later: Mapping[str, object]) -> Row:
         """Describe how a step differs from each statement that may be the last before it. "grams" is set if certain."""
-        amounts = {compare_with_last({name: said.text}, later.fields)[0] for said in earlier}
+        amounts = {compare_with_last({name: said.text}, later)[0] for said in earlier}
         grams = amounts.pop() if len(amounts) == 1 else None
         return {
             "field": name,
+            "compared": str(later.get(name) or ""),
             "grams": None if grams is None else f"{grams:f}",
             "earlier": [self._describe_signature(said.step) | {"value": said.text} for said in earlier],
         }
@@ -181,9 +197,9 @@ class _Chain:
             taken = (step for pair in pairs for step in pair)
             pending = (move.give for move in state.handovers if move.is_pending)
             pairs = [*pairwise([self._creation, *taken, *pending])]
-        for result in state.results:
-            if result.give is not None and result.timing in (BEFORE, LATER):
-                pairs.append((result.step, result.give) if result.timing == BEFORE else (result.give, result.step))
+        for said in state.statements:
+            if said.give is not None and said.timing in (BEFORE, LATER):
+                pairs.append((said.step, said.give) if said.timing == BEFORE else (said.give, said.step))
         return {later.id for step, later in pairs if later.time_ms // _MINUTE_MS < step.time_ms // _MINUTE_MS}
 
     def _describe_signature(self, op: Operation) -> Row:

@@ -9,7 +9,11 @@ from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.proof.sealed_entries import decrypt_entry
 from ledger.records.document import RETRACTED, Document, Operation, fold
-from ledger.search.operations import operation
+from ledger.records.exhibits import ANSWER_STEPS
+from ledger.records.missing_steps import may_be_custody
+from ledger.search.operations import find_cause_of_absence, operation
+from ledger.search.remains import list_removers
+from protocol.body import parse_record
 from protocol.entry import Entry, EntryId
 from protocol.proof import Seal
 
@@ -32,7 +36,8 @@ class OmittedStep:
 @dataclass(frozen=True, slots=True)
 class StepSelection:
     included_ids: frozenset[EntryId] = frozenset()
-    added_ids: tuple[EntryId, ...] = ()  # those of them that were not chosen, but say whether the record stands
+    added_ids: tuple[EntryId, ...] = ()  # those of them that were not chosen, but withdraw something that is here
+    withheld_ids: frozenset[EntryId] = frozenset()  # omitted steps whose headers show a gap in an exhibit's chain
     omitted: tuple[OmittedStep, ...] = ()
 
 
@@ -58,6 +63,7 @@ def select_steps(
     if record in operations:
         counted = [operations[step_id] for step_id in sorted(counted_ids & operations.keys())]
         needed_ids = _find_needed_retractions(operations[record], counted, chosen_ids)
+        needed_ids |= _find_needed_withdrawals(counted, chosen_ids)
     included_ids = counted_ids.intersection(chosen_ids) | needed_ids
     omitted = []
     for entry in (entry for entry in stored if entry.id not in included_ids):
@@ -69,7 +75,21 @@ def select_steps(
         step, time_ms = (op.step, op.time_ms) if op else ("", entry.time_ms)
         is_known_to_all = entry.space in (None, creation.space)
         omitted.append(OmittedStep(entry, step, time_ms, reason, is_known_to_all))
-    return StepSelection(frozenset(included_ids), tuple(sorted(needed_ids.difference(chosen_ids))), tuple(omitted))
+    is_plain = record in operations and record not in seals
+    is_exhibit = is_plain and parse_record(creation.body or b"").type == "evidence"
+    gaps = (step.entry for step in omitted if is_exhibit and may_be_custody(ledger, step.entry, step.step))
+    return StepSelection(
+        frozenset(included_ids),
+        tuple(sorted(needed_ids.difference(chosen_ids))),
+        frozenset(entry.id for entry in gaps if entry.id in counted_ids and entry.kind == "step"),
+        tuple(omitted),
+    )
+
+
+def explain_omission(ledger: Ledger, step: OmittedStep) -> tuple[str, list[tuple[bytes, EntryId]]]:
+    """Return why a step is left out, as "closed" or "erased" where that is known, and its `list_removers`."""
+    cause = find_cause_of_absence(ledger, step.entry) if step.reason == NO_TEXT else ""
+    return cause if cause in ("closed", "erased") else step.reason, list_removers(ledger, step.entry)
 
 
 def _read_operations(
@@ -82,6 +102,22 @@ def _read_operations(
             op = operation(ledger, decrypt_entry(entry, seals.get(entry.id), ledger.network_id))
             operations[entry.id] = replace(op, apart=entry.space != entries[0].space)
     return operations
+
+
+def _find_needed_withdrawals(steps: Sequence[Operation], chosen_ids: Collection[EntryId]) -> set[EntryId]:
+    """Return the steps that withdraw a chosen comment, statement, file or handover, and those that undo that."""
+    steps = [step for step in steps if not step.apart]
+    chosen = [step for step in steps if step.id in chosen_ids]
+    ids, files = {step.id.hex() for step in chosen}, {str(step.fields.get("chunks")) for step in chosen}
+    needed = [step for step in steps if step.step == "withdraw" and str(step.fields.get("comment")) in ids]
+    needed += (step for step in steps if step.step == "attach" and str(step.fields.get("chunks")) in files)
+
+    def get_handover(step: Operation) -> str:
+        return str(step.fields.get("give") or step.fields.get("transfer"))
+
+    called_off = ids & {get_handover(step) for step in steps if step.step in ("recall", "reject", "reclaim")}
+    answers = (step for step in steps if step.step in (*ANSWER_STEPS, "takeover"))
+    return {step.id for step in (*needed, *(step for step in answers if get_handover(step) in called_off))}
 
 
 def _find_needed_retractions(

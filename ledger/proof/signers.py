@@ -1,10 +1,10 @@
 """What a proof knows of the people who hand an exhibit over, and what it cannot know (SPEC.md 16).
 
 A proof has one certificate of each signer, and none of anybody else. It has no `team` entries. Where a rule of SPEC.md
-11.4 needs more, the signer is taken at their word, and `find_gap` says what was missing.
+11.4 needs more, the signer is taken at their word, and `find_gap` says what was missing. No unit is ever guessed.
 """
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -15,21 +15,24 @@ from ledger.authority.units import Voices, owner_of
 from ledger.proof.acts import ProofActs
 from ledger.proof.verdict import Proved
 from ledger.records.document import Operation
+from ledger.records.exhibit_accounts import ACCOUNT, RESULT
 from ledger.records.exhibits import RECALL, HandoverRights
+from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.search.language.folding import fold
 from protocol.body import Step, parse_step
-from protocol.entry import EntryId
+from protocol.entry import Entry, EntryId
 
 OTHER_CERTIFICATE: Final = "other_certificate"  # the step was signed under a certificate that the proof does not have
 TEAM: Final = "team"  # it depends on which agencies belong to a joint team
 ADDRESSEE: Final = "addressee"  # it depends on whether the receiver's name means somebody else
 STAND_IN: Final = "stand_in"  # it depends on whether a unit had no officers
+_UNKNOWN: Final = "?"  # begins the name of a place that the proof cannot name. No unit's code has it
 
 
 class ProofSigners(HandoverRights):
-    """The rights of a proof's signers, as far as its certificates show them."""
+    """The rights of a proof's signers, as far as its certificates show them. `entries` begin with the registration."""
 
-    def __init__(self, acts: ProofActs, entries: Iterable[Proved]) -> None:
+    def __init__(self, acts: ProofActs, entries: Sequence[Proved]) -> None:
         standings = {key: Standing(key, "agency", root.title, root.name, "", ()) for key, root in acts.roots.items()}
         for key, owner in acts.certified.items():
             standings[key] = Standing(
@@ -38,41 +41,55 @@ class ProofSigners(HandoverRights):
         council = Council(acts.members, acts.roots, frozenset(), acts.threshold, {}, {}, ())
         self._authority, self._acts = Authority(standings, {}, council), acts
         self.voices, self.fold = Voices(self._authority.agencies), fold
-        steps = {
-            proved.entry.id: (proved.entry.key, parse_step(proved.entry.body))
-            for proved in entries
-            if proved.entry.kind == "step" and proved.entry.body is not None
-        }
-        self._other_certificates = {  # by the id of the step that names them
-            step_id: (key, frozenset(step.acts))
-            for step_id, (key, step) in steps.items()
-            if step.acts and standings[key].act not in step.acts
-        }
-        self._likely_units = self._guess_units({step_id: step for step_id, (_key, step) in steps.items()})
+        creation, *others = (proved.entry for proved in entries)
+        parsed = ((entry, parse_step(entry.body)) for entry in others if entry.kind == "step" and entry.body)
+        steps = [(entry, step) for entry, step in parsed if step.step in CUSTODY_STEPS]
+        named_acts = [(creation, creation.refs), *((entry, step.acts) for entry, step in steps)]
+        self._uncertain_ids = {entry.id for entry, ids in named_acts if ids and standings[entry.key].act not in ids}
+        self._places = {entry_id: _UNKNOWN + entry_id.hex() for entry_id in self._uncertain_ids}
+        self.knows_no_places = False  # then all steps count as those of one place, and only their order is used
+        if self._uncertain_ids:
+            self._follow_receipts(creation, steps)
 
-    def _guess_units(self, steps: dict[EntryId, Step]) -> dict[tuple[PublicKey, frozenset[EntryId]], str]:
-        """Return, for certificates that are not here, the unit for which their owner has signed a receipt.
-
-        Otherwise everything that a transferred officer hands on would seem to come from their former unit.
-        """
-        addressees = {step_id.hex(): step.fields.get("to") for step_id, step in steps.items() if step.step == "give"}
-        units = {}
-        for step_id, certificate in self._other_certificates.items():
-            to = addressees.get(str(steps[step_id].fields.get("give"))) if steps[step_id].step == "take" else None
-            name, owner = fold(str(to or "")).strip(), self._authority.standings[certificate[0]]
-            if name and not self._is_called(owner, name):
-                units[certificate] = name
-        return units
+    def _follow_receipts(self, creation: Entry, steps: Sequence[tuple[Entry, Step]]) -> None:
+        """Put a step in the place of the receipt that it names, if the certificate of either is not here."""
+        receipts = {entry.id.hex(): entry for entry, step in steps if step.step == "take"}
+        receipts[creation.id.hex()] = creation
+        for entry, step in steps:
+            if step.step not in ("give", RESULT, ACCOUNT):
+                continue
+            named = step.fields.get("after", creation.id.hex() if "for_unit" in step.fields else None)
+            receipt = receipts.get(str(named))
+            if receipt is None:  # a result that says what it saw names none only if its unit has none
+                self.knows_no_places |= named is not None or step.step != RESULT or step.saw is None
+            elif not self._uncertain_ids.isdisjoint((entry.id, receipt.id)):
+                self._places[entry.id] = self.workplace(self.author(receipt.key, receipt.id))
 
     @property
     def authority(self) -> Authority:
         return self._authority
 
     def author(self, key: bytes, entry_id: bytes) -> Standing | None:
-        standing, other = self._authority.of(PublicKey(key)), self._other_certificates.get(EntryId(entry_id))
-        if standing is None or other is None or other not in self._likely_units:
+        """Return a certificate without its `act` for an entry that was written under one that is not here."""
+        standing = self._authority.of(PublicKey(key))
+        place = _UNKNOWN if self.knows_no_places else self._places.get(EntryId(entry_id))
+        if standing is None or place is None:
             return standing
-        return replace(standing, unit=self._likely_units[other])
+        if entry_id in self._uncertain_ids:
+            return replace(standing, unit=place, rank="officer", act=None)
+        return replace(standing, unit=place)
+
+    def may_take(self, give: Operation, taker: Standing | None) -> bool:
+        if taker is None or not _is_uncertain(taker):
+            return super().may_take(give, taker and self._authority.of(taker.key))
+        owner = owner_of(fold(str(give.fields.get("to"))).strip(), self.voices.agencies)
+        return taker.key != give.author and owner in (None, taker.agency)
+
+    def may_reclaim(self, custodian: Standing, officer: Standing | None) -> bool:
+        if officer is None or not any(side.unit.startswith(_UNKNOWN) for side in (custodian, officer)):
+            return super().may_reclaim(custodian, officer)
+        own = self._authority.standings[officer.key]
+        return officer.agency == custodian.agency or _is_uncertain(officer) or self._is_in_team(own)
 
     def may_hand_on(self, give: Operation, custodian: Standing) -> bool:
         return owner_of(self.workplace(custodian), self.voices.agencies) in (None, give.agency)
@@ -83,9 +100,9 @@ class ProofSigners(HandoverRights):
         return any(act is None or act.time_ms <= time_ms for act in acts)
 
     def find_gap(self, step: Operation, give: Operation) -> str:
-        """Return what the proof lacks to decide the effect of a `give`, or of a step that answers it; or ""."""
-        signer = self.signer(step)
-        if signer is None or step.id in self._other_certificates:
+        """Return what the proof lacks to decide the effect of a step. `give` is the one that it answers, or itself."""
+        signer = self._authority.of(PublicKey(step.author))
+        if signer is None or step.id in self._uncertain_ids:
             return OTHER_CERTIFICATE
         if step.step in ("give", "reclaim"):
             return STAND_IN if "for_unit" in give.fields else ""
@@ -107,3 +124,7 @@ class ProofSigners(HandoverRights):
 
     def _is_in_team(self, signer: Standing) -> bool:
         return owner_of(self.workplace(signer), self.voices.agencies) is None
+
+
+def _is_uncertain(signer: Standing) -> bool:
+    return signer.rank == "officer" and signer.act is None

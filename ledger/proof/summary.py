@@ -13,10 +13,11 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.proof.acts import ProofActs
 from ledger.proof.custody import describe_custody
-from ledger.proof.selection import OmittedStep
+from ledger.proof.selection import OmittedStep, explain_omission
 from ledger.proof.signers import ProofSigners
 from ledger.proof.verdict import Proved, Verdict, Witness
 from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
+from ledger.records.missing_steps import may_be_custody
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary, writer_view
 from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
@@ -52,10 +53,12 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
     ]
     step_rows = _describe_steps(acts, verdict, creation, steps, bodiless_steps)
     custody_rows: list[Value] = []
+    missing: list[Value] = []
     if record.type == "evidence":
         signers = ProofSigners(acts, verdict.entries)
         custody_rows, chain = describe_custody(creation, steps, attested_ids, partial(_describe_key, acts), signers)
         step_rows = chain.reorder(step_rows, lambda row: str(row["id"]))
+        missing = _describe_missing(acts, chain.missing_ids, [proved.entry for proved, _state in bodiless_steps])
     handlings = [  # a mark protects before it is attested
         plain(said.value) for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values()
     ]
@@ -82,6 +85,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "handlings": handlings,
         "steps": [row | {"is_attested": bytes.fromhex(str(row["id"])) in attested_ids} for row in step_rows],
         "custody": custody_rows,
+        "missing": missing,
         "erased": _describe_erasures(acts, verdict),
         "text": {"bytes": first.entry.body_size, "sha256": first.entry.body_hash.hex()},
         "people": _describe_signers(acts, verdict, charter),
@@ -92,6 +96,14 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "council": council,
         "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
     }
+
+
+def _describe_missing(acts: ProofActs, named_ids: Iterable[EntryId], textless: Sequence[Entry]) -> list[Value]:
+    """Describe the steps on an exhibit that the proof has without their text, and those that it only names."""
+    rows: list[Value] = [_describe_entry(acts, entry) for entry in textless]
+    absent_ids = set(named_ids).difference(entry.id for entry in textless)
+    rows.extend({"id": step_id.hex()} for step_id in sorted(absent_ids))
+    return rows
 
 
 def _describe_files(document: Document) -> list[Value]:
@@ -152,13 +164,20 @@ def describe_omitted(omitted: Iterable[OmittedStep], ledger: Ledger) -> list[Val
 
     The page goes to others, so it is silent about a step that some reader of the record may not know of.
     """
-    return [
-        plain_map(writer_view(ledger, step.entry.key, step.entry.id))
-        | {"id": step.entry.id.hex(), "time_ms": step.time_ms, "step": step.step}
-        | {"reason": step.reason, "counts": ledger.status(step.entry) == "ok"}
-        for step in omitted
-        if step.is_known_to_all
-    ]
+    return [_describe_omitted_step(step, ledger) for step in omitted if step.is_known_to_all]
+
+
+def _describe_omitted_step(step: OmittedStep, ledger: Ledger) -> Value:
+    reason, removers = explain_omission(ledger, step)
+    return plain_map(writer_view(ledger, step.entry.key, step.entry.id)) | {
+        "id": step.entry.id.hex(),
+        "time_ms": step.time_ms,
+        "step": step.step,
+        "reason": reason,
+        "counts": ledger.status(step.entry) == "ok",
+        "removed_by": [plain_map(writer_view(ledger, key, entry_id)) for key, entry_id in removers],
+        "may_be_custody": may_be_custody(ledger, step.entry, step.step),
+    }
 
 
 def _make_operation(

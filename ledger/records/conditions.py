@@ -1,16 +1,20 @@
-"""Compares the seal and mass in a handover with what had been recorded before it (SPEC.md 11.4).
+"""Compares each statement of an exhibit's seal and mass with the one before it (SPEC.md 11.4).
 
 "Before" follows from what the steps name, and from the order within each log. So a correction that is written after a
 handover neither hides a difference nor creates one, whatever its date.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 from typing import Final, NamedTuple
 
-from ledger.records.custody_order import CustodyOrder, order_handovers
 from ledger.records.document import FIELD, Document, Operation, fold
-from ledger.records.exhibits import Handover, compare_with_last
+from ledger.records.exhibit_accounts import may_reseal
+from ledger.records.exhibits import compare_with_last
+from ledger.records.field_values import decimal
+from ledger.records.holder_statements import HolderStatement
 from ledger.records.view import replacing
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -34,14 +38,15 @@ class Statement(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class GiveComparison:
-    """How a `give` step compares with what its giver had recorded."""
+class ConditionComparison:
+    """How a `give`, `result` or `account` compares with what its unit had recorded."""
 
-    source: Operation  # the registration, or the `take` by which the giver had received the exhibit
+    source: Operation  # the registration, or the `take` by which the unit had received the exhibit
     last_recorded: dict[str, str]  # the seal and mass before; empty unless the step certainly differs from them
     alternatives: dict[str, list[str]]  # the fields that had one of several values, because the order is unknown
     # for each field that certainly differs, its earlier statement; several if the order is unknown
     stated_by: dict[str, list[Statement]] = field(default_factory=dict, compare=False)
+    compared: dict[str, str] = field(default_factory=dict, compare=False)  # see `to_compared_fields`
 
 
 class ConditionHistory:
@@ -52,37 +57,61 @@ class ConditionHistory:
         self.corrections = _list_corrections(creation, steps)
         self._values_by_seen: dict[tuple[EntryId, ...], dict[str, list[Statement]]] = {}
 
-    def compare_gives(
-        self, handovers: Sequence[Handover], place_of: Callable[[Operation], str], order: CustodyOrder | None = None
-    ) -> dict[EntryId, GiveComparison]:
-        """Return the `give` steps that differ, or may differ, from what their giver had recorded.
+    def compare(
+        self,
+        steps: Iterable[Operation],
+        sources: Mapping[EntryId, Sequence[Operation]],
+        statements: Iterable[HolderStatement] = (),
+    ) -> dict[EntryId, ConditionComparison]:
+        """Return the steps `give`, `result` and `account` that differ, or may differ, from the statement before them.
 
-        `place_of` is as for `order_handovers`, and `order` is its result, if the caller has that already.
+        `steps` are in the order of the chain, and `sources` has the receipts that each `give` may follow.
         """
-        order = order or order_handovers(self._creation, handovers, place_of)
-        comparisons = {}
+        placed = {statement.step.id: statement for statement in statements if statement.receipt is not None}
+        latest: dict[EntryId, dict[str, Statement]] = defaultdict(dict)  # by receipt, what its holder has stated since
         changes: dict[tuple[EntryId, ...], dict[str, Statement]] = {}  # by receipts, what the last `give` changed
-        for give in (handover.give for handover in order.handovers):
-            if not (sources := order.sources.get(give.id)):
+        comparisons = {}
+        for step in steps:
+            statement = placed.get(step.id)
+            receipts = [statement.receipt] if statement and statement.receipt else sources.get(step.id)
+            if not receipts:
                 continue
-            source_ids, statements = tuple(source.id for source in sources), self._list_statements(give, sources)
-            changed = [name for name in CONDITION_FIELDS if not _list_agreeing(name, statements[name], give)]
-            # A loss is shown once, also if its handover is withdrawn and then written again.
-            statements |= {name: [said] for name, said in changes.get(source_ids, {}).items() if name in changed}
-            changes[source_ids] = {name: read_statement(give, name) for name in changed}
-            comparison = _compare(give, sources[0], statements)
+            receipt_ids = tuple(receipt.id for receipt in receipts)
+            stated = to_compared_fields(step.step, step.fields, statement.used_g if statement else Decimal(0))
+            earlier = {name: self._list_statements(step, name, receipts, latest) for name in stated}
+            changed = [name for name in stated if not _list_agreeing(name, earlier[name], stated)]
+            for name, shown in changes.get(receipt_ids, {}).items():
+                # A loss is shown once, also if its handover is withdrawn and then written again.
+                if name in changed and _list_agreeing(name, [shown], step.fields):
+                    earlier[name], stated[name] = [shown], shown.text
+            comparison = _compare(stated, receipts[0], earlier)
             if comparison.last_recorded or comparison.alternatives:
-                comparisons[give.id] = comparison
+                comparisons[step.id] = comparison
+            if statement is None:
+                changes[receipt_ids] = {name: read_statement(step, name) for name in changed}
+            elif statement.is_in_sequence:
+                said = (name for name in CONDITION_FIELDS if step.fields.get(name) not in (None, ""))
+                latest[receipts[0].id] |= {name: read_statement(step, name) for name in said}
+                changes.get(receipt_ids, {}).pop("net_mass_g", None)
         return comparisons
 
-    def _list_statements(self, give: Operation, sources: Sequence[Operation]) -> dict[str, list[Statement]]:
-        """Return, by field, each statement that may be the last one before `give`."""
-        takes = [source for source in sources if source is not self._creation]
-        registered = self._list_values_before(give) if len(takes) < len(sources) else {}
-        return {
-            name: [*registered.get(name, ()), *(read_statement(take, name) for take in takes)]
-            for name in CONDITION_FIELDS
-        }
+    def _list_statements(
+        self,
+        step: Operation,
+        name: str,
+        receipts: Sequence[Operation],
+        latest: Mapping[EntryId, Mapping[str, Statement]],
+    ) -> list[Statement]:
+        """Return each statement of a field that may be the last one before `step`."""
+        statements = []
+        for receipt in receipts:
+            if name in latest[receipt.id]:
+                statements.append(latest[receipt.id][name])
+            elif receipt is self._creation:
+                statements += self._list_values_before(step)[name]
+            else:
+                statements.append(read_statement(receipt, name))
+        return statements
 
     def _list_values_before(self, give: Operation) -> dict[str, list[Statement]]:
         """Return each value that a field of the record may have had when `give` was written."""
@@ -122,28 +151,40 @@ class ConditionHistory:
         ]
 
 
-def _compare(give: Operation, source: Operation, earlier: Mapping[str, Sequence[Statement]]) -> GiveComparison:
-    """Compare a `give` with the statements that may be the last ones before it, by field."""
+def to_compared_fields(step: str, fields: Mapping[str, object], used_g: Decimal) -> dict[str, str]:
+    """Return what a step says that the exhibit was like before it: the mass includes what it says was used up."""
+    compared = {name: str(fields.get(name) or "") for name in CONDITION_FIELDS}
+    if (left_g := decimal(str(fields.get("net_mass_g")))) is not None:
+        compared["net_mass_g"] = f"{left_g + used_g:f}"
+    if may_reseal(step, fields):
+        del compared["seal_no"]
+    return compared
+
+
+def _compare(
+    stated: Mapping[str, str], source: Operation, earlier: Mapping[str, Sequence[Statement]]
+) -> ConditionComparison:
+    """Compare a step with the statements that may be the last ones before it, by field."""
     closest, alternatives, stated_by = dict[str, str](), dict[str, list[str]](), dict[str, list[Statement]]()
     for name, statements in earlier.items():
         texts = [*dict.fromkeys(statement.text for statement in statements)]
-        agreeing = _list_agreeing(name, statements, give)
+        agreeing = _list_agreeing(name, statements, stated)
         closest[name] = (agreeing or texts)[0]
         if len(texts) > 1 and len(agreeing) < len(texts):
             alternatives[name] = texts
         if not agreeing:
             stated_by[name] = [*statements]
-    return GiveComparison(source, closest if stated_by else {}, alternatives, stated_by)
+    return ConditionComparison(source, closest if stated_by else {}, alternatives, stated_by, {**stated})
 
 
 def read_statement(step: Operation, name: str) -> Statement:
     return Statement(str(step.fields.get(name) or ""), step)
 
 
-def _list_agreeing(name: str, statements: Iterable[Statement], give: Operation) -> list[str]:
-    """Return the distinct values of a field from which `give` does not differ."""
+def _list_agreeing(name: str, statements: Iterable[Statement], stated: Mapping[str, object]) -> list[str]:
+    """Return the distinct values of a field from which the `stated` fields do not differ."""
     texts = dict.fromkeys(statement.text for statement in statements)
-    return [text for text in texts if not any(compare_with_last({name: text}, give.fields))]
+    return [text for text in texts if not any(compare_with_last({name: text}, stated))]
 
 
 def came_before(step: Operation, give: Operation) -> bool:

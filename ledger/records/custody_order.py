@@ -46,12 +46,12 @@ def order_handovers(
 
 
 class CustodyLogs:
-    """The `give` steps, their completing `take` steps and any `results` by writer, and what each is known to follow."""
+    """The `give` steps, their completing `take` steps and any `statements` by writer, and what each follows."""
 
-    def __init__(self, handovers: Sequence[Handover], results: Sequence[Operation] = ()) -> None:
-        steps = sorted([*_list_steps(handovers), *results], key=lambda step: (step.author, step.seq, step.id))
+    def __init__(self, handovers: Sequence[Handover], statements: Sequence[Operation] = ()) -> None:
+        steps = sorted([*_list_steps(handovers), *statements], key=lambda step: (step.author, step.seq, step.id))
         ordered_ids = {step.id for move in handovers for step in (move.give, move.take) if step is not None}
-        ordered_ids.update(result.id for result in results)
+        ordered_ids.update(statement.id for statement in statements)
         by_author: dict[bytes, list[Operation]] = {step.author: [] for step in steps}
         self._numbers = {author: number for number, author in enumerate(by_author)}
         self._positions: dict[EntryId, int] = {}
@@ -89,10 +89,6 @@ class CustodyLogs:
         """Return the next step of each log, if all that it follows is done."""
         heads = (log[count] for log, count in zip(self.logs, done, strict=True) if count < len(log))
         return [step for step in heads if all(map(int.__le__, self._pasts[step.id], done))]
-
-    def count_earlier(self, step: Operation) -> int:
-        """Return how many steps this one is known to follow."""
-        return sum(self._pasts[step.id])
 
     def is_before(self, step: Operation, later: Operation) -> bool:
         """Return whether the logs and the names show that one step came before another. The registration did."""

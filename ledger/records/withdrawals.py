@@ -1,4 +1,4 @@
-"""Decides which comments, results and files of a record have been withdrawn (SPEC.md 10.1)."""
+"""Decides which comments, results, accounts and files of a record have been withdrawn (SPEC.md 10.1)."""
 
 from collections.abc import Sequence
 from typing import Final
@@ -6,7 +6,8 @@ from typing import Final
 from ledger.records.document import FILE, WITHDRAWN, Document, Operation, changes
 from protocol.entry import EntryId
 
-STATEMENT_STEPS: Final = ("comment", "result")  # only their writer's agency takes them back, by a step `withdraw`
+# Only their writer's agency takes them back, by a step `withdraw`.
+STATEMENT_STEPS: Final = ("comment", "result", "account")
 WITHDRAWABLE_STEPS: Final = (*STATEMENT_STEPS, "attach")
 
 
@@ -18,7 +19,7 @@ def list_withdrawing_agencies(step: str, writer: str, originator: str) -> set[st
 
 
 def is_withdrawn(document: Document, step_id: EntryId, agency: str) -> bool:
-    """Return whether the comment or result with this id was withdrawn by `agency`, which wrote it."""
+    """Return whether the statement with this id was withdrawn by `agency`, which wrote it."""
     return any(value.agency == agency for value in document.slots.get(WITHDRAWN + step_id.hex(), {}).values())
 
 

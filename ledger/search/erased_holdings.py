@@ -11,6 +11,7 @@ from ledger.entries.ledger import Ledger
 from ledger.records.custody_tags import Custody, TagReader, describe_sight, read_sight
 from ledger.records.document import Document, Operation, fold
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT, Receivers, list_custodies
+from ledger.search.exhibit_state import trace_custody
 from ledger.search.index import Index
 from ledger.search.operations import operation_of, step_operations
 from ledger.search.remains import StoredOrder, list_orders, list_secrets, read_closed_record
@@ -54,7 +55,7 @@ class ErasedHoldings:
         self, exhibit: Document, steps: Sequence[Operation], eraser: Standing | None
     ) -> list[Custody | bytes]:
         """Return what the first order on an exhibit states."""
-        custodies = list_custodies(exhibit, steps, self._receivers, eraser)
+        custodies = self._list_custodies(exhibit, steps, eraser)
         return self._with_sight(exhibit.record, exhibit.agency, Holding(custodies))
 
     def restate(self, exhibit: Entry, eraser: Standing | None) -> tuple[list[Custody | bytes], bytes | None]:
@@ -68,13 +69,22 @@ class ErasedHoldings:
         closed = None if self._is_sealed else read_closed_record(self._ledger, self._index, exhibit)
         if closed is not None and closed.type == "evidence":
             document = fold(closed.creation, closed.steps)
-            custodies = list_custodies(document, closed.steps, self._receivers, eraser)
+            custodies = self._list_custodies(document, closed.steps, eraser, closed.creation)
             if not custodies and earlier is not None and earlier.custodies:  # once listed, it stays on the list
                 custodies = [Custody("held", self._receivers.workplace(author))]
             holding = Holding(custodies)
         if holding is None:
             return [], None
         return self._with_sight(exhibit.id, agency, holding), earlier.secret if earlier else None
+
+    def _list_custodies(
+        self, exhibit: Document, steps: Sequence[Operation], eraser: Standing | None, creation: Operation | None = None
+    ) -> list[Custody]:
+        """An exhibit that is gone for good is on nobody's list. `creation` is needed if its text is closed."""
+        creations = [creation] if creation else step_operations(self._ledger, [exhibit.record])
+        if creations and trace_custody(creations[0], steps, self._receivers).end is not None:
+            return []
+        return list_custodies(exhibit, steps, self._receivers, eraser)
 
     def _with_sight(self, record: EntryId, agency: str, holding: Holding) -> list[Custody | bytes]:
         if self._is_sealed and not holding.custodies:

@@ -1,14 +1,16 @@
 """Computes all that follows from the steps on one exhibit, for the lists, the history, the index and the proofs."""
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from ledger.records.conditions import ConditionHistory, CorrectedCondition, GiveComparison, came_before
+from ledger.records.conditions import ConditionComparison, ConditionHistory, CorrectedCondition, came_before
 from ledger.records.custody_order import order_handovers
 from ledger.records.document import Operation
-from ledger.records.exhibits import Handover, HandoverRights, Possession, Receivers, compute_possession, custody
-from ledger.records.lab_results import BEFORE, CustodyChain, LabResult, place_results
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK
+from ledger.records.exhibits import RECALL, Handover, HandoverRights, Possession, Receivers, compute_possession, custody
+from ledger.records.holder_statements import CustodyChain, HolderStatement, place_statements
+from ledger.records.missing_steps import list_missing_ids, list_stray_answers
 from ledger.search.operations import step_operations
 from protocol.entry import EntryId
 
@@ -19,11 +21,32 @@ _Row = TypeVar("_Row")
 class ExhibitState:
     handovers: list[Handover]  # in their order, which no clock decides
     possession: Possession
-    corrections: list[CorrectedCondition]
-    comparisons: dict[EntryId, GiveComparison]  # only of the `give` steps that differ, or may differ, from the record
+    corrections: list[CorrectedCondition] = field(default_factory=list)
+    # Only of the steps `give`, `result` and `account` that differ, or may differ, from the statement before them.
+    comparisons: dict[EntryId, ConditionComparison] = field(default_factory=dict)
     open_ids: frozenset[EntryId] = frozenset()  # the `give` steps whose position in that order is not certain
     last_receipts: list[Operation] = field(default_factory=list)  # by which its holders may have got it last
-    results: list[LabResult] = field(default_factory=list)
+    statements: list[HolderStatement] = field(default_factory=list)
+    missing_ids: list[EntryId] = field(default_factory=list)  # of the steps that are named, and are not here
+    stray_answers: list[Operation] = field(default_factory=list)  # whose `give` is not here
+
+    @property
+    def end(self) -> HolderStatement | None:
+        """The statement that the exhibit is gone for good, if its only holder has made one and not handed it on."""
+        ends = (said for said in self.statements if said.says_gone and said.is_in_sequence and said.give is None)
+        return next(ends, None) if len(self.possession.holders) == 1 else None
+
+    def list_returns(self) -> dict[EntryId, HolderStatement]:
+        """Return, by the id of a `give` that was withdrawn, the account that says how that trip outside has ended."""
+        recalled = {
+            move.give.id.hex(): move.give.id
+            for move in self.handovers
+            if move.take is None and move.called_off and all(step.step == RECALL for step in move.called_off)
+        }
+        accounts = (said for said in self.statements if said.step.step == ACCOUNT and said.is_in_sequence)
+        endings = (said for said in accounts if said.says_gone or said.step.fields.get("what") == CAME_BACK)
+        named = ((recalled.get(str(said.step.fields.get("give"))), said) for said in endings)
+        return {give_id: said for give_id, said in named if give_id is not None}
 
     def find_next_give(self, correction: CorrectedCondition) -> Operation | None:
         """Return the first `give` that a correction came before. Without one, it belongs at the end."""
@@ -31,22 +54,21 @@ class ExhibitState:
         return next((give for give in gives if came_before(correction.step, give)), None)
 
     def list_steps(self) -> Iterator[Operation]:
-        """Yield each `give` with its answers, and the corrections and results between them, in order."""
-        # By the id of the `give` that they precede or follow. What belongs at the end follows None.
-        before: dict[EntryId | None, list[Operation]] = {}
-        after: dict[EntryId | None, list[Operation]] = {}
+        """Yield each `give` with its answers, and the corrections and statements between them, in order."""
+        before: dict[EntryId | None, list[Operation]] = {}  # by the id of a `give`; None stands for the end
+        after: dict[EntryId, list[Operation]] = {}
         for correction in self.corrections:
-            if give := self.find_next_give(correction):
-                before.setdefault(give.id, []).append(correction.step)
+            give = self.find_next_give(correction)
+            before.setdefault(give.id if give else None, []).append(correction.step)
+        for statement in self.statements:
+            if statement.is_late and statement.give is not None:
+                after.setdefault(statement.give.id, []).append(statement.step)
             else:
-                after.setdefault(None, []).append(correction.step)
-        for result in self.results:
-            side = before if result.timing == BEFORE else after
-            side.setdefault(result.give.id if result.give else None, []).append(result.step)
+                before.setdefault(statement.precedes.id if statement.precedes else None, []).append(statement.step)
         for handover in self.handovers:
             give = handover.give
             yield from (*before.get(give.id, ()), give, *handover.answers, *after.get(give.id, ()))
-        yield from after.get(None, ())
+        yield from before.get(None, ())
 
     def reorder(self, rows: Sequence[_Row], get_id: Callable[[_Row], str]) -> list[_Row]:
         """Return rows of the exhibit's steps with those of `list_steps` in that order. The others stay in place."""
@@ -63,9 +85,7 @@ def compute_exhibit_state(
     if steps and (creation := step_operations(receivers.ledger, [record])):
         return trace_custody(creation[0], steps, receivers)
     handovers = custody(steps, receivers)
-    return ExhibitState(
-        handovers, compute_possession(receivers.author(registrar, record), handovers, receivers), [], {}
-    )
+    return ExhibitState(handovers, compute_possession(receivers.author(registrar, record), handovers, receivers))
 
 
 def trace_custody(creation: Operation, steps: Sequence[Operation], rights: HandoverRights) -> ExhibitState:
@@ -78,10 +98,15 @@ def trace_custody(creation: Operation, steps: Sequence[Operation], rights: Hando
 
     order = order_handovers(creation, handovers, place_of, possession.reclaimed)
     history = ConditionHistory(creation, steps)
-    comparisons = history.compare_gives(handovers, place_of, order)
-    last_receipts = [receipt for receipt in order.last_receipts if place_of(receipt) in possession.holders]
-    changed_mass_ids = {give_id for give_id, comparison in comparisons.items() if "net_mass_g" in comparison.stated_by}
-    results = place_results(steps, CustodyChain(order.handovers, place_of, possession.past_holders, changed_mass_ids))
-    return ExhibitState(
-        order.handovers, possession, history.corrections, comparisons, order.open_ids, last_receipts, results
+    chain = CustodyChain(creation, order.handovers, place_of, possession.past_holders, possession.reclaimed)
+    state = ExhibitState(
+        order.handovers,
+        possession,
+        history.corrections,
+        open_ids=order.open_ids,
+        last_receipts=[receipt for receipt in order.last_receipts if place_of(receipt) in possession.holders],
+        statements=place_statements(steps, chain),
+        missing_ids=list_missing_ids(creation.id, steps),
+        stray_answers=list_stray_answers(steps),
     )
+    return replace(state, comparisons=history.compare(state.list_steps(), order.sources, state.statements))

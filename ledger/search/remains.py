@@ -139,3 +139,13 @@ def _with_stored_text(ledger: Ledger, entry: Entry) -> Entry:
 def _is_ordered_itself(ledger: Ledger, step: Entry) -> bool:
     """Return whether a step is closed or erased in its own right, so that it had no effect before its record went."""
     return any(not order.is_cancelled for order in list_orders(ledger, step))
+
+
+def list_removers(ledger: Ledger, entry: Entry) -> list[tuple[bytes, EntryId]]:
+    """Return who has ordered an entry erased, or has revoked its key from before it: each key, and what it signed."""
+    orders = (order.entry for order in list_orders(ledger, entry) if not order.is_cancelled)
+    removers: dict[bytes, EntryId] = {order.key: order.id for order in orders}
+    signer = ledger.authority.of(entry.key)
+    if ledger.status(entry) == "void" and signer and signer.ended and signer.ended.by:
+        removers[signer.ended.by] = signer.ended.act
+    return [*removers.items()]

@@ -37,6 +37,7 @@ _REVEALING_KEYS: Final = (
     "ended_ms",
     "until_ms",
     "counted_as",
+    "results",
     "only_in",
     "changed",
     "rivals",

@@ -87,7 +87,8 @@ def holding_units(row: ExhibitRow) -> list[str]:
 
 
 def is_held_by(row: ExhibitRow, unit: str) -> bool:
-    return unit in holding_units(row)
+    """Return whether an exhibit is on a unit's shelf. One that is gone for good is on none."""
+    return unit in holding_units(row) and "gone" not in row
 
 
 def holder(row: ExhibitRow) -> str:

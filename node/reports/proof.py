@@ -16,7 +16,9 @@ from node.reports.custody import (
     CUSTODY_LIMIT,
     CUSTODY_TITLE,
     NOT_ATTESTED,
+    list_chain,
     list_findings,
+    list_notes,
     list_statements,
 )
 from node.reports.html import escaped, marked_words, section, table, when_of, whole_page
@@ -25,10 +27,13 @@ from node.reports.proof_answers import (
     BY_BOTH,
     BY_HAMKOR,
     BY_NEITHER,
+    NOT_CERTIFIED,
     ProofAnswer,
     Sentence,
     answer_custody,
+    answer_handover,
     answer_omissions,
+    answer_origin,
     answer_standing,
     answer_times,
     answer_units,
@@ -45,6 +50,7 @@ from node.text.labels import (
     page_lines,
     relation_label,
     step_label,
+    step_sentence,
     type_label,
     value_text,
 )
@@ -131,14 +137,17 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
     proven += [Sentence(line, is_alarm=True) for line in unattested_lines(view, _)]
     extract = Sentence(_("An extract from a ledger that several agencies keep together, with its digital signatures."))
     confirmed = [
-        ProofAnswer(_("What is this?"), [extract, Sentence(_introduce(view, _))]),
+        ProofAnswer(_("What is this?"), [extract, Sentence(_introduce(view, _)), Sentence(_(NOT_CERTIFIED))]),
         ProofAnswer(_("Is it attested?"), proven),
     ]
     if not view["erased"]:
         confirmed.append(answer_standing(view, _))
     custody = answer_custody(view, _)
     (custody or confirmed).append(answer_times(view, _))
-    groups = {BY_BOTH: confirmed, BY_HAMKOR: custody, BY_NEITHER: [*answer_omissions(view, _), *answer_units(view, _)]}
+    stated = [*answer_omissions(view, _), *answer_origin(view, _), *answer_units(view, _)]
+    groups = {BY_BOTH: [*confirmed, *answer_handover(view, _)], BY_HAMKOR: custody, BY_NEITHER: stated}
+    if custody and any(step["may_be_custody"] for step in view.get("omitted", ())):
+        groups = {BY_NEITHER: stated} | groups  # what is left out of a chain of custody comes first
     return f"<h1>{escaped(title)}</h1>\n{render_answers(groups, _)}"
 
 
@@ -343,9 +352,9 @@ def _custody_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
     """Return the chain of custody of an exhibit, and then its steps that are not attested."""
     if not view.get("custody"):
         return []
-    chain = _custody_table([row for row in view["custody"] if not row["is_apart"]], _)
+    chain = _custody_table(list_chain(view, is_apart=False), _)
     sections = [section(_(CUSTODY_TITLE), f'{chain}<p class="note">{escaped(_(CUSTODY_LIMIT))}</p>')]
-    if apart := [row for row in view["custody"] if row["is_apart"]]:
+    if apart := list_chain(view, is_apart=True):
         sections.append(section(_(CUSTODY_APART_TITLE), _custody_table(apart, _)))
     return sections
 
@@ -355,6 +364,7 @@ def _custody_table(chain: Sequence[Mapping[str, Any]], _: Translate) -> str:
     for row in chain:
         lines = [*map(escaped, list_statements(row, _))]
         lines += [f"<strong>{escaped(finding)}</strong>" for finding in list_findings(row, _)]
+        lines += map(escaped, list_notes(row, _))
         rows.append((when_of(row["time_ms"]), escaped(who(row, _)), "\n".join(lines)))
     return table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
 
@@ -404,6 +414,8 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
         return _("its text was erased together with the record's text")
     if [*step["fields"]] == ["text"]:  # a comment needs no label
         return page_lines("text", step["fields"]["text"])
+    if step["step"] == "account":
+        return step_sentence("account", step["fields"])
     if step["step"] == "result":
         return f"{describe_finding(step['fields'])}\n{describe_use(step['fields'])}"
     lines: list[str] = []

@@ -6,12 +6,22 @@ Each answer says which program confirms it. `hamkor verify` prints the same sent
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from node.reports.custody import summarise_differences, summarise_doubts, summarise_last_signers, summarise_results
+from node.reports.custody import (
+    summarise_differences,
+    summarise_doubts,
+    summarise_last_signers,
+    summarise_limits,
+    summarise_missing,
+    summarise_remarks,
+    summarise_results,
+    summarise_uncertain,
+    summarise_uses,
+)
 from node.reports.html import escaped, when_of, zone_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.cut_list import cut_list
 from node.text.i18n import noted
-from node.text.labels import step_label
+from node.text.labels import step_label, value_text
 from node.text.uncounted import reason_text
 from protocol import list_limits
 
@@ -19,6 +29,15 @@ _View = Mapping[str, Any]
 BY_BOTH: Final = noted("Confirmed by verify_proof.py and by hamkor verify")
 BY_HAMKOR: Final = noted("Worked out from the signed steps: confirmed by hamkor verify, but not by verify_proof.py")
 BY_NEITHER: Final = noted("Stated by the maker of this page: no part of the proof's data, and checked by no program")
+NOT_CERTIFIED: Final = noted(
+    "The agencies have certified these signatures themselves. They are not certified by a national authority."
+)
+_HANDOVER_SENTENCES: Final = {
+    "transfer": noted("On {time}, {who} handed the case over to {to}."),
+    "takeover": noted("On {time}, {who} signed for taking it over."),
+    "recall": noted("On {time}, {who} signed a withdrawal of the handover."),
+    "reject": noted("On {time}, {who} signed a refusal to take it over."),
+}
 ANSWERS_STYLE: Final = """
 table.answers { font-size: 1em; margin-top: .7rem; } table.answers td { white-space: normal; }
 table.answers th[scope=row] { width: 22%; border-bottom: 1px solid #ccc; }
@@ -70,14 +89,53 @@ def answer_custody(view: _View, _: Translate) -> list[ProofAnswer]:
     """Return the answers about an exhibit's chain of custody; none for another record."""
     if not view["custody"]:
         return []
-    agreeing = Sentence(_("No difference was found between the statements that this proof can compare."))
+    missing = _alarms(summarise_missing(view, _))
     answers = [
+        ProofAnswer(_("Is the chain complete?"), missing),
         ProofAnswer(_("Who signed for it last in this proof?"), [*map(Sentence, summarise_last_signers(view, _))]),
-        ProofAnswer(_("Did its seal or mass change?"), _alarms(summarise_differences(view, _)) or [agreeing]),
+        ProofAnswer(_("Did its seal or mass change?"), _answer_changes(view, _, is_complete=not missing)),
         ProofAnswer(_("What has a laboratory reported?"), [*map(Sentence, summarise_results(view, _))]),
         ProofAnswer(_("What is in doubt?"), _alarms(summarise_doubts(view, _))),
+        ProofAnswer(_("What are its limits?"), [*map(Sentence, summarise_limits(view, _))]),
     ]
     return [answer for answer in answers if answer.sentences]
+
+
+def _answer_changes(view: _View, _: Translate, *, is_complete: bool) -> list[Sentence]:
+    alarms, uncertain = _alarms(summarise_differences(view, _)), summarise_uncertain(view, _)
+    lines = [*uncertain, *summarise_remarks(view, _), *summarise_uses(view, _)]
+    if not is_complete:
+        lines.append(_("This proof cannot tell what the missing steps say."))
+    elif not (alarms or lines):
+        lines.append(_("No difference was found between the statements that this proof can compare."))
+    elif not (alarms or uncertain):
+        lines.append(_("Apart from this, the seal numbers and masses that this proof can compare agree."))
+    return [*alarms, *map(Sentence, lines)]
+
+
+def answer_handover(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Return what the steps of a case say of its being handed over; nothing for another record."""
+    sentences = []
+    for step in view["steps"] if view["type"] == "case" else ():
+        if step.get("step") in _HANDOVER_SENTENCES:
+            facts = {"who": who(step, _), "time": when_of(step["time_ms"]), "to": value_text(step["fields"].get("to"))}
+            sentences.append(" ".join(_(_HANDOVER_SENTENCES[step["step"]]).format(**facts).split()))
+    for relation, _colon, earlier_id in (link.partition(":") for link in view["links"]):
+        if relation == "continues_case" and view["type"] == "case":
+            sentences.append(_("It says that it continues the case {id}.").format(id=earlier_id[:SHORT_ID_CHARS]))
+    return [ProofAnswer(_("Was it handed over?"), [*map(Sentence, sentences)])] if sentences else []
+
+
+def answer_origin(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Return what the page's maker says of the proof itself, and of laboratories that contradict its seizure."""
+    answers = []
+    if lines := view.get("contradictions"):
+        answers.append(ProofAnswer(_("What has a laboratory reported?"), _alarms(lines)))
+    if made := view.get("made"):
+        text = _("On {time}, at the node {node}. Later entries are not in it.")
+        line = text.format(time=when_of(made["time_ms"]), node=who(made, _))
+        answers.append(ProofAnswer(_("When and where was it made?"), [Sentence(line)]))
+    return answers
 
 
 def answer_times(view: _View, _: Translate) -> ProofAnswer:
@@ -94,7 +152,8 @@ def answer_times(view: _View, _: Translate) -> ProofAnswer:
 def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
     """Return what the page's maker says about steps that the proof does not have, without their content."""
     steps = sorted(view.get("omitted", ()), key=lambda step: step["counts"])
-    shown = cut_list([step for step in steps if not step["counts"]], list_limits.STATUS_ROWS)
+    shown = cut_list([step for step in steps if not step["counts"] or step["removed_by"]], list_limits.STATUS_ROWS)
+    steps = [step for step in steps if step["counts"] and not step["removed_by"]]
     text = _("The step {id} ({step}) of {time}, signed by {who}, is {reason}.")
     sentences = _alarms(
         text.format(
@@ -102,12 +161,12 @@ def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
             step=_name_step(step, _),
             time=when_of(step["time_ms"]),
             who=who(step, _),
-            reason=reason_text(step["reason"]),
+            reason=reason_text(step["reason"]) + _name_removers(step, _),
         )
         for step in shown.rows
     )
     sentences += _alarms(shown.lines())
-    for reason in dict.fromkeys(step["reason"] for step in steps if step["counts"]):
+    for reason in dict.fromkeys(step["reason"] for step in steps):
         listed = cut_list([step for step in steps if step["reason"] == reason], list_limits.DETAIL_ROWS)
         names = [f"{step['id'][:SHORT_ID_CHARS]} ({_name_step(step, _)})" for step in listed.rows]
         line = _("Valid steps that are left out ({reason}): {steps}.")
@@ -121,6 +180,11 @@ def answer_units(view: _View, _: Translate) -> list[ProofAnswer]:
         return []
     text = _("The programs confirm each name and agency. The unit beside them is taken from the maker's ledger.")
     return [ProofAnswer(_("Who served where?"), [Sentence(text)])]
+
+
+def _name_removers(step: _View, _: Translate) -> str:
+    names = ", ".join(who(remover, _) for remover in step["removed_by"])
+    return f"; {_('by order of {who}').format(who=names)}" if names else ""
 
 
 def _name_step(step: _View, _: Translate) -> str:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final
 
+from ledger.records.exhibit_accounts import NO_DRUG
 from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
 from ledger.search.language.gazetteer import (
@@ -86,7 +87,7 @@ LABELS: Final[Mapping[str, str]] = {
     "media": noted("media type"), "readers": noted("readers"), "remove": noted("removed"), "set": noted("correction"),
     "transfer": noted("handover"), "case": noted("case file"),
     "outcome": noted("outcome"), "seen_at": noted("when it was seen"), "target": noted("target"),
-    "urgent": noted("urgent"),
+    "urgent": noted("urgent"), "what": noted("what has happened"), "document_no": noted("document"),
     "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {
@@ -133,6 +134,7 @@ _STEPS: Final[Mapping[str, str]] = {
     "recall": noted("handover withdrawn"),
     "reject": noted("handover declined"),
     "result": noted("laboratory result"),
+    "account": noted("holder's record"),
     "transfer": noted("case handed over"),
     "takeover": noted("case taken over"),
     "move": noted("move"),
@@ -172,7 +174,7 @@ _LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come 
     "related": noted("related to record {other}"),
 }
 _CODED_FIELDS: Final = frozenset(
-    {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form", "outcome"}
+    {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form", "outcome", "what"}
 )
 _COUNTRY_FIELDS: Final = ("country", "citizenship", "producing_country", "departure_country", "destination_country")
 _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entry in the catalogue
@@ -188,6 +190,10 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "good": noted("good"), "worn": noted("worn"), "broken": noted("broken"), "lost": noted("lost"),
     "seen": noted("target seen"), "stopped": noted("target stopped"),
     "cancelled": noted("cancelled"), "replaced": noted("replaced"), "handed_over": noted("handed over"),
+    "came_back": noted("came back"), "resealed": noted("resealed"), "sampled": noted("sampled"),
+    "weighed": noted("weighed again"), "destroyed": noted("destroyed"), "used_up": noted("used up"),
+    "returned_to_owner": noted("returned to its owner"), "given_to_court": noted("given to a court"),
+    "account": noted("holder's record"),
 }  # fmt: skip
 _ID_DIGITS: Final = 7  # shown of a linked record's id
 GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
@@ -327,6 +333,8 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
         return _describe_ending(step, fields)
     if step == "result" and fields:
         return f"{step_label(step)}: {describe_finding(fields)}; {describe_use(fields)}"
+    if step == "account" and fields:
+        return "; ".join([describe_account(fields), *([describe_use(fields)] if "used_g" in fields else [])])
     if step == "sighting":
         return ": ".join(filter(None, (sighting_title(fields), sighting_text(fields))))
     if step == "comment" and fields.get("urgent") is True and fields.keys() == {"text", "urgent"}:
@@ -363,17 +371,39 @@ def describe_finding(result: Mapping[str, Any]) -> str:
         mass=_describe_mass(result.get("net_mass_g")),
         number=or_not_stated(result.get("report_no")),
     )
-    return " ".join(text.split())  # no signed text may begin a line of its own, where it could pass for a finding
+    parts = [text]
+    if result.get("purity_pct") is not None:
+        parts.append(_("purity {percent}%").format(percent=format_amount_for_reader(value_text(result["purity_pct"]))))
+    if result.get("seal_no"):
+        parts.append(_("seal {seal}").format(seal=value_text(result["seal_no"])))
+    return _on_one_line(", ".join(parts))
+
+
+def describe_account(account: Mapping[str, Any]) -> str:
+    """Return what the holder of an exhibit says has happened to it, with its seal, mass, document and text."""
+    seal = _("seal {seal}").format(seal=or_not_stated(account.get("seal_no")))
+    parts = [code_label("what", account.get("what") or "?"), seal, _describe_mass(account.get("net_mass_g"))]
+    if account.get("document_no"):
+        parts.append(f"{label('document_no')} {value_text(account['document_no'])}")
+    if account.get("text"):
+        parts.append(f"«{value_text(account['text'])}»")
+    return _on_one_line(", ".join(parts))
+
+
+def _on_one_line(text: str) -> str:
+    """No signed text may begin a line of its own, where it could pass for a finding."""
+    return " ".join(text.split())
 
 
 def describe_use(result: Mapping[str, Any]) -> str:
-    text = _("declared as used up: {mass}").format(mass=_describe_mass(result.get("used_g")))
-    return " ".join(text.split())
+    return _on_one_line(_("declared as used up: {mass}").format(mass=_describe_mass(result.get("used_g"))))
 
 
 def _describe_substance(result: Mapping[str, Any]) -> str:
     """Return the drug's name, and the signer's own words if they say more than that."""
     code, words = value_text(result.get("substance") or "?"), value_text(result.get("substance_as_written") or "")
+    if code == NO_DRUG:
+        return _("no drug found")
     name = substance_name(code, language())
     return f"{name} («{words}»)" if words and substance_of(words) != code else name
 
@@ -410,6 +440,8 @@ def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
         return _("a file is withdrawn: {reason}").format(reason=or_not_stated(fields.get("reason")))
     if fields.get("kind") == "result":
         text = _("result {id} is restored") if fields.get("undo") else _("result {id} is withdrawn: {reason}")
+    elif fields.get("kind") == "account":
+        text = _("statement {id} is restored") if fields.get("undo") else _("statement {id} is withdrawn: {reason}")
     else:
         text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
     return text.format(id=str(fields.get("comment"))[:7], reason=or_not_stated(fields.get("reason")))

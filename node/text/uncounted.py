@@ -11,6 +11,7 @@ from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.rows import UncountedStep
+    from node.api.calls.teamwork import MissingStep
 
 _REASONS: Final = {
     "void": noted("VOID, because its signer's key was revoked from before it"),
@@ -18,6 +19,10 @@ _REASONS: Final = {
     "uncertified": noted("VOID, because its signer's certificate no longer counts"),
     "not_selected": noted("not selected"),
     "no_text": noted("its text is erased, or is not here"),
+    "erased": noted("ERASED"),
+    "closed": noted("CLOSED, and waiting to be erased"),
+    "withheld": noted("its text is not here"),
+    "not_here": noted("another step names it, but it is not here"),
     "sealed_apart": noted("sealed, although its record is not"),
 }
 
@@ -37,3 +42,18 @@ def describe_uncounted(steps: Sequence["UncountedStep"] | None) -> list[str]:
     """Return a line for each step on a record that does not count."""
     shown = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
     return [*map(describe_left_out, shown.rows), *shown.lines()]
+
+
+def describe_missing(steps: Sequence["MissingStep"] | None) -> list[str]:
+    """Return the lines that begin a chain of custody which may lack steps; none if it is whole."""
+    shown = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
+    heading = [_("THE CHAIN MAY LACK STEPS, so other holders and differences are possible:")] if steps else []
+    return [*heading, *map(_describe_missing_step, shown.rows), *shown.lines()]
+
+
+def _describe_missing_step(step: "MissingStep") -> str:
+    if "author" not in step:
+        return f"{step['short']}: {reason_text(step['status'])}"
+    line = describe_left_out(step)  # type: ignore[arg-type]  # it has all those keys if it has an author
+    removers = ", ".join(who_of({"author": author}) for author in step["removed_by"])
+    return f"{line}; {_('by order of {who}').format(who=removers)}" if removers else line

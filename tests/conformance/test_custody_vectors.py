@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from ledger.records.custody_tags import TagReader
+from node.api.row_duties import holding_units
 from node.home.derived import build_index
 from node.requests.handlers.router import RequestRouter
 from tests.conformance.bundles import Case, imported, name_of, valid
@@ -20,14 +21,18 @@ def test_who_holds_an_exhibit(case: Case, tmp_path: Path) -> None:
         exhibits = RequestRouter(ledger, index).answer({"op": "custody"})["rows"]
         holders = [unit for (unit,) in db.execute("SELECT unit FROM work_units WHERE type = 'evidence' ORDER BY unit")]
     moves = {row["give"]["id"]: row for row in rows}
+    [exhibit] = exhibits
+    compared = moves | {said["id"]: said for said in (*exhibit["results"], *exhibit["accounts"])}
+    assert exhibit.get("gone", {}).get("what") == case.get("gone")
+    assert holders == ([] if "gone" in case else case["holders"])
     found = {
         "handovers": {give: move["take"] and move["take"]["id"] for give, move in moves.items()},
-        "holders": holders,
+        "holders": sorted(holding_units(exhibit)),
         "doubts": {give: move["doubt"] for give, move in moves.items() if move["doubt"]},
         "differing": sorted(
             give for give, move in moves.items() if move["seal_differs"] or Decimal(move["difference_g"] or 0)
         ),
-        "changed": sorted(give for give, move in moves.items() if move["last_recorded"]),
+        "changed": sorted(give for give, move in compared.items() if move["last_recorded"]),
         "unordered": sorted(give for give, move in moves.items() if move["maybe_recorded"]),
         "open": sorted(give for give, move in moves.items() if move["is_order_open"]),
         "called_off": sorted(step["id"] for move in rows for step in move["called_off"]),

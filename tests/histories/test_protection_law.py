@@ -161,6 +161,7 @@ CASES = {
         Case("case", "rfi task --to scc-hq 'See {id:.7}'"),
     ],
     "rfi done": [Case("rfi", "fix {id} to=scc-hq kind=task officer=Tosheva; T:rfi done {id} {word}")],
+    "evidence record": [Case("evidence", "evidence record {id} --what weighed --seal A1 --mass 9 --text {word}")],
     "evidence result": [Case("evidence", "evidence result {id} --substance opium --left 9 --used 1 --report {word}")],
     "rfi delay": answering("rfi delay {id} {word} --until +2d", "rfi"),
     "evidence give": [Case("evidence", GIVE.replace("scc-hq", to)) for to in ("scc-hq", "Tosheva", "Тошева")],

@@ -34,6 +34,8 @@ const fold = (text) => text.replaceAll("´", "'").replaceAll("№", " ").normali
   .replace(/./gsu, (letter) => LATIN.get(letter) ?? letter).trim();
 const wordsOf = (text) => text.match(/[\p{L}\p{N}_]+/gu) ?? [];
 
+const GONE = ["destroyed", "used_up", "returned_to_owner", "given_to_court"];
+
 const sealOf = ({ seal_no: seal }) => String(seal || "").toUpperCase()
   .replace(/[АВЕКМНОРСТУХ]/g, (letter) => "ABEKMHOPCTYX"["АВЕКМНОРСТУХ".indexOf(letter)]).replace(/[^\p{L}\p{N}]/gu, "");
 const massOf = ({ net_mass_g: mass }) => (isInt(mass) || (isText(mass) && /^\d+(\.\d+)?$/.test(mass)) ? Number(mass) : null);
@@ -158,47 +160,90 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
     return orders.length === 0 || sourcesOf(give).length > 1 || orders.some(hasRival);
   }
 
-  /** For the seal and for the mass: whether a `give` differs from each value that its giver may have recorded. */
-  function differences({ give }) {
-    const sources = sourcesOf(give);
-    const hasSameSources = (one) => sourcesOf(one).length === sources.length && sourcesOf(one).every((source) => sources.includes(source));
-    const previous = gives.filter((one) => follows(give, one) && hasSameSources(one)).reduce((a, b) => (a && follows(a, b) ? a : b), null);
-    const compare = (one, name, values) => [...new Set(values)].map((value) => (name === "seal_no"
-      ? Boolean(value) && sealOf({ seal_no: value }) !== sealOf(one.fields) : massesDiffer({ net_mass_g: value }, one.fields)));
-    const withReceipts = (one, name) => compare(one, name, sources.flatMap(({ fields }) => (fields ? [fields[name]] : registeredBefore(one, name))));
-    const repeatsChange = (name) => previous !== null && [previous, give].every((one) => withReceipts(one, name).every(Boolean));
-    return sources.length === 0 ? [] : ["seal_no", "net_mass_g"]
-      .map((name) => (repeatsChange(name) ? compare(give, name, [previous.fields[name]]) : withReceipts(give, name)));
+  const statements = steps.filter(({ step }) => ["result", "account"].includes(step));
+  const namesDirectly = (later, one) => directlyFollows(later, one) || (statements.includes(later) && later.fields.after === one.id);
+  const comesAfter = (later, one) => [...chain, ...statements].some((other) => namesDirectly(later, other) && (other === one || comesAfter(other, one)));
+  const shownGives = (orders[0] ?? gives).filter(({ step }) => step === "give");
+  const inOrder = shownGives.map((one) => handovers.find(({ give }) => give === one));
+
+  /** A statement's receipt, and the `give` by which its place then handed the exhibit on. */
+  function stayOf(statement) {
+    const place = placeOf(statement.author);
+    const received = inOrder.findLastIndex(({ take }) => take && placeOf(take.author) === place && comesAfter(statement, take));
+    const next = inOrder.slice(received + 1).find((one) => giverOf(one.give) === place && counts(one.give));
+    return { receipt: inOrder[received]?.take ?? (place === placeOf(registrar) ? registration : null), next: next?.give };
+  }
+  const isLate = (statement) => stayOf(statement).next !== undefined && !comesAfter(stayOf(statement).next, statement);
+  const withdrawals = new Document(exhibit.creation, steps);
+  const isWithdrawn = ({ id, author }) => withdrawals.values("withdrawn", id).some(({ op }) => op.author.agency === author.agency);
+  const stands = (statement) => stayOf(statement).receipt !== null && !isLate(statement) && !isWithdrawn(statement);
+  const isOneOf = ({ step, fields }, ...happenings) => step === "result" || happenings.includes(fields.what);
+  const statedUse = (one) => (isOneOf(one, "came_back", "sampled", "used_up") ? massOf({ net_mass_g: one.fields.used_g }) ?? 0 : 0);
+
+  const ordered = [];
+  while (ordered.length < statements.length) {
+    const rest = statements.filter((one) => !ordered.includes(one));
+    const left = (one) => massOf(one.fields) ?? 0;
+    ordered.push(rest.filter((one) => !rest.some((other) => comesAfter(one, other)))
+      .sort((a, b) => left(b) + statedUse(b) - left(a) - statedUse(a) || left(b) - left(a) || (a.id < b.id ? -1 : 1))[0]);
+  }
+  const isRepeated = (one) => ordered.slice(0, ordered.indexOf(one)).some((other) => stands(other) &&
+    stayOf(other).receipt === stayOf(one).receipt && massOf(other.fields) === massOf(one.fields) && statedUse(other) === statedUse(one));
+  const onTime = ordered.filter((one) => !isLate(one));
+  const shownBefore = (give) => onTime.filter((one) => shownGives.find((later) => comesAfter(later, one)) === give);
+  const shown = [...shownGives.flatMap((give) => [...shownBefore(give), give, ...ordered.filter((one) => isLate(one) && stayOf(one).next === give)]),
+    ...shownBefore(undefined)];
+
+  /** For the seal and for the mass: whether a `give` or a statement differs from each value that its place may have recorded. */
+  function differences(step) {
+    const receiptsOfStep = (one) => (one.step === "give" ? sourcesOf(one) : [stayOf(one).receipt].filter(Boolean));
+    const sources = receiptsOfStep(step);
+    const hasSameSources = (one) => receiptsOfStep(one).length === sources.length && receiptsOfStep(one).every((source) => sources.includes(source));
+    const earlier = (one) => shown.slice(0, shown.indexOf(one));
+    const compare = (fields, name, values) => [...new Set(values)].map((value) => (name === "seal_no"
+      ? Boolean(value) && sealOf({ seal_no: value }) !== sealOf(fields) : massesDiffer({ net_mass_g: value }, fields)));
+
+    function withReceipts(one, name) {
+      if (name === "seal_no" && isOneOf(one, "came_back", "resealed", "sampled")) return [false];
+      const used = one.step === "give" || isRepeated(one) ? 0 : statedUse(one);
+      const fields = used ? { net_mass_g: (massOf(one.fields) + used).toFixed(6) } : one.fields;
+      return compare(fields, name, sources.flatMap((source) => {
+        const last = earlier(one).findLast((other) => other.step !== "give" && stands(other) && stayOf(other).receipt === source && other.fields[name]);
+        return last || source.fields ? [(last ?? source).fields[name]] : registeredBefore(one, name);
+      }));
+    }
+
+    function repeatsChange(name) {
+      const previous = earlier(step).findLast((one) => hasSameSources(one) && (one.step === "give" || (name === "net_mass_g" && stands(one))));
+      return previous?.step === "give" && [previous, step].every((one) => withReceipts(one, name).every(Boolean)) &&
+        !compare(step.fields, name, [previous.fields[name]])[0];
+    }
+    return sources.length === 0 ? [] : ["seal_no", "net_mass_g"].map((name) => (repeatsChange(name) ? [false] : withReceipts(step, name)));
   }
 
-  const results = steps.filter(({ step }) => step === "result");
-  const withResults = [...chain, ...results];
-  const comesAfter = (later, one) => withResults.some((other) => directlyFollows(later, other) && (other === one || comesAfter(other, one)));
-
-  /** Where a laboratory's result stands. */
   function placed(result) {
-    const place = placeOf(result.author);
-    const inOrder = (orders[0] ?? gives).flatMap((one) => handovers.filter(({ give }) => give === one));
-    const received = inOrder.findLastIndex(({ take }) => take && placeOf(take.author) === place && comesAfter(result, take));
-    const showsLoss = (one) => differences(one)[1]?.every(Boolean);
-    const next = inOrder.slice(received + 1).find((one) => giverOf(one.give) === place && (isCounted(one.give, one.take) || showsLoss(one)));
-    const timing = next === undefined ? "" : comesAfter(next.give, result) ? "before" : comesAfter(result, next.give) ? "later" : "unknown";
-    return { has_held: reached.has(place), give: next?.give.id ?? "", timing };
+    const { next } = stayOf(result);
+    const timing = next === undefined ? "" : comesAfter(next, result) ? "before" : comesAfter(result, next) ? "later" : "unknown";
+    return { has_held: reached.has(placeOf(result.author)), give: next?.id ?? "", timing };
   }
 
+  const results = statements.filter(({ step }) => step === "result");
+  const holders = [...reached].filter((place) => received(place) > completedBy(place).length).sort();
+  const end = ordered.find((one) => one.step === "account" && GONE.includes(one.fields.what) && stands(one) && !stayOf(one).next);
   const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
   return {
     handovers: Object.fromEntries(handovers.map(({ give, take }) => [give.id, take?.id ?? null])),
     ...(results.length ? { results: Object.fromEntries(results.map((result) => [result.id, placed(result)])) } : {}),
-    holders: [...reached].filter((place) => received(place) > completedBy(place).length).sort(),
+    ...(end && holders.length === 1 ? { gone: end.fields.what } : {}),
+    holders,
     doubts: Object.fromEntries(handovers.filter((one) => isCounted(one.give, one.take)).map(({ give }) => [give.id, giverOf(give)])
       .filter(([, place]) => givenBy(place).length > received(place))
       .map(([id, place]) => [id, received(place) ? "given_twice" : "not_held"])
       .concat(handovers.filter(({ give }) => isReclaimed(give)).map(({ give }) => [give.id, "reclaimed"]))),
     differing: idsOf(handovers.filter(({ give, take }) =>
       take && (sealOf(give.fields) !== sealOf(take.fields) || massesDiffer(give.fields, take.fields)))),
-    changed: idsOf(handovers.filter((one) => differences(one).some((field) => field.every(Boolean)))),
-    unordered: idsOf(handovers.filter((one) => differences(one).some((field) => field.length > 1 && field.some(Boolean)))),
+    changed: shown.filter((one) => differences(one).some((field) => field.every(Boolean))).map(({ id }) => id).sort(),
+    unordered: idsOf(handovers.filter(({ give }) => differences(give).some((field) => field.length > 1 && field.some(Boolean)))),
     open: idsOf(handovers.filter(({ give }) => isOpen(give))),
     called_off: handovers.flatMap(({ give }) => callingOff(give)).map(({ id }) => id).sort(),
   };

@@ -123,6 +123,8 @@ INTEL = record("intel", report_no="1", reporting_unit="mia-hq", source_grade="B"
 INJECT = record("inject", exercise="Drill", at=FUTURE, synopsis="A lorry turns round")
 GIVE, TAKE = "evidence give {id} --to", "evidence take {give}"
 REPORT = "evidence result {id} --substance heroin --used 5 --report X-17"
+SAMPLE = {"what": "sampled", "seal_no": "B2", "net_mass_g": "95", "used_g": "5", "document_no": "7", "text": "x"}
+SAMPLING = "evidence record {id} --what sampled --seal B2 --mass 95 --used 5 --document 7 --text x"
 ENDED = {"says": "RETRACTED", "kinds": {"not_in_force"}}
 
 # fmt: off
@@ -179,12 +181,18 @@ CASES = {
         refusal="only the receiver can decline"),
     "report a result that does not add up": Case(
         "evidence result", TAKEN, {**RESULT, "net_mass_g": "90"}, f"{REPORT} --left 90", "Tosheva",
-        says="make 95 g", kinds={"differs"}),
+        says="accounts for 95 g", kinds={"differs"}),
     "report a result on what one has never held": Case(
         "evidence result", GIVEN, RESULT, f"{REPORT} --left 95", "Tosheva", says="has not signed", kinds={"custody"}),
     "report a result twice": Case(
         "evidence result", then(TAKEN, TOSHEVA, "result", **RESULT), RESULT, f"{REPORT} --left 95", "Tosheva",
         says="already", signs=False),
+    "report a result with a purity and a new seal": Case(
+        "evidence result", TAKEN, {**RESULT, "purity_pct": "40", "seal_no": "B2"},
+        f"{REPORT} --left 95 --purity 40 --seal B2", "Tosheva"),
+    "record a sample": Case("evidence account", TAKEN, SAMPLE, SAMPLING, "Tosheva"),
+    "record a sample of what one does not hold": Case(
+        "evidence account", TAKEN, SAMPLE, SAMPLING, refusal="only its holder"),
     "hand a case over": Case("case transfer", CASE, {"to": "scc-hq", "reason": "x"}, says="stays yours"),
     "hand another agency's case over": Case(
         "case transfer", OTHERS_CASE, {"to": "sss-hq", "reason": "x"}, refusal="only officers of scc"),

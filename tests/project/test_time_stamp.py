@@ -91,7 +91,7 @@ def test_stamp_holds_only_for_the_same_file_and_the_trusted_authority(authority,
     folder, url = authority
     blocks = re.findall(r"^```sh\n(.*?)^```", (ROOT / "docs/auditing.md").read_text(), re.DOTALL | re.MULTILINE)
     (script,) = (block for block in blocks if "openssl ts" in block)
-    at_court = script.splitlines(keepends=True)[0] + script[script.index("openssl ts -verify") :]
+    at_court = script.splitlines(keepends=True)[0] + script[script.index("stamped=") :]
     stamped, content = tmp_path / "proof.html", make_file()
     stamped.write_bytes(content)
     shutil.copy(folder / "root.pem", tmp_path / "authority.pem")

@@ -165,6 +165,7 @@ CASES = {
     "rfi done": [
         Case("rfi", "rfi done {id}", lambda record: any(map(is_reply, record["steps"])), "Tosheva", more="kind=task")
     ],
+    "evidence record": [Case("evidence", "evidence record {id} --what sampled --seal A2 --mass 24345 --used 5")],
     "evidence result": [
         Case("evidence", "evidence result {id} --substance heroin --left 24345 --used 5 --report X-17"),
     ],

@@ -7,7 +7,7 @@ import sqlite3
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
-from ledger.records.exhibits import ANSWER_STEPS
+from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.search.open_work import OpenRecord, Shortlist
 from ledger.search.reviews import Term, Terms
 from ledger.search.sqlite.signal_tables import SignalTables
@@ -34,13 +34,17 @@ _UNENDED: Final = {
     "evidence": f"work w INDEXED BY work_stage WHERE w.type = 'evidence' AND +w.stage < {RETRACTED}",
 }
 _UNLISTED_EXHIBITS: Final = f"work w INDEXED BY work_stage WHERE w.type = 'evidence' AND w.stage = {RETRACTED}"
-# A stage follows from the steps that count. But a void or disputed signature for an exhibit is a warning too.
+# A stage follows from the steps that count. But a void, disputed or erased step on an exhibit is a warning too.
 _WITH_UNCOUNTED_STEP: Final = f"""
 work w WHERE +w.type = 'evidence' AND +w.stage BETWEEN {QUIET} AND {SETTLED} AND NOT w.is_marked AND w.doc IN (
   SELECT s.doc FROM cuts c CROSS JOIN authors a ON a.key = c.key
   CROSS JOIN steps s INDEXED BY steps_author ON s.author = a.number AND s.seq >= c.size
-  WHERE s.type IN {("give", *ANSWER_STEPS)}
+  WHERE s.type IN {CUSTODY_STEPS}
+  UNION SELECT d.arrival FROM bare b CROSS JOIN docs d ON d.record = b.record
 )"""  # noqa: S608  # the values are constants
+_EXAMINED: Final = f"""
+work w WHERE +w.type = 'evidence' AND +w.stage < {RETRACTED}
+AND w.doc IN (SELECT doc FROM steps INDEXED BY steps_results WHERE type = 'result')"""  # noqa: S608  # as above
 _OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
 _WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
 # Whether a unit that has not acknowledged an alert is missing from the alerts that end it. See `units_owing`.
@@ -231,6 +235,10 @@ class BoardTables(SignalTables):
     def list_receivers(self) -> list[str]:
         with self.connection() as db:
             return [name for (name,) in db.execute(_RECEIVERS, {"type": GIVE})]
+
+    def list_examined(self) -> list[EntryId]:
+        with self.connection() as db:
+            return [record.id for record in _Selector(db, {}).rows(_EXAMINED, _NEWEST_FIRST)]
 
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         return self._list_concerning(GIVE, folded_names, 0)

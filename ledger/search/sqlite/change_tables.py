@@ -11,7 +11,7 @@ from ledger.search.sqlite.checkpoint_tables import CheckpointTables
 from ledger.search.sqlite.work_rows import IS_SUPERSEDED
 from protocol.entry import EntryId
 
-_STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review', 'end'"
+_STATE_STEPS: Final = "'amend', 'accept', 'decline', 'tag', 'link', 'retract', 'review', 'end', 'result', 'withdraw'"
 _FIRST_ARRIVAL: Final = "SELECT arrival FROM {table} WHERE author = a.number AND seq >= {seq} ORDER BY seq LIMIT 1"
 
 

@@ -23,7 +23,7 @@ from typing import Final, NamedTuple
 
 from ledger.records.causes import alert_is_in_force
 from ledger.records.document import ENDED, Document, Operation
-from ledger.records.exhibits import Handover, Receivers, is_listed
+from ledger.records.exhibits import Receivers, is_listed
 from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
@@ -81,6 +81,7 @@ CREATE TABLE arrival_counts (
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX docs_retracted ON docs (arrival) WHERE retracted;
 CREATE INDEX steps_news ON steps (arrival) WHERE type NOT IN ('receipt', 'read');
+CREATE INDEX steps_results ON steps (doc) WHERE type = 'result';
 CREATE INDEX steps_sightings ON steps (arrival) WHERE type = 'sighting';
 CREATE TRIGGER count_retraction AFTER UPDATE OF retracted ON docs WHEN old.counts AND new.retracted != old.retracted
 BEGIN
@@ -264,18 +265,22 @@ def _outline_exhibit(exhibit: WorkRecord, receivers: Receivers) -> _Outline:
     handovers, possession = state.handovers, state.possession
     pending = [handover.give for handover in handovers if handover.is_pending]
     takers = [_Concern(GIVE, receivers.fold(str(give.fields.get("to"))), waits=True) for give in pending]
-    takers += [_Concern(STAND_IN, unit, waits=False) for unit in sorted(_list_units_to_tell(handovers, receivers))]
+    takers += [_Concern(STAND_IN, unit, waits=False) for unit in sorted(_list_units_to_tell(state, receivers))]
     if exhibit.is_marked:
         return _Outline(QUIET, [_Concern("evidence", registrar, waits=False), *takers])
     pending = [give for give in pending if give.id not in possession.reclaimed]
+    if state.end is not None:  # it is on nobody's shelf
+        return _Outline(NOTABLE if _has_gone_wrong(state) else SETTLED, takers)
     holders = [_Concern("evidence", unit, waits=bool(pending)) for unit in sorted(possession.holders) or [registrar]]
     if pending:
         return _Outline(WAITING, [*holders, *takers])
     return _Outline(NOTABLE if _has_gone_wrong(state) else QUIET, [*holders, *takers])
 
 
-def _list_units_to_tell(handovers: Sequence[Handover], receivers: Receivers) -> set[str]:
+def _list_units_to_tell(state: ExhibitState, receivers: Receivers) -> set[str]:
     """Return the units for which somebody else has handed an exhibit on, or whose handover was undone or called off."""
+    returns = state.list_returns()
+    handovers = [move for move in state.handovers if move.give.id not in returns]
     units = {str(move.give.fields["for_unit"]) for move in handovers if "for_unit" in move.give.fields}
     if any(move.reclaims for move in handovers):
         units.update(receivers.workplace(receivers.signer(move.take)) for move in handovers if move.take)
@@ -290,9 +295,9 @@ def _has_gone_wrong(state: ExhibitState) -> bool:
         is_taken_anyway = move.take and move.called_off
         if sides_differ or is_taken_anyway or move.other_takes:
             return True
-    if not all(result.has_held for result in state.results):
+    if any(said.contradicts_handover or not said.has_held for said in state.statements):
         return True
-    return any((state.possession.doubts, state.comparisons, state.open_ids, state.corrections))
+    return any((state.possession.doubts, state.comparisons, state.open_ids, state.corrections, state.missing_ids))
 
 
 def _outline_operation(operation: WorkRecord, _receivers: Receivers) -> _Outline:

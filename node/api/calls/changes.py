@@ -12,6 +12,7 @@ from node.api.calls.rows import (
     HeldLog,
     IncomingEntries,
     LinkRow,
+    ResultSummary,
     SilentNode,
     StoreDamage,
     UnloggedRecords,
@@ -43,6 +44,7 @@ class ChangedRecord(TypedDict):
     sealed: NotRequired[bool]
     until_ms: NotRequired[int]  # it will then expire or be closed to searches, and will come again
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
+    results: NotRequired[list[ResultSummary]]  # of an exhibit, if it has any
     handover: NotRequired[HandoverRow]  # of a case. The feed leaves it out, since it changes with other records
     # Only for an alert in force that a look-up has found: see `SearchMatch`.
     wanted: NotRequired[str]

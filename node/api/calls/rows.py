@@ -170,6 +170,21 @@ class SummaryRow(RecordRow):
     summary: str
 
 
+class ResultSummary(TypedDict):
+    """What a laboratory has found in an exhibit, as programs and tables get it."""
+
+    id: str
+    time_ms: int
+    author: Author
+    substance: FieldValue  # "no_drug" if it has found none
+    purity_pct: FieldValue
+    net_mass_g: FieldValue  # what is left
+    used_g: FieldValue
+    report_no: FieldValue
+    has_held: bool  # the author's unit has held the exhibit
+    is_withdrawn: bool
+
+
 class UncountedStep(TypedDict):
     """A step that this node holds, and that counts for nothing."""
 
@@ -193,6 +208,7 @@ class StepCaveat(TypedDict):
     # "no_effect": it ends an alert, or reclaims an exhibit or calls off its handover, but its writer had no right to.
     # "taken_anyway": it withdraws or declines a handover that was completed all the same.
     caveat: NotRequired[str]
+    compared: NotRequired[Fields]  # as in `StatementRow`
     last_recorded: NotRequired[Fields]  # of a step that gives an exhibit; see `CustodyMove`
     maybe_recorded: NotRequired[dict[str, list[str]]]  # likewise
     replaces: NotRequired[Fields]  # of an open proposal; see `ProposedChange`

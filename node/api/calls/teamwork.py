@@ -167,7 +167,7 @@ class CustodyStep(TypedDict):
     reason: NotRequired[FieldValue]
     give: NotRequired[FieldValue]
     remark: NotRequired[FieldValue]
-    step: NotRequired[str]  # only in "called_off": "recall" by the giver, or "reject" by the receiver
+    step: NotRequired[str]  # in "called_off", "recall" by the giver or "reject" by the receiver; in "stray_answers"
 
 
 class ConditionCorrection(TypedDict):
@@ -201,6 +201,7 @@ class CustodyMove(TypedDict):
     uncounted: NotRequired[list[UncountedStep]]  # the steps that name it and count for nothing; only if there are any
     has_uncounted_receipt: NotRequired[bool]  # with "doubt": the giver's unit has signed a `take` that does not count
     called_off: NotRequired[list[CustodyStep]]  # the steps that withdraw or decline it; a "take" overrides them
+    ended_by: NotRequired[str]  # with that: the id of the account that says how this trip outside has ended
     for_dissolved: NotRequired[str]  # the dissolved unit for which the giver's agency handed the exhibit on
     may_reclaim: NotRequired[bool | None]  # with that: the key `by` of the request may undo the handover
     taker_holds: NotRequired[bool | None]  # the unit that took it holds it now
@@ -208,22 +209,58 @@ class CustodyMove(TypedDict):
     may_recall: NotRequired[bool | None]  # likewise: it may withdraw it
 
 
-class ResultRow(TypedDict):
-    """What a laboratory states that it has found in an exhibit. The laboratory is the unit of the author."""
+class StatementRow(TypedDict):
+    """What a unit states of an exhibit between its handovers."""
 
     id: str
     short: str
     time_ms: int
     author: Author
-    substance: FieldValue
-    substance_as_written: FieldValue
     net_mass_g: FieldValue  # what is left
     used_g: FieldValue
-    report_no: FieldValue
-    has_held: bool  # the laboratory has held the exhibit at some time
+    has_held: bool  # the unit has held the exhibit at some time
     is_withdrawn: bool
-    give: str  # the id of the step by which the laboratory handed the exhibit on; "" if it has not
-    timing: str  # with that: the result was signed "before" that step or "later", or it is "unknown"
+    give: str  # the id of the step by which the unit handed the exhibit on; "" if it has not
+    timing: str  # with that: the statement was signed "before" that step or "later", or it is "unknown"
+    # A node of an older release leaves out the following keys.
+    seal_no: NotRequired[FieldValue]
+    position: NotRequired[int]  # among the exhibit's results and accounts
+    receipt: NotRequired[str]  # the id of the unit's `take` or registration that it follows, or ""
+    precedes: NotRequired[str]  # the id of the first `give` that follows it, or ""
+    is_in_sequence: NotRequired[bool]  # the next statement is compared with it
+    new_used_g: NotRequired[str]  # "used_g", or "0" if an earlier statement has the same figures
+    last_recorded: NotRequired[Fields]  # this and the next two are as in `CustodyMove`
+    maybe_recorded: NotRequired[dict[str, list[str]]]
+    recorded_by: NotRequired[dict[str, list[Author]]]
+    compared: NotRequired[Fields]  # with "last_recorded": its own seal, and its mass with "new_used_g"
+
+
+class ResultRow(StatementRow):
+    """What a laboratory states that it has found in an exhibit. The laboratory is the unit of the author."""
+
+    substance: FieldValue  # "no_drug" if it has found none
+    substance_as_written: FieldValue
+    report_no: FieldValue
+    purity_pct: NotRequired[FieldValue]
+
+
+class AccountRow(StatementRow):
+    """What the holder of an exhibit states has happened to it."""
+
+    what: FieldValue
+    document_no: FieldValue
+    text: FieldValue
+
+
+class MissingStep(TypedDict):
+    """A step that may be one of custody, and that the chain lacks."""
+
+    short: str
+    status: str  # "not_here" if it is only named; else "erased", "closed", "withheld", or as in `UncountedStep`
+    step: NotRequired[str]  # "" if its text cannot be read
+    time_ms: NotRequired[int]
+    author: NotRequired[Author]
+    removed_by: NotRequired[list[Author]]  # who has ordered it erased, or has revoked its key
 
 
 @final
@@ -240,6 +277,10 @@ class ExhibitRow(BoardRow):
     moves: list[CustodyMove]  # in their order, which no clock decides
     corrections: NotRequired[list[ConditionCorrection]]  # of its seal and mass, oldest first
     results: NotRequired[list[ResultRow]]  # each after those that it is known to follow
+    accounts: NotRequired[list[AccountRow]]  # likewise
+    gone: NotRequired[AccountRow]  # the one of them by which it is gone for good, if there is one
+    missing_steps: NotRequired[list[MissingStep]]
+    stray_answers: NotRequired[list[CustodyStep]]  # the steps that answer a `give` which is missing
     past_holders: NotRequired[list[str]]  # the units that have held it at some time, the present holder too
     seizure: NotRequired[str]  # the id of the seizure that it came from, or ""
 
@@ -257,6 +298,8 @@ class CustodyRequest(NodeRequest[CustodyAnswer]):
     held_by: AnyText | None = None  # with `open_max`: also so many of those that this unit holds
     by: bytes | None = None  # say which handovers this key may complete
     only: Sequence[bytes] = ()  # if any are given, only the records with these ids
+    with_retracted: bool = False  # with `only`: also those that are retracted
+    only_examined: bool = False  # only those that have a laboratory's result
 
 
 class MoveRow(CustodyMove):

@@ -13,6 +13,7 @@ from node.api.incomplete import Claim
 from node.api.request import send
 from node.api.row_duties import holders, is_held_by
 from node.app.case_contents.alerts import CaseAlert, find_case_alerts
+from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
 from node.app.case_contents.exhibits import find_exhibits_of, load_exhibits
 from node.app.case_contents.members import CaseMembers, load_members
 from node.app.core.session import Session
@@ -29,6 +30,7 @@ class CaseContents:
     missing_count: int  # of the members that are erased, sealed for others or not on this node
     exhibit_ids: Mapping[str, Sequence[str]]  # by seizure
     exhibits: Sequence[ExhibitRow]
+    drug_differences: Sequence[DrugDifference]
     questions: Sequence[RfiRow]
     alerts: Sequence[CaseAlert]  # in force
     alert_gaps: Sequence[str]  # clauses on where no alerts were looked for
@@ -56,7 +58,8 @@ class CaseContents:
 
     def list_exhibits_not_at(self, unit: str) -> list[ExhibitRow]:
         """Who holds a masked exhibit is not known."""
-        return [exhibit for exhibit in self.exhibits if not exhibit.get("masked") and not is_held_by(exhibit, unit)]
+        kept = (exhibit for exhibit in self.exhibits if not exhibit.get("masked") and "gone" not in exhibit)
+        return [exhibit for exhibit in kept if not is_held_by(exhibit, unit)]
 
 
 def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:
@@ -86,6 +89,7 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
         missing_count=max(0, missing_count),
         exhibit_ids=exhibit_ids,
         exhibits=exhibits,
+        drug_differences=load_drug_differences(session, node, exhibits),
         questions=questions,
         alerts=alerts,
         alert_gaps=alert_gaps,
@@ -108,5 +112,5 @@ def _load_full_views(
 ) -> dict[str, ShowAnswer]:
     """Only these records' steps belong to the story, so only they are read in full."""
     ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
-    ids += [row["id"] for row in exhibits if row["moves"] or row.get("results")]
+    ids += [row["id"] for row in exhibits if row["moves"] or row.get("results") or row.get("accounts")]
     return {id_: view for id_ in ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}

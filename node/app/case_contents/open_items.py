@@ -15,6 +15,7 @@ from node.app.subjects.events import describe_event
 from node.text.case_handovers import describe_wait
 from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
 from node.text.cut_list import cut_list
+from node.text.holder_statements import describe_differences, list_statements
 from node.text.i18n import _
 from node.text.labels import value_text
 from node.text.notices import Notice
@@ -38,6 +39,7 @@ def list_open_items(contents: CaseContents) -> list[CaseTask]:
     return [
         *(CaseTask(describe_wait(transfer), case["id"]) for transfer in list_transfers(case, "waiting")),
         *_message_tasks(contents),
+        *(CaseTask(difference.text, difference.seizure["id"]) for difference in contents.drug_differences),
         *(task for row in contents.exhibits for task in _exhibit_tasks(row, views.get(row["id"]))),
         *_seizure_tasks(contents.count_seizures_once(), contents.exhibit_ids),
     ]
@@ -76,6 +78,15 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
     steps = record["steps"] if record else []
     last_comment_ms = max((step["time_ms"] for step in steps if _is_remark(step)), default=-1)
     commented_ids = {step["id"] for step in steps if step["time_ms"] <= last_comment_ms}
+    if exhibit.get("missing_steps"):
+        text = _("The chain of custody of {exhibit} may lack a step")
+        yield CaseTask(text.format(exhibit=exhibit["exhibit_no"]), exhibit["id"])
+    unexplained = _("No explanation that you can read for {exhibit}: {differences}")
+    for statement in list_statements(exhibit):
+        lines = describe_differences(statement.get("last_recorded", {}), statement.get("compared", {})).values()
+        if lines and not (statement["is_withdrawn"] or statement["id"] in commented_ids):
+            text = unexplained.format(exhibit=exhibit["exhibit_no"], differences="; ".join(lines))
+            yield CaseTask(text, exhibit["id"])
     for move in exhibit["moves"]:
         if is_pending(move):
             text = _("{exhibit} has not been accepted by {taker} yet")
@@ -83,10 +94,8 @@ def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[C
                 text = _("{taker} must sign for {exhibit} again: the first signature does not count")
             yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=move["give"].get("to")), exhibit["id"])
         if differences := _list_unexplained(move, commented_ids):
-            text = _("No explanation that you can read for {exhibit}: {differences}")
-            yield CaseTask(
-                text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
-            )
+            text = unexplained.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences))
+            yield CaseTask(text, exhibit["id"])
 
 
 def _list_unexplained(move: CustodyMove, commented_ids: set[str]) -> list[str]:

@@ -22,13 +22,20 @@ from node.app.core.session import Session
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import move_doubts
+from node.app.teamwork.exhibits import describe_holder, move_doubts
 from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.case_handovers import HandoverFact, list_handover_facts
 from node.text.changes import describe_handover_differences
+from node.text.holder_statements import (
+    describe_use_and_timing,
+    is_timing_doubtful,
+    list_statement_warnings,
+    list_statements,
+    name_statement,
+    quote_statement,
+)
 from node.text.i18n import _
-from node.text.lab_results import describe_use_and_timing, is_timing_doubtful, result_warnings, state_result
 from node.text.labels import describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
@@ -91,11 +98,11 @@ def describe_exhibit(row: ExhibitRow) -> str:
 
 
 def describe_keeping(row: ExhibitRow) -> str:
-    """Say who holds an exhibit, and its seal and mass when it was last taken over or else registered."""
+    """Say who holds an exhibit, and the seal and mass that were last stated."""
     if row.get("masked"):
         return ""
-    condition = last_condition(row, row["moves"]).text
-    return " · ".join(filter(None, (condition, _("now at {unit}").format(unit=holder(row)))))
+    keeping = describe_holder(row) if "gone" in row else _("now at {unit}").format(unit=holder(row))
+    return " · ".join(filter(None, (last_condition(row).text, keeping)))
 
 
 def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:
@@ -107,7 +114,7 @@ def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:
     for row in contents.exhibits:
         if row["id"] in contents.full_views:
             yield from _handover_events(row, contents.full_views[row["id"]])
-            yield from _result_events(row, contents.full_views[row["id"]])
+            yield from _statement_events(row, contents.full_views[row["id"]])
 
 
 def _file_events(earlier_case: ShowAnswer) -> Iterator[RecordEvent]:
@@ -138,8 +145,10 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
         names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
-        if take is None and move.get("called_off"):
-            text, differences = _("{giver} offered {exhibit} to {taker}").format(**names), list[str]()
+        if move.get("ended_by"):
+            text, differences = _("{giver} gave {exhibit} to {taker}, outside the network").format(**names), list[str]()
+        elif take is None and move.get("called_off"):
+            text, differences = _("{giver} offered {exhibit} to {taker}").format(**names), []
         elif take is None and has_uncounted_take(move):
             text, differences = (
                 _("{giver} gave {exhibit} to {taker}, whose signature does not count").format(**names),
@@ -159,13 +168,13 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
         )
 
 
-def _result_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
-    for result in exhibit.get("results") or ():
-        warnings = result_warnings(result)
-        text = "; ".join([state_result(result), describe_use_and_timing(result), *warnings])
-        is_alarm = bool(warnings) or is_timing_doubtful(result)
-        title, details = step_label("result"), describe_exhibit(exhibit)
-        yield RecordEvent(record, result["time_ms"], title, text, details, is_step=True, is_alarm=is_alarm)
+def _statement_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
+    for statement in list_statements(exhibit):
+        warnings = list_statement_warnings(statement)
+        text = "; ".join(filter(None, (quote_statement(statement), describe_use_and_timing(statement), *warnings)))
+        is_alarm = bool(warnings) or is_timing_doubtful(statement)
+        title, details = name_statement(statement), describe_exhibit(exhibit)
+        yield RecordEvent(record, statement["time_ms"], title, text, details, is_step=True, is_alarm=is_alarm)
 
 
 def _describe_totals(seizures: Sequence[StateRow]) -> list[str]:

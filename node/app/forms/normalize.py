@@ -14,6 +14,7 @@ from itertools import chain, repeat, zip_longest
 from typing import Any, Final
 
 from keys.keyfile import KeyOwner
+from ledger.records.exhibit_accounts import NO_DRUG, RESULT
 from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, add_qualifiers, split_tag, store_qualifiers, tagged
 from ledger.records.seized_items import GRAMS, without_calculated_mass
@@ -36,6 +37,7 @@ from node.app.forms.amounts import (
 )
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.end_times import parse_end
+from node.app.forms.findings import says_no_drug
 from node.app.forms.parse_values import (
     date_written,
     day_if_midnight,
@@ -168,7 +170,10 @@ def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
 
 def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: int) -> dict[str, Value]:
     """Return the fields of a step, fitted to its schema."""
-    schema = step_schemas(type_name).get(step)
+    schema, finding = step_schemas(type_name).get(step), fields.get("substance")
+    if schema is not None and step == RESULT and isinstance(finding, str) and says_no_drug(finding):
+        others = {name: value for name, value in fields.items() if name != "substance"}
+        return {"substance": NO_DRUG, "substance_as_written": finding.strip()} | fit(schema, others, now_ms)
     return fit(schema, fields, now_ms) if schema is not None else dict(fields)
 
 

@@ -14,7 +14,7 @@ from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.case_rows import case_status, continued_case_id, list_transfers
 from node.api.request import send
-from node.api.row_duties import pending_gives, units_owing
+from node.api.row_duties import is_held_by, pending_gives, units_owing
 from node.app.case_contents.members import member_ids
 from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
@@ -47,6 +47,7 @@ class OfferedActions:
     main: str
     steps: Sequence[str]  # the likeliest first
     others: Sequence[str]  # the actions that are no steps. `main` is in one of the two lists
+    beside: Sequence[str] = ()  # those of the steps that are in sight beside `main`
 
 
 def _always(_situation: RecordSituation) -> bool:
@@ -71,6 +72,12 @@ def _is_unread_procedure(situation: RecordSituation) -> bool:
 
 def _is_not_on_its_way(situation: RecordSituation) -> bool:
     return not any(map(pending_gives, situation.exhibits))
+
+
+def _has_just_received(situation: RecordSituation) -> bool:
+    """Any unit may be a laboratory, so each that has taken an exhibit over may be about to report on it."""
+    held = (row for row in situation.exhibits if is_held_by(row, situation.unit) and not pending_gives(row))
+    return any(move["take"] for row in held for move in row["moves"])
 
 
 def _lacks_own_exhibit(situation: RecordSituation) -> bool:
@@ -138,13 +145,15 @@ def offer_actions(session: Session, situation: RecordSituation) -> OfferedAction
     others = [*_list_own_actions(situation), *_list_following_records(record), *_list_common_actions(record)]
     own_rows = () if record["retracted"] else _MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES)
     rows = [row for row in (*_REPAIRS, *own_rows, *_LAST_RESORTS) if row[0] in (*steps, *others)]
-    return OfferedActions(next(name for name, is_due in rows if is_due(situation)), steps, others)
+    beside = ["result"] if "result" in steps and _has_just_received(situation) else []
+    return OfferedActions(next(name for name, is_due in rows if is_due(situation)), steps, others, beside)
 
 
 def _judge_custody_steps(session: Session, exhibit: ExhibitRow) -> dict[str, bool]:
     """Return for each step of a handover whether the officer can take it now."""
     return {
         "give": can_give(session, exhibit),
+        "account": is_held_by(exhibit, session.officer.unit or session.officer.agency),
         "take": bool(takeable_gives([exhibit])),
         "reclaim": any(move.get("may_reclaim") for move in exhibit.get("moves") or ()),
         "recall": bool(list_gives_to_call_off(exhibit, "recall")),

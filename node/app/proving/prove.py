@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from keys.errors import FormatError, LocalError, UsageError
 from keys.files import replace_file
+from keys.keyfile import read_owner
 from keys.translatable import translatable
 from ledger.entries.eraser import Closed, is_erased
 from ledger.entries.ledger import Ledger
@@ -14,13 +15,14 @@ from ledger.proof.build import build_erased, build_proof
 from ledger.proof.selection import OmittedStep, StepSelection, select_steps
 from ledger.proof.summary import describe_omitted, proof_view, with_units
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
-from ledger.records.view import short_id
+from ledger.records.view import author_view, plain_map, short_id
 from ledger.search.marked_records import record_marks
 from node.api.calls.rows import UncountedStep
 from node.app.core.files import check_own, check_target
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.app.proving.await_proof import await_proof
+from node.app.proving.contradictions import list_contradictions
 from node.app.proving.sealed_proof import Shown, confirm_disclosure, find_sealed_steps, shown_by_key
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
@@ -28,6 +30,7 @@ from node.app.reading.store import open_reader
 from node.client.local_index import up_to_date
 from node.reports.proof import render_proof
 from node.requests.views.rows import writer_row
+from node.system.clock import wall_ms
 from node.system.suggested_commands import suggesting_with
 from node.text.i18n import _, language
 from protocol.body import parse_step
@@ -45,7 +48,7 @@ class ProofResult:
     seal_count: int  # of the sealed texts that anybody with the file can read
     size_bytes: int = 0  # 0 if nothing was written: too few agencies attest the record, or the person declined
     left_out: Sequence[UncountedStep] = ()  # the steps that its maker knows and it lacks; "status" says why
-    added_ids: Sequence[EntryId] = ()  # the retractions, and steps that undo them, that it has without being asked
+    added_ids: Sequence[EntryId] = ()  # the retractions and withdrawals that it has without being asked
 
 
 class _Built(NamedTuple):
@@ -70,9 +73,9 @@ def write_proof_file(
 ) -> ProofResult:
     """Write the proof of a record, after waiting up to `wait_s` for attestations. Raises HamkorError.
 
-    `steps` lists the id prefixes of the steps to include, or is "none"; by default all are. A retraction that stands
-    is always included. With `partial`, the proof is written even if too few agencies attest the record. With `force`,
-    it may replace a file.
+    `steps` lists the id prefixes of the steps to include, or is "none"; by default all are. What withdraws the record
+    or one of these is always included. With `partial`, the proof is written even if too few agencies attest the
+    record. With `force`, it may replace a file.
     """
     check_own(home := session.home)
     if output.exists() and not force:
@@ -108,8 +111,11 @@ def write_proof_file(
         return result
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
+    contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []
     with open_reader(home) as ledger:
-        raw = write_proof(_render_page(ledger, result.view, selection, output.name), proof)
+        made = plain_map(author_view(ledger.authority, read_owner(home.key_path).public)) | {"time_ms": wall_ms()}
+        view = result.view | {"contradictions": contradictions, "made": made}
+        raw = write_proof(_render_page(ledger, view, selection, output.name), proof)
         left_out = [_describe_left_out(ledger, step) for step in selection.omitted]
     _require_valid(verify_file(raw, charter))
     _write(output, raw)
@@ -148,7 +154,7 @@ def _build(
     )
     shown_ids = {record, *selection.included_ids}
     seals = {entry_id: seal for entry_id, seal in disclosure.seals.items() if entry_id in shown_ids}
-    proof = build_proof(ledger, record, selection.included_ids, seals)
+    proof = build_proof(ledger, record, selection.included_ids, seals, selection.withheld_ids)
     return proof, record_marks(ledger, search, [record])[record], selection
 
 

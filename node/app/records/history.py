@@ -19,6 +19,7 @@ from node.text.changes import (
     describe_uncertain_condition,
     with_caveat,
 )
+from node.text.holder_statements import describe_differences
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
 from node.text.notices import Notice
@@ -63,13 +64,15 @@ def missing_entry_sentences(row: HistoryRow) -> list[str]:
 
 
 def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
-    """Return, by the id of each step that gives or takes an exhibit, how its seal and mass differ from before."""
+    """Return, by the id of each step on an exhibit, how its seal and mass differ from before."""
     gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
     changes = {
         step["id"]: describe_condition_changes(step.get("last_recorded"), step["fields"])
         + describe_uncertain_condition(step.get("maybe_recorded"), step["fields"])
         for step in steps
     }
+    for step in (step for step in steps if step["type"] != "give" and "compared" in step):
+        changes[step["id"]] = [*describe_differences(step["last_recorded"], step["compared"]).values()]
     for take in (step for step in steps if step["type"] == "take"):
         if give_fields := gives.get(str(take["fields"].get("give"))):
             changes[take["id"]] = describe_handover_differences(give_fields, take["fields"])

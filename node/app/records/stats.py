@@ -7,6 +7,7 @@ from node.api.calls.seizures import StatsAnswer, StatsRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.client import Node
@@ -27,6 +28,7 @@ class StatsResult:
     answer: StatsAnswer
     gap_notices: Sequence[Notice]  # what the figures lack: erased records, and a person's other names
     double_count_notices: Sequence[Notice]
+    contradicted_count: int = 0  # of the seizures, by laboratories' results
 
     @property
     def is_empty(self) -> bool:
@@ -45,7 +47,12 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by
         text = _("records since erased, which may have been counted before: {count}")
         gap_notices.append(Notice(text.format(count=count)))
     gap_notices += warn_of_unfollowed_names(session, node, query)
-    return StatsResult(query, answer, gap_notices, double_count_notices(answer))
+    contradicted_count = count_contradicted(session, node, query) if answer["rows"] else 0
+    notices = double_count_notices(answer)
+    if contradicted_count:
+        text = _("seizures that are counted as reported, although a laboratory has found something else: {count}")
+        notices.append(Notice(text.format(count=contradicted_count), command="hamkor evidence list", kind="differs"))
+    return StatsResult(query, answer, gap_notices, notices, contradicted_count)
 
 
 def fetch_stats(node: Node, request: StatsRequest) -> StatsAnswer:

@@ -8,7 +8,7 @@ from ledger.records.document import TAG, Document
 from ledger.records.seized_items import has_stale_mass, without_calculated_mass
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
-from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, SealedAccess
+from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, ResultSummary, SealedAccess
 from node.api.masking import hide
 from node.api.row_state import update_state
 from node.requests.views.rows import conflict_rows, link_rows, plain_fields, writer_row
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
 # These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
+RESULTS_COLUMN: Final = "results"  # only in the rows of exhibits that a laboratory has examined. An import skips it
 
 
 class ExportedState(TypedDict):
@@ -37,6 +38,7 @@ class ExportedState(TypedDict):
     links: list[LinkRow]
     retracted: NotRequired[str | None]
     counted_as: NotRequired[str]
+    results: NotRequired[list[ResultSummary]]
     sealed: NotRequired[bool | SealedAccess | None]
     masked: NotRequired[bool]
 
@@ -52,7 +54,7 @@ def read_plain(
     for entry, state in states.with_entries(records):
         followers = later_alerts.get(entry.id.hex())
         is_hidden = bool(state.mark) and state.id not in may_show
-        if state.document is not None and not followers and not is_hidden:
+        if state.document is not None and not (followers or is_hidden or state.type == "evidence"):
             yield _exported_state(ledger, state, state.document, writer_row(ledger, entry.key, entry.id))
             continue
         row = state_row(states, state, entry)
@@ -105,6 +107,8 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
         "counted_as": state.get("counted_as", ""),
         "sealed": bool(state.get("sealed")),
     }
+    if results := state.get("results"):
+        row[RESULTS_COLUMN] = results
     if state.get("masked"):
         row["masked"] = True
     return row

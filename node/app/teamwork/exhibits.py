@@ -9,10 +9,9 @@ from dataclasses import dataclass
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from node.api.calls.rows import Author
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
-from node.api.row_duties import has_uncounted_take, holders, is_pending
+from node.api.row_duties import has_uncounted_take, holder, holders, is_pending
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
@@ -28,13 +27,14 @@ from node.app.writing.custody import (
     is_called_off,
     is_holder,
     list_reclaimable,
+    load_exhibit,
     load_moves,
     may_call_off,
     summarize_giving,
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.exhibit_condition import ExhibitCondition, last_condition
+from node.app.writing.exhibit_condition import ExhibitCondition, condition_in, last_condition
 from node.app.writing.path import DeclinedError, notify_once, preview, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
@@ -46,9 +46,11 @@ from node.text.changes import (
     describe_uncertain_condition,
 )
 from node.text.formatting import obstacle_text, when, who_of
+from node.text.holder_statements import name_signers
 from node.text.i18n import _
+from node.text.labels import code_label, label, step_label, value_text
 from node.text.notices import Notice
-from node.text.uncounted import describe_uncounted
+from node.text.uncounted import describe_missing, describe_uncounted
 from protocol.codec import Value
 
 
@@ -66,7 +68,7 @@ class HeldExhibit:
     """An exhibit that the officer's unit was found to hold."""
 
     exhibit: Target
-    last_condition: ExhibitCondition  # when it was last taken over, or else registered; "" for what was not stated
+    last_condition: ExhibitCondition  # as the unit has stated it last; "" for what was not stated
 
 
 def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
@@ -74,7 +76,7 @@ def find_held_exhibit(session: Session, id_: str) -> HeldExhibit:
     exhibit = target_of(session, id_, "evidence")
     moves, for_dissolved = check_holder(session, exhibit)
     notify_once(session, warn_before_giving(moves, for_dissolved))
-    return HeldExhibit(exhibit, last_condition(exhibit.values, moves, session.officer.unit))
+    return HeldExhibit(exhibit, last_condition(load_exhibit(session, exhibit), session.officer.unit))
 
 
 def give_exhibit(
@@ -200,7 +202,7 @@ def can_give(session: Session, exhibit: ExhibitRow) -> bool:
     """Return whether the officer's unit holds an exhibit, or a dissolved unit in which their agency served does."""
     officer, current_holders = session.officer, holders(exhibit["author"], exhibit.get("moves") or ())
     may_give = is_holder(officer, current_holders) or officer.agency in exhibit.get("may_hand_on", ())
-    return may_give and "text_state" not in exhibit
+    return may_give and "text_state" not in exhibit and "gone" not in exhibit
 
 
 def takeable_gives(exhibits: Collection[ExhibitRow]) -> dict[str, CustodyStep]:
@@ -238,9 +240,36 @@ def describe_corrections(exhibit: ExhibitRow, precedes: str | None = None) -> li
     ]
 
 
-def closing_warnings(exhibit: ExhibitRow) -> list[str]:
+def closing_warnings(exhibit: ExhibitRow, *, with_all_corrections: bool = False) -> list[str]:
     """Return the lines that follow an exhibit's handovers: later corrections, and other steps that do not count."""
-    return describe_corrections(exhibit, "") + describe_uncounted(exhibit.get("uncounted"))
+    missing = {step["short"] for step in exhibit.get("missing_steps", ())}
+    uncounted = [step for step in exhibit.get("uncounted", ()) if step["short"] not in missing]
+    return describe_corrections(exhibit, None if with_all_corrections else "") + describe_uncounted(uncounted)
+
+
+def opening_warnings(exhibit: ExhibitRow) -> list[str]:
+    """Return the lines that come before an exhibit's handovers: the missing steps, and the answers to those."""
+    lines = describe_missing(exhibit.get("missing_steps"))
+    for step in exhibit.get("stray_answers", ()):
+        said = ", ".join(filter(None, (condition_in(step).text, *quote_remarks(step))))
+        start = f"{step['short']}  {when(step['time_ms'])}  {step_label(step['step'])}  {who_of(step)}  {said}"
+        lines.append(f"{start}: {_('the handover that it answers is not in this chain')}")
+    return lines
+
+
+def quote_remarks(step: CustodyStep) -> list[str]:
+    """Return a line for what the signer of one side of a handover has remarked, if anything."""
+    texts = {name: " ".join(value_text(step.get(name) or "").split()) for name in ("reason", "remark")}  # type: ignore[arg-type]
+    return [f"{label(name)}: «{text}»" for name, text in texts.items() if text]
+
+
+def describe_holder(exhibit: ExhibitRow) -> str:
+    """Say which unit holds an exhibit, or how it is gone."""
+    if account := exhibit.get("gone"):
+        return _("gone: {what}, as {unit} states").format(
+            what=code_label("what", account["what"]), unit=holder(exhibit)
+        )
+    return f"{label('holder_unit')}: {holder(exhibit)}"
 
 
 def move_warnings(move: CustodyMove) -> list[str]:
@@ -262,16 +291,8 @@ def give_warnings(move: CustodyMove) -> list[str]:
     for name, value in move.get("last_recorded", {}).items():
         doubts += describe_condition_changes({name: value}, give)
         if earlier := move.get("recorded_by", {}).get(name):
-            doubts.append(_name_signers(earlier, give))
+            doubts.append(name_signers(earlier, give["author"]))
     return doubts + describe_uncertain_condition(move.get("maybe_recorded"), give)
-
-
-def _name_signers(earlier: Sequence[Author], give: CustodyStep) -> str:
-    """Say between whom a difference arose. There are several earlier signers if their order is unknown."""
-    names = " / ".join(dict.fromkeys(who_of({"author": author}) for author in earlier))
-    if names == who_of(give):
-        return _("both stated by {who}").format(who=names)
-    return _("stated first by {earlier}, then by {later}").format(earlier=names, later=who_of(give))
 
 
 def answer_warnings(move: CustodyMove) -> list[str]:

@@ -1,12 +1,11 @@
-"""Report what a laboratory has found in an exhibit, and correct the exhibit's seizure if that states another drug.
+"""State what was found in an exhibit or has happened to it, and correct its seizure if that has another drug.
 
-The checks are those of `node/app/writing/rules/lab_result.py`.
+The checks are those of `node/app/writing/rules/holder_statement.py`.
 """
 
 from collections.abc import Mapping
 
 from keys.errors import UsageError
-from ledger.records.lab_results import RESULT
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
@@ -20,9 +19,10 @@ from node.text.notices import Notice
 from protocol.codec import Value
 
 
-def report_result(session: Session, id_: str, fields: Mapping[str, Value]) -> WriteResult:
+def write_statement(session: Session, id_: str, step: str, fields: Mapping[str, Value]) -> WriteResult:
+    """Sign a step "result" or "account" on an exhibit."""
     try:
-        return write_step(session, target_of(session, id_, "evidence"), RESULT, fields)
+        return write_step(session, target_of(session, id_, "evidence"), step, fields)
     except DeclinedError:
         return declined()
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
+from typing import TypeVar, cast
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -10,7 +10,7 @@ from keys.translatable import translatable
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, MoveRow, MovesRequest
+from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, MovesRequest
 from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
@@ -21,25 +21,35 @@ from node.app.writing.target import Target
 from node.text.changes import caveat_text
 from node.text.formatting import when, who_of
 from node.text.i18n import _
-from node.text.labels import amount_text
+from node.text.labels import amount_text, code_label
 from node.text.notices import Notice
 from protocol.codec import Value
 
 _Answer = TypeVar("_Answer")
 
 
-def load_moves(session: Session, target: Target) -> list[MoveRow]:
-    """Return the handovers of an exhibit, oldest first. For a marked one, this is logged as a reading."""
-    if target.record not in target.loaded_moves:
-        request = MovesRequest(record=target.record, by=public_key_of(officer_of(session)))
-        target.loaded_moves[target.record] = _ask_about(session, target, request)
-    return target.loaded_moves[target.record]
+def load_exhibit(session: Session, target: Target) -> ExhibitRow:
+    """Return an exhibit's row. It is read once for each target, since that is logged if it is marked."""
+    if target.record not in target.loaded_exhibits:
+        caller = public_key_of(officer_of(session))
+        rows = _ask_about(session, target, CustodyRequest(only=[target.record], by=caller, with_retracted=True))["rows"]
+        row = next((row for row in rows if row["id"] == target.record.hex()), None)
+        target.loaded_exhibits[target.record] = row or _load_unlisted(session, target, caller)
+    return target.loaded_exhibits[target.record]
 
 
-def load_exhibit_row(session: Session, target: Target) -> ExhibitRow | None:
-    """Return an exhibit's row, or None if it is retracted. For a marked one, this is logged as a reading."""
-    rows = _ask_about(session, target, CustodyRequest(only=[target.record]))["rows"]
-    return next((row for row in rows if row["id"] == target.record.hex()), None)
+def _load_unlisted(session: Session, target: Target, caller: bytes | None) -> ExhibitRow:
+    """Return what a node of an earlier release can say of a retracted exhibit."""
+    record = send(session, ShowRequest(prefix=target.record.hex()))
+    if record is None:
+        raise not_understood()
+    moves = _ask_about(session, target, MovesRequest(record=target.record, by=caller))
+    return cast("ExhibitRow", {**target.values, "id": record["id"], "author": record["author"], "moves": moves})
+
+
+def load_moves(session: Session, target: Target) -> list[CustodyMove]:
+    """Return the handovers of an exhibit, in their order."""
+    return load_exhibit(session, target)["moves"]
 
 
 def _ask_about(session: Session, target: Target, request: NodeRequest[_Answer]) -> _Answer:
@@ -54,16 +64,15 @@ def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
     return any(_unit_or_agency(holder) == (owner.unit or owner.agency) for holder in current_holders)
 
 
-def check_holder(session: Session, target: Target) -> tuple[list[MoveRow], dict[str, Value]]:
+def check_holder(session: Session, target: Target) -> tuple[list[CustodyMove], dict[str, Value]]:
     """Raise UsageError unless the officer may hand the exhibit over.
 
     Return its handovers, and the fields that the `give` step needs if the unit that holds the exhibit is dissolved.
     """
-    record = send(session, ShowRequest(prefix=target.record.hex()))
-    if record is None:
-        raise not_understood()
-    moves = load_moves(session, target)
-    current_holders = holders(record["author"], moves)
+    exhibit = load_exhibit(session, target)
+    check_not_gone(exhibit)
+    moves = exhibit["moves"]
+    current_holders = holders(exhibit["author"], moves)
     if is_holder(session.officer, current_holders):
         return moves, {}
     unit = current_holders[-1]["unit"]
@@ -81,6 +90,17 @@ def check_holder(session: Session, target: Target) -> tuple[list[MoveRow], dict[
     all_takes = filter(None, (move["take"] for move in moves))
     takes = [take["id"] for take in all_takes if take["author"] == current_holders[-1]]
     return moves, {"for_unit": unit, **({"after": takes[-1]} if takes else {})}
+
+
+def check_not_gone(exhibit: ExhibitRow) -> None:
+    """Raise UsageError if an exhibit's holder has recorded that it is gone for good."""
+    if account := exhibit.get("gone"):
+        command = f"hamkor retract {account['short']} REASON"
+        raise UsageError(
+            "this exhibit is gone ({what}); nothing was written",
+            what=code_label("what", account["what"]),
+            hint=translatable("if that is a mistake, withdraw it: {command}", command=command),
+        )
 
 
 def dissolved_units(session: Session) -> dict[str, list[str]]:
@@ -122,7 +142,7 @@ def summarize_giving(give: Mapping[str, Value]) -> Notice:
     return Notice(_("To {unit}: seal {seal}, {mass}").format(unit=give["to"], seal=give["seal_no"], mass=mass))
 
 
-def find_move(session: Session, target: Target, give_id: str) -> MoveRow | None:
+def find_move(session: Session, target: Target, give_id: str) -> CustodyMove | None:
     """Return the handover that begins with this `give` step, or None if the exhibit has no such step."""
     return next((move for move in load_moves(session, target) if move["give"]["id"] == give_id), None)
 
@@ -132,7 +152,7 @@ def is_called_off(move: CustodyMove) -> bool:
     return move["take"] is None and bool(move.get("called_off"))
 
 
-def check_taker(session: Session, target: Target, give_id: str) -> MoveRow:
+def check_taker(session: Session, target: Target, give_id: str) -> CustodyMove:
     """Return the handover that begins with this `give` step. Raises UsageError unless the officer can complete it.
 
     One that was called off can be completed, since the exhibit may have arrived all the same.
@@ -156,7 +176,9 @@ def warn_before_taking(move: CustodyMove) -> list[Notice]:
 
 
 def describe_calling_off(move: CustodyMove) -> list[str]:
-    """Say who has withdrawn or declined a handover, when and why."""
+    """Say who has withdrawn or declined a handover, when and why. A return from outside is neither."""
+    if move.get("ended_by"):
+        return []
     texts = {
         "recall": _("WITHDRAWN by {who} on {time}: {reason}"),
         "reject": _("DECLINED by {who} on {time}: {reason}"),

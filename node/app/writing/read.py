@@ -5,6 +5,7 @@ Words are read here once. Whatever follows sees only the values in the `RecordCh
 
 import re
 from collections.abc import Collection, Container, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from keys.errors import FormatError, UsageError
@@ -38,7 +39,17 @@ from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
 
-_SEEING_STEPS: Final = (*CORRECTING_STEPS, "retract", "review", "give")  # with removals, they state what they saw
+_COMPARED_STEPS: Final = (
+    "give",
+    "result",
+    "account",
+)  # with the corrections of an exhibit that they saw (SPEC.md 11.4)
+_SEEING_STEPS: Final = (
+    *CORRECTING_STEPS,
+    "retract",
+    "review",
+    *_COMPARED_STEPS,
+)  # these and removals state `saw`
 _OWN_COMMANDS: Final = {"tags": "tag", "links": "link"}  # a new record has them as fields, but later they are steps
 
 
@@ -103,6 +114,13 @@ def step_draft(
     return _encode_step(target, step, filled, refs)
 
 
+def with_filled_fields(step: RecordChange, filled: Mapping[str, Value]) -> RecordChange:
+    """Return a step with the fields that its type's rules fill in. Its words are not read again."""
+    assert step.target is not None, "a step has a record"
+    fields = {**step.fields, **filled}
+    return replace(step, fields=fields, draft=_encode_step(step.target, step.step, fields))
+
+
 def _encode_step(target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()) -> Draft:
     """Encode a step. One that replaces values says what its writer saw (SPEC.md 10.1)."""
     replaces = step in _SEEING_STEPS or (step != "end" and not fields.keys().isdisjoint(("remove", "detach", "undo")))
@@ -118,7 +136,7 @@ def _list_refs(target: Target, step: str, fields: Mapping[str, Value]) -> tuple[
         answered = [str(proposal)]
     new_values = changes(Operation(EntryId(b""), b"", "", 0, step, fields))
     replaced = [slot for slot, value in new_values if value is None or slot.startswith((FIELD, RETRACTED, REVIEWED))]
-    if step == "give":  # it is compared with the corrections that it saw (SPEC.md 11.4)
+    if step in _COMPARED_STEPS:
         replaced += [FIELD + "seal_no", FIELD + "net_mass_g"]
     return target.refs(replaced, *answered)
 

@@ -40,6 +40,10 @@ class ReceiverCheck:
         if self._session.is_answering and not give.position and not agreed(question, default=False):
             raise UsageError("nothing was changed; nothing was written")
 
+    def is_outside(self, to: str) -> bool:
+        """Return whether a name calls no officer of the network who could sign for an exhibit."""
+        return not list_called_officers(self._authority, to, fold)
+
     def list_shut_out(self, give: RecordChange) -> list[str]:
         """Return the names under which to share a sealed exhibit, if none of those whom it is given to can read it."""
         from node.app.sealing.addressee_access import can_any_read  # imported late: few exhibits are sealed

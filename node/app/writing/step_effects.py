@@ -29,7 +29,7 @@ STEP_EFFECTS: Final = {
     "case": dict.fromkeys(("transfer", "takeover", "recall", "reject"), "ledger.records.case_words"),
     "evidence": {
         **dict.fromkeys(("give", "take", "recall", "reject", "reclaim"), "ledger.records.exhibits"),
-        "result": "ledger.records.lab_results",
+        **dict.fromkeys(("result", "account"), "ledger.records.exhibit_accounts"),
     },
     "inject": {"score": "node.requests.views.boards"},
     "intel": {"grade": ONLY_SHOWN},

@@ -120,6 +120,8 @@ def change_of(row: StateRow) -> ChangedRecord:
         change["until_ms"] = row["until_ms"]
     if "counted_as" in row:
         change["counted_as"] = row["counted_as"]
+    if "results" in row:
+        change["results"] = row["results"]
     return change
 
 

@@ -184,10 +184,11 @@ def _amendments_of(sources: Sources, type_name: str, document: Document) -> list
 
 
 def _list_steps_to_name(sources: Sources, exhibit: Document) -> dict[str, list[str]]:
-    from ledger.records.lab_results import list_steps_to_name  # imported late: few records are exhibits
+    from ledger.records.holder_statements import list_steps_to_name  # imported late: few records are exhibits
 
     steps = step_operations(sources.ledger, sources.index.workflow_steps_of(exhibit.record))
-    return {step: [*map(bytes.hex, ids)] for step, ids in list_steps_to_name(steps).items()}
+    ids = list_steps_to_name(steps)
+    return {step: [*map(bytes.hex, ids)] for step in ("give", "result", "account")}
 
 
 def _open_proposal(changes: Sequence[SlotValue]) -> records.OpenProposal:

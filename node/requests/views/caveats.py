@@ -72,10 +72,11 @@ def order_steps(ledger: Ledger, index: Index, type_name: str, document: Document
 
 
 def _add_comparisons(state: ExhibitState, rows: Iterable[StepCaveat]) -> None:
-    """Note in the rows of `give` steps what their givers had recorded, where that differs or is not known."""
+    """Note in the rows of steps what their units had recorded before, where that differs or is not known."""
     for row in rows:
         comparison = state.comparisons.get(EntryId(bytes.fromhex(row["id"])))
         if comparison and comparison.last_recorded:
+            row["compared"] = {**comparison.compared}
             row["last_recorded"] = {**comparison.last_recorded}
         if comparison and comparison.alternatives:
             row["maybe_recorded"] = comparison.alternatives
@@ -90,9 +91,7 @@ def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
         caveats |= {step.id: "no_effect" for step in handover.objections if step.id not in valid_ids}
         if handover.take is not None:
             caveats |= dict.fromkeys(valid_ids, "taken_anyway")
-    caveats |= {
-        result.step.id: "never_held" for result in state.results if not (result.has_held or result.is_withdrawn)
-    }
+    caveats |= {said.step.id: "never_held" for said in state.statements if not (said.has_held or said.is_withdrawn)}
     return {**caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
 
 

@@ -51,6 +51,11 @@ def state_row(states: CurrentStates, state: RecordState, entry: Entry | None = N
         row["until_ms"] = state.until_ms
     if state.counted_as is not None:
         row["counted_as"] = state.counted_as.hex()
+    if state.type == "evidence":
+        from node.requests.views.exhibit_statements import summarize_results  # imported late: few records are exhibits
+
+        if results := summarize_results(ledger, states.index, state.document):
+            row["results"] = results
     if state.mark and state.type in ("alert", "rfi"):
         row["to"], row["urgency"] = names(state.fields.get("to")), row["fields"].get("urgency")
     if state.mark and state.type == "alert" and (retractions := state.document.live([RETRACTED])):

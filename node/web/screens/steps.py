@@ -27,7 +27,7 @@ from node.app.teamwork.exhibits import (
     give_exhibit,
     take_exhibit,
 )
-from node.app.teamwork.lab_results import report_result
+from node.app.teamwork.lab_results import write_statement
 from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, stated_fields
@@ -60,6 +60,7 @@ _TITLES: Final = {
     "done": noted("Done"),
     "task": noted("Give a task"),
     "result": noted("Report a laboratory result"),
+    "account": noted("Record what has happened to it"),
     "give": noted("Hand over"),
     "take": noted("Take over"),
     "reclaim": noted("Reclaim"),
@@ -210,8 +211,8 @@ def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
     return ExhibitCondition(str(fields.pop("seal_no")), str(fields.pop("net_mass_g")))
 
 
-def _report_result(call: PageCall, id_: str) -> WriteResult:
-    return report_result(call.session, id_, _read_fields(call, "evidence", "result"))
+def _write_statement(call: PageCall, id_: str) -> WriteResult:
+    return write_statement(call.session, id_, call.part("step"), _read_fields(call, "evidence", call.part("step")))
 
 
 def _call_off(call: PageCall, id_: str) -> WriteResult:
@@ -265,7 +266,8 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "refuse": _refuse,
     "done": lambda call, id_: report_done(call.session, id_, call.field("remark"), seen=_seen(call)),
     "task": give_tasks,
-    "result": _report_result,
+    "result": _write_statement,
+    "account": _write_statement,
     "correct-drug": correct_seized_drug,
     "update": lambda call, id_: _follow_alert(call, call.required("instruction"), replaces=id_),
     "cancel": lambda call, id_: _follow_alert(call, call.required("reason"), cancels=id_),

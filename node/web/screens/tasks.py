@@ -7,13 +7,13 @@ from typing import Any
 from node.api.calls.members import UnitsRequest
 from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
+from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
 from node.app.cases.task_sending import send_tasks
 from node.app.core.results import WriteResult
 from node.app.forms.questions import field_questions
 from node.app.teamwork.lab_results import correct_drug
 from node.app.teamwork.sending import Audience, stated_fields
 from node.app.teamwork.tasks import choose_assignees
-from node.app.writing.drug_difference import DrugDifference, load_drug_differences
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.form_errors import read_every
@@ -54,9 +54,9 @@ def correct_seized_drug(call: PageCall, seizure_id: str) -> WriteResult:
     return correct_drug(call.session, seizure_id, call.number("position"), stated=stated, found=found)
 
 
-def compare_with_seizures(call: PageCall, exhibits: Sequence[ExhibitRow]) -> dict[str, DrugDifference]:
+def compare_with_seizures(call: PageCall, exhibits: Sequence[ExhibitRow]) -> list[DrugDifference]:
     """Return `load_drug_differences`, without a reading if no exhibit has a result."""
     if not any(exhibit.get("results") for exhibit in exhibits):
-        return {}
+        return []
     with call.reading() as node:
         return load_drug_differences(call.session, node, exhibits)

@@ -64,6 +64,12 @@ class _CustodyStory(RecordStory):
         fields = {"substance": "heroin", "net_mass_g": "95", "used_g": "5", "report_no": "X-1"}
         return self.step(who, self.exhibit, "result", named, **fields)
 
+    def account(self, who: str, what: str, *named: EntryId, **fields: str) -> EntryId:
+        return self.step(who, self.exhibit, "account", named, what=what, **_AS_REGISTERED | fields)
+
+    def withdraw(self, who: str, statement: EntryId) -> None:
+        self.step(who, self.exhibit, "withdraw", [statement], comment=statement.hex(), kind="account", reason="a slip")
+
     def correct(self, who: str, **fields: str) -> EntryId:
         return self.step(who, self.exhibit, "amend", set=fields)
 
@@ -439,14 +445,13 @@ def _make_result_cases() -> Iterator[Case]:
     give = story.give(_CUSTOMS, "mia-hq", net_mass_g="95")
     results = place(early, "before", give) | place(unnamed, "unknown", give)
     results |= place(story.report(chemist, give), "later", give)
-    name = "logs and names order a result, and it removes no difference"
-    yield story.expect(name, "scc-hq", changed=[give]) | {"results": results}
+    yield story.expect("logs and names order a result, which accounts for its sample", "scc-hq") | {"results": results}
 
     story, chemist = begin()
     story.take(_POLICE, story.give(_CUSTOMS, "mia-hq"))
     story.take(_CUSTOMS, story.give(_POLICE, "scc-hq"))
     second = story.report(_CUSTOMS)
-    results = place(second, "before", story.give(_CUSTOMS, "ncdc-hq"))
+    results = place(second, "before", story.give(_CUSTOMS, "ncdc-hq", net_mass_g="95"))
     yield story.expect("a result belongs to the last receipt that it follows", "scc-hq") | {"results": results}
 
     story, chemist = begin()
@@ -458,9 +463,51 @@ def _make_result_cases() -> Iterator[Case]:
     story, chemist = begin()
     give = story.give(_CUSTOMS, "ncdc-hq", net_mass_g="95")
     recall = story.call_off(_CUSTOMS, give, "recall")
-    results = place(story.report(_CUSTOMS), "later", give)
-    name = "unless that handover shows the loss"
+    results = place(story.report(_CUSTOMS))
+    name = "a result removes no earlier difference"
     yield story.expect(name, "scc-hq", changed=[give], called_off=[recall]) | {"results": results}
+
+
+def _make_account_cases() -> Iterator[Case]:
+    """Yield cases about what a holder's account explains."""
+    story = _CustodyStory()
+    story.account(_POLICE, "sampled", seal_no="B 1", net_mass_g="95", used_g="5")
+    story.account(_POLICE, "sampled", seal_no="B 1", net_mass_g="95", used_g="5")
+    story.account(_POLICE, "resealed", seal_no="B 2", net_mass_g="95")
+    story.give(_POLICE, "scc-hq", seal_no="B 2", net_mass_g="95")
+    yield story.expect("a sample counts once, and a new seal is no difference", "mia-hq")
+
+    story = _CustodyStory()
+    lighter = story.account(_POLICE, "resealed", net_mass_g="70", used_g="30")
+    other_seal = story.account(_POLICE, "weighed", seal_no="B 1", net_mass_g="70")
+    story.give(_POLICE, "scc-hq", seal_no="B 1", net_mass_g="70")
+    yield story.expect("resealing or weighing explains nothing", "mia-hq", changed=[lighter, other_seal])
+
+    story = _CustodyStory()
+    short = story.account(_POLICE, "sampled", net_mass_g="70", used_g="5")
+    story.withdraw(_POLICE, short)
+    give = story.give(_POLICE, "scc-hq", net_mass_g="70")
+    yield story.expect("a withdrawn account keeps its difference, and explains none", "mia-hq", changed=[short, give])
+
+    story = _CustodyStory()
+    story.account(_CUSTOMS, "sampled", net_mass_g="60", used_g="30")
+    give = story.give(_POLICE, "scc-hq", net_mass_g="70")
+    story.account(_POLICE, "sampled", net_mass_g="70", used_g="5")
+    story.account(_POLICE, "destroyed")
+    yield story.expect("an outsider's or a late account explains and ends nothing", "mia-hq", changed=[give])
+
+    story = _CustodyStory()
+    second = story.account(story.add_officer("Colleague", "mia", "mia-hq"), "sampled", net_mass_g="90", used_g="5")
+    first = story.account(_POLICE, "sampled", net_mass_g="95", used_g="5")
+    story.account(_POLICE, "destroyed", first, second, net_mass_g="90")
+    yield story.expect("of two accounts without an order, the heavier is first", "mia-hq") | {"gone": "destroyed"}
+
+    story = _CustodyStory()
+    trip = story.give(_POLICE, "Forensic centre")
+    recall = story.call_off(_POLICE, trip, "recall")
+    story.account(_POLICE, "came_back", give=trip.hex(), seal_no="F 1", net_mass_g="50", used_g="50")
+    story.give(_POLICE, "scc-hq", seal_no="F 1", net_mass_g="50")
+    yield story.expect("an exhibit comes back from outside", "mia-hq", called_off=[recall])
 
 
 def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
@@ -468,7 +515,8 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 11.4. Bundles of the network in charter.json, each with the exhibit `record`. `handovers`: for each"
         " `give` the `take` that completes it, or null; `holders`; `doubts` by `give`; `differing`: the `give`s whose"
-        " `take` states another seal or mass; `changed`: those that state another than their unit had recorded;"
+        " `take` states another seal or mass; `changed`: the `give`s, results and accounts that state another than"
+        " their unit had recorded; `gone`, if the exhibit is: how;"
         " `unordered`: those for which it is unknown what that was; `open`: those whose position is open;"
         " `called_off`: the steps that validly withdraw or decline; `results`, if there are any: for each,"
         " whether its place `has_held` the exhibit, its `give`, and whether it was signed `before` that, `later`, or"
@@ -477,4 +525,4 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     )
     cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
     cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases(), *_make_order_cases()]
-    return about, [*cases, *make_erased_exhibit_cases(), *_make_result_cases()], []
+    return about, [*cases, *make_erased_exhibit_cases(), *_make_result_cases(), *_make_account_cases()], []

@@ -2,7 +2,8 @@
 
 import pytest
 
-from ledger.records.conditions import ConditionHistory, GiveComparison
+from ledger.records.conditions import ConditionComparison, ConditionHistory
+from ledger.records.custody_order import order_handovers
 from ledger.records.exhibits import custody
 from tests.support.record_steps import Record, Writer
 
@@ -21,7 +22,8 @@ def exhibit():
 
 def compare(exhibit):
     history = ConditionHistory(exhibit.creation, exhibit.steps)
-    return history.compare_gives(custody(exhibit.steps), lambda step: step.unit)
+    order = order_handovers(exhibit.creation, custody(exhibit.steps), lambda step: step.unit)
+    return history.compare((handover.give for handover in order.handovers), order.sources)
 
 
 def hand_over(exhibit, giver, taker, *, given, taken, taken_ms=None):
@@ -44,7 +46,7 @@ def hand_over(exhibit, giver, taker, *, given, taken, taken_ms=None):
 def test_changed_seal_or_mass_is_shown_but_another_spelling_or_a_first_value_is_not(registered, given, last_recorded):
     exhibit = Record(GIVER, **registered)
     give = exhibit.step(GIVER, "give", **given)
-    expected = {give.id: GiveComparison(exhibit.creation, last_recorded, {})} if last_recorded else {}
+    expected = {give.id: ConditionComparison(exhibit.creation, last_recorded, {})} if last_recorded else {}
     assert compare(exhibit) == expected
 
 
@@ -55,16 +57,16 @@ def test_each_handover_is_compared_with_its_givers_last_receipt_before_it(exhibi
     fourth = exhibit.step(ANALYST, "give", **condition("C3", "94"))
     exhibit.step(STRANGER, "give", **condition("D4", "1"))  # this place has recorded nothing
     assert compare(exhibit) == {
-        first.id: GiveComparison(exhibit.creation, condition(), {}),
-        second.id: GiveComparison(first_take, condition(mass="98"), {}),
-        third.id: GiveComparison(second_take, condition(mass="96"), {}),
-        fourth.id: GiveComparison(third_take, condition("B2", "94"), {}),
+        first.id: ConditionComparison(exhibit.creation, condition(), {}),
+        second.id: ConditionComparison(first_take, condition(mass="98"), {}),
+        third.id: ConditionComparison(second_take, condition(mass="96"), {}),
+        fourth.id: ConditionComparison(third_take, condition("B2", "94"), {}),
     }
 
 
 def test_backdated_receipt_by_a_colleague_does_not_hide_a_loss_in_the_handover_that_it_completes(exhibit):
     give, _take = hand_over(exhibit, GIVER, COLLEAGUE, given=condition(mass="9"), taken=condition(mass="9"), taken_ms=0)
-    assert compare(exhibit) == {give.id: GiveComparison(exhibit.creation, condition(), {})}
+    assert compare(exhibit) == {give.id: ConditionComparison(exhibit.creation, condition(), {})}
 
 
 def test_handover_whose_own_receipt_is_the_first_of_its_place_is_not_compared_with_a_later_one(exhibit):
@@ -74,14 +76,14 @@ def test_handover_whose_own_receipt_is_the_first_of_its_place_is_not_compared_wi
     assert compare(exhibit) == {}
 
 
-@pytest.mark.parametrize(("again", "expected"), [("90", None), ("100", None), ("80", "90")])
+@pytest.mark.parametrize(("again", "expected"), [("90", None), ("100", None), ("80", "100")])
 def test_loss_in_a_withdrawn_handover_is_not_shown_again_in_the_next(exhibit, again, expected):
     first = exhibit.step(GIVER, "give", **condition(mass="90"))
     exhibit.step(GIVER, "recall", give=first.id.hex())
     second = exhibit.step(COLLEAGUE, "give", **condition(mass=again))
     earlier = {give: comparison.stated_by for give, comparison in compare(exhibit).items()}
     assert earlier.pop(first.id) == {"net_mass_g": [("100", exhibit.creation)]}
-    assert earlier == ({second.id: {"net_mass_g": [(expected, first)]}} if expected else {})
+    assert earlier == ({second.id: {"net_mass_g": [(expected, exhibit.creation)]}} if expected else {})
 
 
 @pytest.mark.parametrize("known_by", ["own log", "name", "position"])
@@ -90,7 +92,7 @@ def test_correction_that_the_giver_knew_is_what_the_handover_is_compared_with(ex
     names = [correction] if known_by == "name" else []
     saw = {COLLEAGUE.key: correction.seq} if known_by == "position" else {}
     give = exhibit.step(GIVER, "give", names=names, saw=saw, **condition())
-    assert compare(exhibit) == {give.id: GiveComparison(exhibit.creation, condition(mass="90"), {})}
+    assert compare(exhibit) == {give.id: ConditionComparison(exhibit.creation, condition(mass="90"), {})}
 
 
 @pytest.mark.parametrize("corrector", [GIVER, COLLEAGUE], ids=["giver", "colleague"])
@@ -98,7 +100,7 @@ def test_backdated_correction_hides_no_loss_but_counts_for_the_next_handover(exh
     give = exhibit.step(GIVER, "give", saw={}, **condition(mass="90"))
     correction = exhibit.step(corrector, "amend", at_ms=0, set={"net_mass_g": "90"})
     exhibit.step(GIVER, "give", names=[correction], saw={}, **condition(mass="90"))
-    assert compare(exhibit) == {give.id: GiveComparison(exhibit.creation, condition(), {})}
+    assert compare(exhibit) == {give.id: ConditionComparison(exhibit.creation, condition(), {})}
 
 
 @pytest.mark.parametrize(("mass", "last_recorded"), [("100", {}), ("90", {}), ("80", {}), ("70", condition())])
@@ -107,7 +109,7 @@ def test_old_handover_shows_all_values_of_unknown_order_and_differs_only_if_it_h
     give = exhibit.step(GIVER, "give", **condition(mass=mass))
     exhibit.step(CHIEF, "amend", set={"net_mass_g": "80"})
     alternatives = {"net_mass_g": ["100", "90", "80"]}
-    assert compare(exhibit) == {give.id: GiveComparison(exhibit.creation, last_recorded, alternatives)}
+    assert compare(exhibit) == {give.id: ConditionComparison(exhibit.creation, last_recorded, alternatives)}
 
 
 def test_values_of_unknown_order_are_not_shown_if_the_handover_agrees_with_all_of_them(exhibit):
@@ -126,7 +128,9 @@ def test_correction_is_later_than_an_old_handover_from_the_first_step_of_its_log
     exhibit.step(COLLEAGUE, "comment", **naming)
     exhibit.step(GIVER, "amend", set={"net_mass_g": "70"})
     exhibit.step(CHIEF, "amend", names=[give], set={"net_mass_g": "70"})
-    assert compare(exhibit) == {give.id: GiveComparison(exhibit.creation, condition(), {"net_mass_g": ["100", "90"]})}
+    assert compare(exhibit) == {
+        give.id: ConditionComparison(exhibit.creation, condition(), {"net_mass_g": ["100", "90"]})
+    }
 
 
 def test_corrections_list_each_change_of_seal_or_mass_but_no_proposal_and_no_other_field(exhibit):

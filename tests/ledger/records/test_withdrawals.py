@@ -16,7 +16,7 @@ def list_withdrawn(*steps):
 
 def test_comment_is_its_writers_to_withdraw_and_a_file_also_the_originators():
     agencies = {kind: list_withdrawing_agencies(kind, "scc", "mia") for kind in WITHDRAWABLE_STEPS}
-    assert agencies == {"comment": {"scc"}, "result": {"scc"}, "attach": {"scc", "mia"}}
+    assert agencies == {"comment": {"scc"}, "result": {"scc"}, "account": {"scc"}, "attach": {"scc", "mia"}}
     assert list_withdrawing_agencies("amend", "scc", "mia") == set()
 
 

@@ -39,7 +39,7 @@ def test_issue_commands_are_all_there() -> None:
         |receipts|consultations|as-of|prove|verify|unlock|lock|erase|erased
         |review due|review keep|review erase|review terms
         |seizure|new|news|handover|ask|reply|fix|help|setup|found|unlink|text|completion|copy"""
-    wanted += "|rfi task|rfi done|evidence result|alert sighting"
+    wanted += "|rfi task|rfi done|evidence result|evidence record|alert sighting"
     wanted += "|alert cancel|hit|hits|desk"
     wanted += "|backup|restore|metrics|version|changes|wanted|officer passphrase|agency passphrase"
     assert {f"hamkor {name.strip()}" for name in wanted.split("|")} == set(COMMANDS)

@@ -263,7 +263,7 @@ def test_editor_comes_back_with_the_mistake_marked(desk, monkeypatch, tmp_path):
 
 @pytest.mark.parametrize(
     ("typed", "words"),
-    [(["sei"], ["seizure"]), (["evidence", ""], ["give", "take", "withdraw", "decline", "result", "list"]),
+    [(["sei"], ["seizure"]), (["evidence", ""], ["give", "take", "withdraw", "decline", "result", "record", "list"]),
      (["seizure", "pl"], ["place="]),
      (["new", "per"], ["person"]), (["find", "--li"], ["--limit"]), (["nothing", "x"], []),
      (["hamkor", "sei"], ["seizure"]), (["find", "ask", "s"], []), (["nothing", "ask", "s"], [])],

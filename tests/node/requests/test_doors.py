@@ -269,6 +269,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
         "sop ack": [(ids["sop"],)], "sop list": [(), ("--json",)],
         "evidence give": [(ids["evidence"], "--to=unit-1", "--seal=1", "--mass=1")],
         "rfi task": [("--to=unit-1", "x")], "rfi done": [(rfi,)],
+        "evidence record": [(ids["evidence"], "--what=weighed", "--seal=1", "--mass=1")],
         "evidence result": [(ids["evidence"], "--substance=heroin", "--left=1", "--used=1", "--report=x")],
         "evidence withdraw": [(ids["evidence"], "--reason=x")], "evidence decline": [(ids["evidence"], "--reason=x")],
         "evidence take": [(ids["evidence"], "--seal=1", "--mass=1")], "evidence list": [(), ("--json",)],

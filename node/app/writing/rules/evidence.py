@@ -5,9 +5,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import UsageError
+from ledger.records.exhibit_accounts import ACCOUNT, RESULT
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
-from ledger.records.lab_results import RESULT
+from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.records.qualifiers import with_qualifiers
 from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
@@ -25,11 +26,12 @@ from node.app.writing.custody import (
     given_twice_notice,
     is_called_off,
     list_reclaimable,
+    load_exhibit,
     summarize_giving,
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.exhibit_condition import last_condition
+from node.app.writing.exhibit_condition import find_receipt, last_condition
 from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
 from node.app.writing.rules.common import RuleFinding, Rules
@@ -40,17 +42,16 @@ from node.text.labels import amount_text, describe_item
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
-from protocol.field_meanings import kind_of
 
 if TYPE_CHECKING:
     from node.app.writing.receivers import ReceiverCheck
-    from node.app.writing.rules.lab_result import ResultRules
+    from node.app.writing.rules.holder_statement import StatementRules
 
 _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a factor of 1000
 
 
 class ExhibitRules(Rules):
-    announced_steps: Sequence[str] = ("give", *ANSWER_STEPS, RESULT)
+    announced_steps: Sequence[str] = CUSTODY_STEPS
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
@@ -60,8 +61,9 @@ class ExhibitRules(Rules):
         yield from super().check(change)
         if change.target is not None:
             yield from self._check_handover(change, change.target)
-        if change.target is not None and change.step == RESULT:
-            yield from self._result_rules.check(change, change.target)
+        if change.target is not None and change.step in (RESULT, ACCOUNT):
+            _refuse_filled_fields(change, {})
+            yield from self._statement_rules.check(change, change.target)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
         is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
@@ -87,15 +89,16 @@ class ExhibitRules(Rules):
 
     def _check_giving(self, give: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         moves, for_dissolved = check_holder(self.session, exhibit)
-        for name, value in give.fields.items():
-            if kind_of("evidence", name, "give") == "filled" and value != for_dissolved.get(name):
-                raise UsageError("{field} is filled in by hamkor; leave it out", field=name)
+        _refuse_filled_fields(give, for_dissolved)
         yield from map(RuleFinding, warn_before_giving(moves, for_dissolved))
         if earlier := self._find_earlier_in_file(give, exhibit):
             yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
-        last = last_condition(exhibit.values, moves, self.session.officer.unit)
-        changes = describe_condition_changes({"seal_no": last.seal_no, "net_mass_g": last.mass_g}, {**give.fields})
+        last = last_condition(load_exhibit(self.session, exhibit), self.session.officer.unit)
+        changes = describe_condition_changes({**last.fields}, {**give.fields})
         yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
+        if changes and can_ask():
+            text = _("A sample, a result or a new seal counts only if it is recorded before the handover.")
+            yield RuleFinding(Notice(text, command=f"hamkor evidence record {exhibit.short}"))
         if changes and self.session.is_answering:
             yield RuleFinding(summarize_giving(give.fields), question=YesOrNo(_("Hand it over?"), _("Hand over")))
 
@@ -113,18 +116,31 @@ class ExhibitRules(Rules):
     def describe_held_state(self, step: RecordChange) -> str:
         if self._is_called_off_already(step):
             return _("the handover is already withdrawn or declined")
-        if step.target is not None and step.step == RESULT:
-            return self._result_rules.describe_repetition(step, step.target)
+        if step.target is not None and step.step in (RESULT, ACCOUNT):
+            return self._statement_rules.describe_repetition(step, step.target)
         return super().describe_held_state(step)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
-        return [self._complete_giving(change) if change.step == "give" else change for change in changes]
+        return [*map(self._complete, changes)]
+
+    def _complete(self, change: RecordChange) -> RecordChange:
+        if change.target is not None and change.step in (RESULT, ACCOUNT):
+            return self._statement_rules.complete(change, change.target)
+        return self._complete_giving(change) if change.step == "give" else change
+
+    def list_earlier_steps(self, change: RecordChange) -> Sequence[RecordChange]:
+        if change.target is not None and change.step == ACCOUNT:
+            return self._statement_rules.list_earlier_steps(change, change.target)
+        return ()
 
     def _complete_giving(self, give: RecordChange) -> RecordChange:
-        """Add the dissolved unit for which a step is written, if any. Raises UsageError for any but the holder."""
+        """Add the receipt that a `give` follows, and any dissolved unit. Raises UsageError for any but the holder."""
         assert give.target is not None, "a step has a record"
         _moves, for_dissolved = check_holder(self.session, give.target)
-        fields = {**give.fields, **for_dissolved}
+        fields, officer = {**give.fields, **for_dissolved}, self.session.officer
+        receipt = find_receipt(load_exhibit(self.session, give.target), officer.unit or officer.agency)
+        if receipt is not None and not for_dissolved:
+            fields["after"] = receipt["id"]
         if self.session.is_answering and not give.position:
             fields["to"] = self._resolve_receiver(str(fields["to"]))
         completed = read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
@@ -141,10 +157,10 @@ class ExhibitRules(Rules):
         return ReceiverCheck(self.session)
 
     @cached_property
-    def _result_rules(self) -> "ResultRules":
-        from node.app.writing.rules.lab_result import ResultRules  # imported late: few steps are results
+    def _statement_rules(self) -> "StatementRules":
+        from node.app.writing.rules.holder_statement import StatementRules  # imported late: few steps need them
 
-        return ResultRules(self.session)
+        return StatementRules(self.session)
 
     def _resolve_receiver(self, typed_name: str) -> str:
         """Return the unit that a word such as "customs" means, if the person agrees: it could be an officer's name."""
@@ -167,7 +183,7 @@ class ExhibitRules(Rules):
             if step.target is not None and step.step in (RECALL, REJECT):
                 yield self._describe_calling_off(step.target, str(step.fields["give"]))
             elif step.target is not None and step.step == RESULT:
-                yield from self._result_rules.offer_correction(step, step.target)
+                yield from self._statement_rules.offer_correction(step, step.target)
         (change, entry_id), *others = signed
         if not (change.step or others) and can_ask():
             yield Notice("", _("To hand it over: hamkor evidence give {id}").format(id=entry_id.hex()[:7]))
@@ -178,6 +194,12 @@ class ExhibitRules(Rules):
         give = move["give"]
         text = _("The handover to {taker} is called off, and the exhibit stays with {unit}.")
         return Notice(text.format(taker=give.get("to", "-"), unit=give["author"]["unit"] or give["author"]["agency"]))
+
+
+def _refuse_filled_fields(step: RecordChange, known: Mapping[str, Value]) -> None:
+    for name in ("after", "for_unit", "give"):
+        if name in step.fields and step.fields[name] != known.get(name):
+            raise UsageError("{field} is filled in by hamkor; leave it out", field=name)
 
 
 def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding]:

@@ -98,7 +98,7 @@ def _print_selection(result: ProofResult) -> None:
     for line in list_ends(result.view, _):
         say(" ".join(line.split()))
     if result.added_ids:
-        text = _("also included, because they say whether the record is retracted: {ids}")
+        text = _("also included, because they say what is retracted or withdrawn: {ids}")
         say(text.format(ids=", ".join(step_id.hex()[:7] for step_id in result.added_ids)))
     if result.left_out:
         say(_("Steps that are left out of this proof: {count}").format(count=len(result.left_out)))

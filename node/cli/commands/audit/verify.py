@@ -11,7 +11,14 @@ from node.app.auditing.given_files import read_charter, read_proof_file
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, red, say
 from node.cli.terminal.session import TerminalSession
-from node.reports.custody import CUSTODY_APART_TITLE, CUSTODY_LIMIT, CUSTODY_TITLE, NOT_ATTESTED, describe_custody_step
+from node.reports.custody import (
+    CUSTODY_APART_TITLE,
+    CUSTODY_LIMIT,
+    CUSTODY_TITLE,
+    NOT_ATTESTED,
+    describe_custody_step,
+    list_chain,
+)
 from node.reports.proof import (
     APART_MEANING,
     APART_TITLE,
@@ -26,7 +33,7 @@ from node.reports.proof import (
     unattested_lines,
     value_authors,
 )
-from node.reports.proof_answers import answer_custody, answer_times, list_ends
+from node.reports.proof_answers import NOT_CERTIFIED, answer_custody, answer_handover, answer_times, list_ends
 from node.reports.signers import who
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
@@ -122,10 +129,11 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
             )
         )
     say()
+    say(_(NOT_CERTIFIED))
     say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
     say(_("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds."))
     say()
-    for question, sentences in (*answer_custody(view, _), answer_times(view, _)):
+    for question, sentences in (*answer_custody(view, _), *answer_handover(view, _), answer_times(view, _)):
         say(question)
         for text, is_alarm in sentences:
             say(f"  {red(text) if is_alarm else text}")
@@ -168,10 +176,10 @@ def _print_steps(steps: Sequence[Mapping[str, Any]]) -> None:
 
 def _print_custody(view: Mapping[str, Any]) -> None:
     say(_(CUSTODY_TITLE))
-    _print_custody_rows([row for row in view["custody"] if not row["is_apart"]])
+    _print_custody_rows(list_chain(view, is_apart=False))
     say(_(CUSTODY_LIMIT))
     say()
-    if apart := [row for row in view["custody"] if row["is_apart"]]:
+    if apart := list_chain(view, is_apart=True):
         say(red(_(CUSTODY_APART_TITLE)))
         _print_custody_rows(apart)
         say()

@@ -5,7 +5,7 @@ from node.api.request import send
 from node.app.reading.reader import open_reading
 from node.app.records.show import load_entry
 from node.cli.parsing.arguments import Parser, add_id, add_own_key, add_why, runs
-from node.cli.terminal.output import hanging_lines, print_json, say_lines
+from node.cli.terminal.output import hanging_lines, print_json, red, say_lines
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_page
 from node.cli.views.gaps import print_not_found
@@ -30,10 +30,11 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
         ties = _describe_ties(session, node, entry) if entry and entry["type"] == "person" and not session.json else []
         if entry and entry["type"] == "rfi" and not session.json:
             ties = _describe_task(node, entry)
+        alarms = _describe_contradictions(session, node, entry) if entry and entry["type"] == "seizure" else []
     if entry is None:
         return print_not_found(outcome.notices, as_json=session.json)
     if session.json:
-        print_json(entry)
+        print_json({**entry, "contradicted": alarms} if alarms else entry)
     elif "gone" in entry:
         from node.cli.views.erasure_page import gone_page  # imported late: it is rarely needed
 
@@ -50,9 +51,17 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
         else:
             record_page(entry, wall_ms())
             say_lines(line for tie in ties for line in hanging_lines("  ", tie, 4))
+            say_lines(line for alarm in alarms for line in hanging_lines("  ", alarm, 4, red))
     else:
         entry_page(entry)
     return 0
+
+
+def _describe_contradictions(session: TerminalSession, node: Node, seizure: ShowAnswer) -> list[str]:
+    from node.app.case_contents.drug_difference import find_contradictions  # imported late: it loads the drugs' names
+
+    with node.coverage.unchanged():
+        return [difference.text for difference in find_contradictions(session, node, seizure)]
 
 
 def _describe_task(node: Node, request: ShowAnswer) -> list[str]:

@@ -37,7 +37,8 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
         outcome = count_seizures(session, node, " ".join(words), by=by)
         answer, rows = outcome.answer, outcome.answer["rows"]
         if session.json:
-            print_json({**answer, "query": outcome.query, **describe_unfollowed(outcome.gap_notices)})
+            contradicted = {"contradicted": outcome.contradicted_count} if outcome.contradicted_count else {}
+            print_json({**answer, "query": outcome.query, **contradicted, **describe_unfollowed(outcome.gap_notices)})
             return 0 if rows else session.coverage.empty_status
         if outcome.query:
             from node.text.queries import query_notice  # imported late: it loads the search code

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
-from node.api.row_duties import holder, pending_gives
+from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.teamwork.exhibits import (
@@ -16,10 +16,13 @@ from node.app.teamwork.exhibits import (
     call_off_handover,
     closing_warnings,
     describe_corrections,
+    describe_holder,
     find_held_exhibit,
     give_exhibit,
     give_warnings,
     move_warnings,
+    opening_warnings,
+    quote_remarks,
     take_exhibit,
 )
 from node.app.writing.exhibit_condition import condition_in, last_condition
@@ -33,22 +36,23 @@ from node.cli.commands.teamwork.exhibit_questions import (
     split_trailing_id,
 )
 from node.cli.commands.teamwork.exhibit_results import (
+    add_account_arguments,
     add_result_arguments,
     describe_drug_differences,
+    evidence_record,
     evidence_result,
-    print_results,
+    print_statements,
 )
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
-from node.cli.terminal.output import note, say_lines, say_row, terminal_width
+from node.cli.terminal.output import hanging_lines, note, say_lines, say_row, terminal_width
 from node.cli.terminal.prompt import needed
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
 from node.text.formatting import fit, masked_text, when, who_of
+from node.text.holder_statements import list_statement_alarms, list_statements, list_statements_at
 from node.text.i18n import _
-from node.text.lab_results import list_results_at
-from node.text.labels import label
 from node.text.record_state import state_sentences
 from protocol import list_limits
 
@@ -111,6 +115,16 @@ def declare(parser: Parser) -> None:
     add_result_arguments(sub)
     _add_key(sub)
 
+    sub = command(
+        commands,
+        "record",
+        evidence_record,
+        _("record that an exhibit came back, was resealed, sampled or weighed, or is gone"),
+        "hamkor evidence record 3fa9c1d --what destroyed --seal 'A 004411' --mass 995 --document 17/2026",
+    )
+    add_account_arguments(sub)
+    _add_key(sub)
+
     sub = command(commands, "list", evidence_list, _("list exhibits and their handovers"), "hamkor evidence list")
     add_all(sub)
     add_why(sub)
@@ -144,7 +158,8 @@ def evidence_menu(session: TerminalSession) -> int | WriteResult:
     """Ask what the officer wants to do. This is `evidence` alone at a terminal."""
     options = (_("register an exhibit"), _("hand over an exhibit"), _("accept an exhibit"), _("show the list"))
     calling_off = (_("withdraw a handover"), _("decline an exhibit"))
-    match choose(_("What do you want to do?"), Unranked((*options, *calling_off, _("report a laboratory result")))):
+    stating = (_("report a laboratory result"), _("record what has happened to an exhibit"))
+    match choose(_("What do you want to do?"), Unranked((*options, *calling_off, *stating))):
         case 0:
             return register_exhibit(session)
         case 1:
@@ -157,8 +172,10 @@ def evidence_menu(session: TerminalSession) -> int | WriteResult:
             return evidence_withdraw(session, id_=None, reason=None)
         case 5:
             return evidence_decline(session, id_=None, reason=None)
-        case _:
+        case 6:
             return evidence_result(session)
+        case _:
+            return evidence_record(session)
 
 
 def evidence_give(
@@ -233,7 +250,7 @@ def _urgency_of(exhibit: ExhibitRow) -> int | None:
     """Put the exhibits that wait to be taken before those with a handover that went wrong."""
     if pending_gives(exhibit):
         return 0
-    if not all(result["has_held"] for result in exhibit.get("results") or ()):
+    if exhibit.get("missing_steps") or any(map(list_statement_alarms, list_statements(exhibit))):
         return 1
     return 1 if exhibit.get("corrections") or any(map(move_warnings, exhibit.get("moves") or ())) else None
 
@@ -245,23 +262,21 @@ def _print_exhibits(session: TerminalSession, board: CustodyAnswer) -> None:
             say_row(f"{exhibit['short']}  {masked_text(exhibit)}")
             continue
         if exhibit.get("text_state"):
-            say_row(f"{exhibit['short']}  {masked_text(exhibit)}; {label('holder_unit')}: {holder(exhibit)}")
+            say_row(f"{exhibit['short']}  {masked_text(exhibit)}; {describe_holder(exhibit)}")
             continue
-        start, condition = (
-            f"{exhibit['short']}  {exhibit['exhibit_no']}  ",
-            last_condition(exhibit, exhibit["moves"]).text,
-        )
+        start, condition = f"{exhibit['short']}  {exhibit['exhibit_no']}  ", last_condition(exhibit).text
         width = max(12, terminal_width() - len(start) - len(condition) - 2)
         say_row(f"{start}{fit(str(exhibit['object']), width)}  {condition}")
         say_lines(warning_lines(state_sentences(exhibit, wall_ms()), 4))
-        if not any(move["take"] for move in exhibit["moves"]):  # otherwise the last taker is named below
-            say_row(f"    {label('holder_unit')}: {holder(exhibit)}")
+        say_lines(warning_lines(opening_warnings(exhibit), 4))
+        if "gone" in exhibit or not any(move["take"] for move in exhibit["moves"]):  # or the last taker is named below
+            say_row(f"    {describe_holder(exhibit)}")
         for move in exhibit["moves"]:
             say_lines(warning_lines(describe_corrections(exhibit, move["give"]["id"]), 4))
-            print_results(list_results_at(exhibit, move["give"]["id"], is_before=True))
+            print_statements(list_statements_at(exhibit, move["give"]["id"], is_before=True))
             _print_move(move)
-            print_results(list_results_at(exhibit, move["give"]["id"]))
-        print_results(list_results_at(exhibit, ""))
+            print_statements(list_statements_at(exhibit, move["give"]["id"]))
+        print_statements(list_statements_at(exhibit, ""))
         say_lines(warning_lines(offers.get(exhibit["id"], ()), 4))
         say_lines(warning_lines(closing_warnings(exhibit), 4))
 
@@ -274,4 +289,6 @@ def _print_move(move: CustodyMove) -> None:
             action = _("given to {unit}").format(unit=side["to"]) if "to" in side else verb
             condition = condition_in(side).text
             say_row(f"    {side['short']}  {when(side['time_ms'])}  {action}  {who_of(side)}  {condition}")
+            for remark in quote_remarks(side):
+                say_lines(hanging_lines(" " * 8, remark, 8))
         say_lines(warning_lines(warnings, 8))

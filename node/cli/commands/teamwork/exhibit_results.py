@@ -1,20 +1,21 @@
-"""`hamkor evidence result`, and the lines that results have in `hamkor evidence list`."""
+"""`hamkor evidence result` and `evidence record`, and the lines that their steps have in `hamkor evidence list`."""
 
 from argparse import ArgumentParser
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, HAPPENINGS, RESULT
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import ExhibitRow, ResultRow
+from node.api.calls.teamwork import ExhibitRow, StatementRow
 from node.api.request import send
-from node.app.core.interaction import can_ask
+from node.app.case_contents.drug_difference import load_drug_differences
+from node.app.core.interaction import Unranked, ask_text, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question, step_questions
 from node.app.reading.reader import open_reading
-from node.app.teamwork.lab_results import report_result
+from node.app.teamwork.lab_results import write_statement
 from node.app.teamwork.waiting import own_agency
-from node.app.writing.drug_difference import load_drug_differences
 from node.app.writing.target import target_of
 from node.cli.commands.teamwork.exhibit_questions import choose_held_exhibit
 from node.cli.parsing.arguments import Words, add_id_or_choice, add_why
@@ -23,21 +24,57 @@ from node.cli.terminal.prompt import needed
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.terminal.session import TerminalSession
 from node.text.formatting import when
-from node.text.i18n import _, translate
-from node.text.lab_results import describe_use_and_timing, is_timing_doubtful, result_warnings, state_result
-from node.text.labels import step_label
+from node.text.holder_statements import (
+    describe_use_and_timing,
+    is_timing_doubtful,
+    list_statement_warnings,
+    name_statement,
+    quote_statement,
+)
+from node.text.i18n import _, noted, translate
+from node.text.labels import code_label
 from protocol.codec import Value
+
+_PROMPTS: Final = {
+    "substance": noted("Which drug was found? If none, write: no drug"),
+    "net_mass_g": noted("How much is left? (in grams, or add kg)"),
+    "seal_no": noted("Seal number?"),
+}
 
 
 def add_result_arguments(parser: ArgumentParser) -> None:
-    """At a terminal, all of these are optional and are asked for."""
-    options: dict[str, Any] = {"nargs": "+", "action": Words} if can_ask() else {"required": True}
+    """At a terminal, those that a script must give are asked for."""
+    required, optional = _list_options()
     add_id_or_choice(parser)
-    parser.add_argument("--substance", help=_("a drug's name, such as heroin, opium, hashish"), **options)
-    parser.add_argument("--left", metavar="GRAMS", help=_("grams that are left"), **options)
-    parser.add_argument("--used", metavar="GRAMS", help=_("grams that the examination used up"), **options)
-    parser.add_argument("--report", metavar="NUMBER", help=_("the number of the laboratory's report"), **options)
+    parser.add_argument("--substance", help=_("a drug's name, such as heroin; or 'no drug'"), **required)
+    parser.add_argument("--left", metavar="GRAMS", help=_("grams that are left"), **required)
+    parser.add_argument("--used", metavar="GRAMS", help=_("grams that the examination used up"), **required)
+    parser.add_argument("--report", metavar="NUMBER", help=_("the number of the laboratory's report"), **required)
+    parser.add_argument("--purity", metavar="PERCENT", help=_("purity, percent"))
+    parser.add_argument("--seal", help=_("the new seal's number"), **optional)
     add_why(parser)
+
+
+def add_account_arguments(parser: ArgumentParser) -> None:
+    required, optional = _list_options()
+    add_id_or_choice(parser)
+    parser.add_argument(
+        "--what", choices=HAPPENINGS, metavar="WHAT", required=not can_ask(), help=", ".join(HAPPENINGS)
+    )
+    parser.add_argument("--seal", help=_("the seal number, as you see it"), **required)
+    parser.add_argument("--mass", metavar="GRAMS", help=_("grams that are left, or that are gone for good"), **required)
+    used_help = _("grams that were taken as a sample, or used up outside")
+    parser.add_argument("--used", metavar="GRAMS", help=used_help, **optional)
+    document_help = _("the number of the document that records it")
+    parser.add_argument("--document", metavar="NUMBER", help=document_help, **optional)
+    parser.add_argument("--text", help=_("remarks"), **optional)
+    add_why(parser)
+
+
+def _list_options() -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return the keywords of an option that a script must give, and of any other. A person needs no quotes."""
+    words = {"nargs": "+", "action": Words}
+    return (words, words) if can_ask() else ({"required": True}, {})
 
 
 def evidence_result(
@@ -48,38 +85,81 @@ def evidence_result(
     left: str | None = None,
     used: str | None = None,
     report: str | None = None,
+    purity: str | None = None,
+    seal: str | None = None,
 ) -> WriteResult:
+    exhibit_id = _choose_exhibit(session, id_)
+    typed = {"substance": substance, "net_mass_g": left, "used_g": used, "report_no": report}
+    fields = _read_fields(RESULT, typed, {"purity_pct": purity, "seal_no": seal})
+    return write_statement(session, exhibit_id, RESULT, fields)
+
+
+def evidence_record(
+    session: TerminalSession,
+    *,
+    id_: str | None = None,
+    what: str | None = None,
+    seal: str | None = None,
+    mass: str | None = None,
+    used: str | None = None,
+    document: str | None = None,
+    text: str | None = None,
+) -> WriteResult:
+    exhibit_id = _choose_exhibit(session, id_)
+    is_asking = None in (what, seal, mass)
+    if what is None:
+        options = Unranked([code_label("what", code) for code in HAPPENINGS])
+        what = HAPPENINGS[choose(_("What has happened to it?"), options)]
+    typed, optional = {"seal_no": seal, "net_mass_g": mass}, {"used_g": used, "document_no": document, "text": text}
+    if (what == "sampled" and can_ask()) or (what == CAME_BACK and is_asking):
+        typed["used_g"] = optional.pop("used_g")
+    titles = {"net_mass_g": noted("Net mass? (in grams, or add kg)")} if what != "sampled" else {}
+    fields = _read_fields(ACCOUNT, typed, optional, titles)
+    for name, prompt in (("document_no", _("Number of the document, if any?")), ("text", _("Remarks, if any?"))):
+        if is_asking and name not in fields and (answer := ask_text("  " + prompt)):
+            fields[name] = answer
+    return write_statement(session, exhibit_id, ACCOUNT, {"what": what, **fields})
+
+
+def _choose_exhibit(session: TerminalSession, id_: str | None) -> str:
     exhibit_id = id_ or choose_held_exhibit(session)
     target_of(session, exhibit_id, "evidence")  # so that nobody answers four questions for a mistyped id
-    typed = {"substance": substance, "net_mass_g": left, "used_g": used, "report_no": report}
-    fields = {
-        question.name: _read_answer(question, typed[question.name]) for question in step_questions("evidence", "result")
-    }
-    return report_result(session, exhibit_id, fields)
+    return exhibit_id
 
 
-def _read_answer(question: Question, text: str | None) -> Value:
+def _read_fields(
+    step: str,
+    typed: Mapping[str, str | None],
+    optional: Mapping[str, str | None],
+    titles: Mapping[str, str] | None = None,
+) -> dict[str, Value]:
+    """Return the fields of the command line. Those of `typed` that it lacks are asked for."""
+    questions = {question.name: question for question in step_questions("evidence", step)}
+    texts = {**typed, **{name: text for name, text in optional.items() if text is not None}}
+    prompts = _PROMPTS | {"used_g": noted("How much was used up? (in grams, or add mg)"), **(titles or {})}
+    return {name: _read_answer(questions[name], text, prompts.get(name)) for name, text in texts.items()}
+
+
+def _read_answer(question: Question, text: str | None, prompt: str | None) -> Value:
     """Return a field's value, asking for it if the command line has none. The drug keeps the officer's own words."""
     is_mass = question.name.endswith("_g")
     if text is not None:
         return question.read(text) if is_mass and can_ask() else text
-    title = _("How much is left? (in grams, or add kg)") if question.name == "net_mass_g" else question.title
     while True:
-        answer = needed(title)
+        answer = needed(_(prompt) if prompt else question.title)
         try:
             return question.read(answer) if is_mass else answer
         except UsageError as error:
             alarm("  " + translate(error.told))
 
 
-def print_results(results: Sequence[ResultRow]) -> None:
-    for result in results:
-        start = f"    {result['short']}  {when(result['time_ms'])}  "
-        say_lines(hanging_lines(start, f"{step_label('result')}  {state_result(result)}", 8))
-        say_lines(
-            hanging_lines(" " * 8, describe_use_and_timing(result), 8, red if is_timing_doubtful(result) else str)
-        )
-        say_lines(warning_lines(result_warnings(result), 8))
+def print_statements(statements: Sequence[StatementRow]) -> None:
+    for statement in statements:
+        start = f"    {statement['short']}  {when(statement['time_ms'])}  "
+        say_lines(hanging_lines(start, f"{name_statement(statement)}  {quote_statement(statement)}", 8))
+        if details := describe_use_and_timing(statement):
+            say_lines(hanging_lines(" " * 8, details, 8, red if is_timing_doubtful(statement) else str))
+        say_lines(warning_lines(list_statement_warnings(statement), 8))
 
 
 def describe_drug_differences(session: TerminalSession, exhibits: Sequence[ExhibitRow]) -> dict[str, list[str]]:
@@ -89,5 +169,8 @@ def describe_drug_differences(session: TerminalSession, exhibits: Sequence[Exhib
     with open_reading(session) as node:
         differences = load_drug_differences(session, node, exhibits)
         agency = own_agency(session, send(node, StatusRequest())) if differences else ""
-    notices = {id_: difference.to_notice(agency) for id_, difference in differences.items()}
-    return {id_: [notice.text, notice.advice] for id_, notice in notices.items()}
+    lines: dict[str, list[str]] = {}
+    for difference in differences:
+        notice = difference.to_notice(agency)
+        lines.setdefault(difference.exhibit["id"], []).extend((notice.text, notice.advice))
+    return lines

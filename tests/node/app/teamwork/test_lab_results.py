@@ -70,14 +70,14 @@ def test_no_clock_decides_whether_a_result_came_first():
 
     state = trace_custody(exhibit._read(exhibit.id), [backdated, give], world.receivers)
 
-    assert [placed.timing for placed in state.results] == ["later"]
+    assert [placed.timing for placed in state.statements] == ["later"]
 
 
 def test_writer_is_warned_of_what_the_list_will_show(town):
     exhibit = bring_to_laboratory().exhibit
     assert SAIDOV.check_step(exhibit, "result", **RESULT) == []
     assert (
-        "make 905 g, but your unit received 1000 g"
+        "95 g LESS: 1000 g were last recorded, and this accounts for 905 g"
         in SAIDOV.check_step(exhibit, "result", **RESULT | {"net_mass_g": "900"})[0]
     )
     SAIDOV.step(exhibit, "result", **RESULT)

@@ -20,7 +20,7 @@ def make_move(give_id, unit="mia-hq", **details):
 
 
 def exhibit_with(*moves):
-    return make_target("evidence", loaded_moves={RECORD: [*moves]})
+    return make_target("evidence", loaded_exhibits={RECORD: {"moves": [*moves]}})
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,41 @@
+"""Finds the laboratories' results that the proof of a seizure must mention, and may."""
+
+from ledger.records.handling import is_weaker
+from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.request import send
+from node.app.case_contents.drug_difference import find_contradictions
+from node.app.core.interaction import notify
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.entry import EntryId
+
+
+def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
+    """Return a sentence for each result that contradicts a seizure. The officer is told of those left out too."""
+    sentences = []
+    with open_reading(session) as node, node.coverage.unchanged():
+        seizure = send(node, ShowRequest(prefix=seizure_id.hex(), **session.purpose()))
+        for difference in find_contradictions(session, node, seizure) if seizure else ():
+            exhibit = send(node, ShowRequest(prefix=difference.exhibit["id"], **session.purpose()))
+            if seizure and exhibit and not _is_more_protected(exhibit, seizure):
+                sentences.append(difference.text)
+                advice = _("The proof says so on its first page.")
+            else:
+                advice = _("The proof does not say so, because the exhibit is more protected than the seizure.")
+            notify(Notice(difference.text, advice, is_alarm=True, kind="differs"))
+    return sentences
+
+
+def _is_more_protected(exhibit: ShowAnswer, seizure: ShowAnswer) -> bool:
+    if is_weaker(seizure.get("marked", ""), exhibit.get("marked", "")):
+        return True
+    exhibit_readers, seizure_readers = _list_readers(exhibit), _list_readers(seizure)
+    return exhibit_readers is not None and (seizure_readers is None or not seizure_readers <= exhibit_readers)
+
+
+def _list_readers(record: ShowAnswer) -> set[str] | None:
+    """Return the people who can read a sealed record, or None for a plain one."""
+    access = record.get("sealed")
+    return {name for reader in access["readers"] for name in reader["people"]} if isinstance(access, dict) else None

@@ -1,0 +1,29 @@
+"""Counts the seizures in some figures whose drug a laboratory has contradicted."""
+
+from keys.errors import NewOptionError
+from node.api.calls.teamwork import CustodyRequest
+from node.api.request import send
+from node.app.core.session import Session
+from node.client import Node
+
+
+def count_contradicted(session: Session, node: Node, query: str) -> int:
+    """Return how many of the seizures that `stats` counts for a query have such a result that this reader may read."""
+    request = CustodyRequest(only_examined=True, **session.purpose())
+    with node.coverage.unchanged():  # what it cannot read of exhibits is missing from no figure
+        try:
+            exhibits = send(node, request)["rows"]
+        except NewOptionError:  # the node was not restarted after its upgrade
+            exhibits = send(node, CustodyRequest(**session.purpose()))["rows"]
+        if not any(exhibit.get("results") for exhibit in exhibits):
+            return 0
+        # imported late: most figures have no such exhibit
+        from node.app.case_contents.drug_difference import load_drug_differences
+        from node.app.records.selection import select_records
+
+        seizures = [difference.seizure for difference in load_drug_differences(session, node, exhibits)]
+        if not seizures:
+            return 0
+        counted = select_records(session, node, query, counted=True)
+    counted_ids = {record.hex() for record in (*counted.plain, *counted.sealed) if record not in counted.alike}
+    return len(counted_ids & {seizure.get("counted_as", seizure["id"]) for seizure in seizures})

@@ -1,0 +1,167 @@
+"""The rules for what is stated of an exhibit between its handovers: a laboratory's result, and a holder's account.
+
+Anybody may sign a result, so its rules only say how it will be shown. Only the holder signs an account.
+"""
+
+from collections.abc import Iterator, Sequence
+from decimal import Decimal
+from functools import cached_property
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.conditions import to_compared_fields
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, may_use_up
+from ledger.records.exhibits import RECALL
+from ledger.records.field_values import decimal
+from node.api.calls.teamwork import CustodyMove, StatementRow
+from node.api.row_duties import holder, holding_units, is_pending
+from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report
+from node.app.core.session import Session
+from node.app.reading.linked import load_linked
+from node.app.reading.reader import open_reading
+from node.app.writing.change import RecordChange
+from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit
+from node.app.writing.exhibit_condition import condition_since, find_receipt
+from node.app.writing.read import read_step, with_filled_fields
+from node.app.writing.receivers import ReceiverCheck
+from node.app.writing.rules.common import RuleFinding
+from node.app.writing.target import Target
+from node.text.holder_statements import describe_differences, list_statements
+from node.text.i18n import _
+from node.text.labels import code_label, label
+from node.text.notices import Notice
+from node.text.record_state import sender_name
+
+_FILLED_FIELDS: Final = ("after", "give", "substance_as_written")
+_PURE: Final = 100  # percent
+
+
+class StatementRules:
+    """Checks the results and accounts of one command."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._unit = session.officer.unit or session.officer.agency
+
+    def check(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        if self._find_repeated(step, exhibit) is not None:
+            return
+        if step.step == ACCOUNT:
+            self._check_account(step, exhibit)
+        else:
+            yield from self._check_result(step, exhibit)
+        yield from self._compare(step, exhibit)
+
+    def _check_result(self, result: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        if (decimal(result.fields.get("purity_pct")) or 0) > _PURE:
+            raise UsageError("{field}: at most 100", field=label("purity_pct"))
+        if exhibit.cause:
+            text = _("{id} is {state}, so nobody is waiting for this")
+            yield RuleFinding(Notice(text.format(id=exhibit.short, state=exhibit.state), kind="not_in_force"))
+        row = load_exhibit(self._session, exhibit)
+        if find_receipt(row, self._unit) is None:
+            text = _("{unit} has not signed for this exhibit, and the list will say so beside the result.")
+            notice = Notice(text.format(unit=self._unit), is_alarm=True, kind="custody")
+            yield RuleFinding(notice, question=_("Report the result anyway?"))
+
+    def _check_account(self, account: RecordChange, exhibit: Target) -> None:
+        """Raise UsageError unless the officer's unit has the exhibit, or has given it to somebody outside."""
+        row, what = load_exhibit(self._session, exhibit), account.fields["what"]
+        if "accounts" not in row and not exhibit.cause:
+            raise UsageError("the node runs an earlier version, which does not know this step; restart it")
+        if self._unit not in holding_units(row):
+            raise UsageError("{unit} holds this exhibit, and only its holder can record that", unit=holder(row))
+        check_not_gone(row)
+        used_g = decimal(account.fields.get("used_g"))
+        if used_g and not may_use_up(ACCOUNT, account.fields):
+            raise UsageError("only a sample, or what was used up, accounts for a loss; nothing was written")
+        if what == "sampled" and used_g is None:
+            hint = translatable("give it with --used GRAMS")
+            raise UsageError("{field}: this field is required", field=label("used_g"), hint=hint)
+        trip = self._find_trip(account, exhibit)
+        for move in row["moves"]:
+            if move is not trip and is_pending(move) and move.get("may_recall"):
+                command = f"hamkor evidence withdraw {move['give']['short']}"
+                raise UsageError(
+                    "the exhibit is on its way to {taker}; nothing was written",
+                    taker=str(move["give"].get("to")),
+                    hint=translatable("To withdraw that handover first: {command}", command=command),
+                )
+        if what == CAME_BACK and trip is None:
+            raise UsageError("this exhibit was not given to anybody outside the network; nothing was written")
+
+    def _find_trip(self, account: RecordChange, exhibit: Target) -> CustodyMove | None:
+        """Return the handover to somebody outside the network that an account ends, if it is of such a kind."""
+        moves, what = load_exhibit(self._session, exhibit)["moves"], account.fields.get("what")
+        if what not in (CAME_BACK, *GONE):
+            return None
+        candidates = [move for move in moves if is_pending(move)]
+        if not candidates and what == CAME_BACK:  # it was withdrawn by hand, or an earlier account of it was
+            candidates = [move for move in moves[-1:] if is_called_off(move) and not move.get("ended_by")]
+        own_moves = (move for move in candidates if move.get("may_recall"))
+        return next((move for move in own_moves if self._receivers.is_outside(str(move["give"].get("to")))), None)
+
+    def _compare(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        """Show the difference from the unit's last statement, which the lists and proofs will then show too."""
+        row = load_exhibit(self._session, exhibit)
+        if (receipt := find_receipt(row, self._unit)) is None:
+            return
+        used_g = decimal(step.fields.get("used_g")) or Decimal(0)
+        figures = (receipt["id"], decimal(step.fields.get("net_mass_g")), used_g)
+        standing = (said for said in list_statements(row) if said.get("is_in_sequence"))
+        if figures in [(said["receipt"], decimal(said["net_mass_g"]), decimal(said["used_g"])) for said in standing]:
+            used_g = Decimal(0)
+        compared = to_compared_fields(step.step, step.fields, used_g)
+        lines = [*describe_differences(condition_since(row, receipt).fields, compared).values()]
+        for line in lines:
+            question = _("Sign it with this difference?") if line == lines[-1] else ""
+            yield RuleFinding(Notice(line, is_alarm=True, kind="differs"), question=question)
+
+    def complete(self, step: RecordChange, exhibit: Target) -> RecordChange:
+        """Add the receipt that a statement follows, and the handover that it ends."""
+        receipt, trip = find_receipt(load_exhibit(self._session, exhibit), self._unit), self._find_trip(step, exhibit)
+        filled = {"after": receipt["id"]} if receipt else {}
+        return with_filled_fields(step, filled | ({"give": trip["give"]["id"]} if trip else {}))
+
+    def list_earlier_steps(self, account: RecordChange, exhibit: Target) -> Sequence[RecordChange]:
+        """Return the `recall` of the handover that an account ends, without which that would stay pending."""
+        trip = self._find_trip(account, exhibit)
+        if trip is None or not is_pending(trip):
+            return ()
+        reason = code_label("what", account.fields["what"])  # for the nodes that do not know the account
+        return [read_step(self._session, exhibit, RECALL, {"give": trip["give"]["id"], "reason": reason})]
+
+    def describe_repetition(self, step: RecordChange, exhibit: Target) -> str:
+        """Return a sentence if the unit has signed this very statement since it received the exhibit."""
+        earlier = self._find_repeated(step, exhibit)
+        return _("Your unit has reported this already, as {id}.").format(id=earlier["short"]) if earlier else ""
+
+    def _find_repeated(self, step: RecordChange, exhibit: Target) -> StatementRow | None:
+        row = load_exhibit(self._session, exhibit)
+        receipt = find_receipt(row, self._unit)
+        own = [said for said in list_statements(row) if not said["is_withdrawn"] and sender_name(said) == self._unit]
+        if step.step == ACCOUNT:  # the same weighing may well be repeated after something else has happened
+            has_left = any(map(is_pending, row["moves"])) or (own and own[-1].get("precedes"))
+            own = [] if has_left or receipt is None else [said for said in own[-1:] if said["receipt"] == receipt["id"]]
+        stated = {name: value for name, value in step.fields.items() if name not in _FILLED_FIELDS}
+        return next((said for said in own if stated.items() <= said.items()), None)
+
+    def offer_correction(self, result: RecordChange, exhibit: Target) -> Iterator[Notice]:
+        """Yield how to correct the exhibit's seizure, if that states another drug."""
+        row = load_exhibit(self._session, exhibit)
+        if not (seizure_id := row.get("seizure")):
+            return
+        with open_reading(self._session) as node:
+            seizures = load_linked(self._session, node, [seizure_id])
+        found = str(result.fields["substance"])
+        others = list_drugs_in_report(row, self._unit, result.fields["report_no"])
+        if not seizures or seizures[0].get("masked"):
+            text = _("The drug was not compared with the seizure's: that is marked, sealed for others or not here.")
+            yield Notice(text)
+        elif difference := compare_drug(found, row, seizures[0], others):
+            yield difference.to_notice(self._session.officer.agency)
+
+    @cached_property
+    def _receivers(self) -> ReceiverCheck:
+        return ReceiverCheck(self._session)

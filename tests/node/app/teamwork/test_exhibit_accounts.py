@@ -1,0 +1,243 @@
+"""An exhibit is followed to its end: results and accounts in its chain, missing steps, and drugs that differ."""
+
+import csv
+from pathlib import Path
+
+import pytest
+
+import hamkor
+from tests.support.custody_desk import Bag
+from tests.support.sealed_town import town as town
+
+SEIZURE = "add seizure seized_at='2026-03-14 22:40' region=UZ-SU items='heroin 1 kg powder' --yes"
+
+
+@pytest.fixture
+def bag(town):
+    return Bag(town)
+
+
+@pytest.fixture
+def in_laboratory(town):
+    """An exhibit of a seizure of heroin, which Tosheva's unit has taken over."""
+    seizure = town.json(SEIZURE, "Karimov")["ids"][0]
+    bag = Bag(town, more=f"record={seizure}")
+    bag.move("Karimov", "scc-hq", "Tosheva")
+    bag.seizure = seizure
+    return bag
+
+
+def report(bag, substance="heroin", figures="--left 995 --used 5", number="X-1", who="Tosheva"):
+    return bag.do(who, "result", f"--substance '{substance}' {figures} --report {number}")
+
+
+def test_loss_in_a_laboratorys_own_figures_is_an_alarm_and_stays_when_withdrawn(in_laboratory):
+    bag = in_laboratory
+    result = report(bag, figures="--left 700 --used 5")
+    assert "THE MASS IS 295 g LESS" in bag.list_alarms()[0]
+    bag.write("Tosheva", f"retract {result} mistyped")
+    report(bag)
+    [alarm] = bag.proof_alarms()
+    assert alarm.startswith("THE MASS IS 295 g LESS")
+    assert alarm.endswith("That statement was then withdrawn.")
+    assert "5 g in all" in bag.first_page()
+
+
+def test_two_results_of_one_sample_use_it_up_once(in_laboratory):
+    report(in_laboratory)
+    report(in_laboratory, "caffeine")
+    assert in_laboratory.list_alarms() == []
+    assert "5 g in all" in in_laboratory.first_page()
+
+
+def test_result_after_the_handover_or_by_an_outsider_explains_nothing(in_laboratory):
+    bag = in_laboratory
+    report(bag, figures="--left 700 --used 300", who="Umarov")
+    bag.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 700")
+    report(bag, figures="--left 700 --used 300")
+    assert [alarm[:22] for alarm in bag.proof_alarms() if "MASS" in alarm] == ["THE MASS IS 300 g LESS"]
+    assert "in all" not in bag.first_page()
+
+
+@pytest.mark.parametrize("what", ["weighed", "resealed"])
+def test_weighing_or_resealing_explains_no_loss(bag, what):
+    assert "accounts for a loss" in bag.refuse("Karimov", "record", f"--what {what} --seal A1 --mass 700 --used 300")
+    bag.do("Karimov", "record", f"--what {what} --seal A1 --mass 700")
+    bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
+    assert [alarm[:22] for alarm in bag.proof_alarms()] == ["THE MASS IS 300 g LESS"]
+
+
+def test_withdrawn_sample_accounts_for_nothing(bag):
+    sample = bag.do("Karimov", "record", "--what sampled --seal A1 --mass 700 --used 300")
+    bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
+    assert bag.proof_alarms() == []
+    bag.write("Karimov", f"retract {sample} mistake")
+    assert [alarm[:22] for alarm in bag.proof_alarms()] == ["THE MASS IS 300 g LESS"]
+
+
+def test_remark_and_refusal_are_quoted_in_the_list_and_on_the_first_page(bag):
+    bag.do("Karimov", "give", "--to sss-hq --seal A1 --mass 1000")
+    bag.do("Umarov", "decline", "--reason 'it is wet'")
+    bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
+    bag.do("Tosheva", "take", "--seal A1 --mass 1000 --remark 'seal torn'")
+    for text in (bag.listed(), bag.first_page()):
+        assert "it is wet" in text
+        assert "«seal torn»" in text
+        assert "No difference was found" not in text
+
+
+def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
+    assert "not given to anybody outside" in bag.refuse("Karimov", "record", "--what came_back --seal A1 --mass 1000")
+    bag.do("Karimov", "give", "--to 'Forensic Centre' --seal A1 --mass 1000")
+    command = f"evidence record {bag.id} --what came_back --seal B2 --mass 950 --used 50 --document 7/26"
+    bag.town.ok(command, "Saidov")
+    assert "reported this already" in bag.town.ok(command, "Saidov")
+    bag.move("Karimov", "scc-hq", "Tosheva", "--seal B2 --mass 950")
+    assert [step["step"] for step in bag.row()["moves"][0]["called_off"]] == ["recall"]
+    assert bag.list_alarms() == bag.proof_alarms() == []
+    assert "came back, seal B2, 950 g, document 7/26" in bag.listed()
+    assert "withdr" not in (bag.first_page() + bag.verified().split("Chain of custody")[1].split("\n\n")[0]).lower()
+
+
+def test_only_the_holder_accounts_for_an_exhibit_that_is_not_on_its_way(bag):
+    assert "mia-hq holds this exhibit" in bag.refuse("Tosheva", "record", "--what destroyed --seal A1 --mass 1000")
+    bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
+    assert "on its way to scc-hq" in bag.refuse("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
+
+
+def test_exhibit_that_is_gone_leaves_the_daily_lists_until_that_is_withdrawn(bag):
+    town, case = bag.town, bag.write("Karimov", "add case title=Burgut status=open")
+    town.ok(f"link {bag.id} {case} --relation part_of", "Karimov")
+    assert town.json("handover")["exhibits"]
+    gone = bag.do("Karimov", "record", "--what destroyed --seal A1 --mass 1000 --document 17")
+    assert not town.json("handover")["exhibits"]
+    assert "gone: destroyed" in town.page(case)
+    assert "It is gone for good: destroyed" in bag.first_page()
+    assert "is gone" in bag.refuse("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
+    bag.write("Karimov", f"retract {gone} 'the wrong bag'")
+    assert town.json("handover")["exhibits"]
+
+
+def test_erasing_an_exhibit_that_is_gone_does_not_bring_it_back_to_a_list(bag):
+    bag.move("Karimov", "scc-hq", "Tosheva")
+    bag.do("Tosheva", "record", "--what given_to_court --seal A1 --mass 1000")
+    bag.town.ok(f"erase {bag.id} --reason old --yes", "Karimov")
+    assert bag.town.json("evidence list --all")["rows"] == []
+
+
+@pytest.mark.parametrize(("keys", "state"), [(["Karimov"], "CLOSED"), (["Karimov", "mia"], "ERASED")])
+def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
+    bag = Bag(town, "Tosheva")
+    bag.move("Tosheva", "mia-hq", "Karimov")
+    give, _take = bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
+    said = [town.ok(f"erase {give} --reason mistake --ground unfounded --yes", key) for key in keys]
+    assert "a holder or a difference can disappear" in " ".join(said[0].split())
+    heading, step, stray = bag.list_alarms()
+    assert heading.startswith("THE CHAIN MAY LACK STEPS")
+    assert state in step
+    assert "Karimov" in step.split("by order of")[1]
+    assert "700 g" in stray
+    first = bag.first_page().splitlines()[0]
+    assert state in first
+    assert "Karimov" in first.split("by order of")[1]
+    for text in (bag.first_page(), bag.verified()):
+        assert "THE CHAIN MAY LACK STEPS" in text
+        assert "No difference" not in text
+
+
+def test_last_step_that_is_left_out_of_a_proof_is_noticed_by_verify(bag):
+    steps = bag.move("Karimov", "scc-hq", "Tosheva")
+    bag.do("Tosheva", "record", "--what weighed --seal A1 --mass 700")
+    assert "No difference" not in bag.first_page(f"--steps {','.join(steps)}")
+    assert "THE CHAIN MAY LACK STEPS" in bag.verified()
+    assert "700 g" not in bag.verified()
+
+
+def test_proof_has_the_withdrawal_of_what_it_has(bag):
+    give = bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
+    recall = bag.do("Karimov", "withdraw", "--reason mistake")
+    comment = bag.write("Karimov", f"comment {bag.id} wet")
+    withdrawal = bag.write("Karimov", f"retract {comment} mistake")
+    answer = bag.town.json(f"prove {bag.id} --partial -o some.html --steps {give},{comment}")
+    assert answer["added"] == sorted([recall, withdrawal])
+
+
+def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
+    bag.move("Karimov", "imt-4", "Yusupov")
+    bag.town.ok("certify Karimov --unit imt-4", "mia")
+    bag.move("Karimov", "scc-hq", "Tosheva")
+    assert bag.proof_alarms() == []
+    [note] = [line for line in bag.first_page().splitlines() if "cannot show" in line]
+    assert "several certificates" in note
+    assert "joint team" in note
+    assert "not certified by a national authority" in bag.first_page()
+    assert "at the node mia-hq" in bag.first_page()
+
+
+def test_exhibit_that_a_transferred_officer_gives_twice_is_still_an_alarm(bag):
+    bag.move("Karimov", "imt-4", "Yusupov")
+    bag.town.ok("certify Karimov --unit imt-4", "mia")
+    for unit in ("scc-hq", "sss-hq"):
+        bag.do("Karimov", "give", f"--to {unit} --seal A1 --mass 1000")
+    assert "GIVEN TWICE" in bag.proof_alarms()[0]
+
+
+def test_proof_of_a_case_says_that_it_was_handed_over(bag):
+    case = bag.write("Karimov", "add case title=Burgut")
+    bag.write("Karimov", f"step {case} transfer to=scc-hq reason=investigation")
+    assert "handed the case over to scc-hq" in bag.first_page(record=case)
+
+
+@pytest.mark.parametrize(
+    "words", ["не обнаружено", "наркотические средства не выявлены", "giyohvand modda aniqlanmadi", "yo‘q", "none"]
+)
+def test_laboratory_can_say_that_it_found_no_drug(in_laboratory, words):
+    report(in_laboratory, words)
+    assert in_laboratory.row()["results"][0]["substance"] == "no_drug"
+    assert "has found no drug" in in_laboratory.listed()
+    assert "substance=no_drug" not in in_laboratory.listed()
+
+
+@pytest.mark.parametrize("words", ["героин не обнаружен", "not heroin", "geroin emas"])
+def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
+    options = f"--substance '{words}' --left 995 --used 5 --report 1"
+    assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
+
+
+def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
+    bag, town = in_laboratory, in_laboratory.town
+    case = bag.write("Karimov", "add case title=Burgut status=open")
+    town.ok(f"link {bag.seizure} {case} --relation part_of", "Karimov")
+    figures = town.json("stats")["rows"]
+    result = report(bag, "tramadol")
+    report(bag, "heroin", "--left 1000 --used 0", "F-1", who="Karimov")
+    for text in (town.page(bag.seizure), town.page(case), bag.listed(), bag.first_page(record=bag.seizure)):
+        assert "has found tramadol" in " ".join(text.split())
+    assert "has found tramadol" in " ".join(town.ok(f"fix {case} status=closed", "Karimov").split())
+    assert (town.json("stats")["contradicted"], town.json("stats")["rows"]) == (1, figures)
+    town.ok(SEIZURE.replace("heroin", "opium"), "Karimov")
+    assert "contradicted" not in town.json("stats opium")
+    bag.write("Tosheva", f"retract {result} 'mixed up'")
+    assert "contradicted" not in town.json("stats")
+
+
+@pytest.mark.parametrize("protection", ["handling.tlp=AMBER", "--to scc-hq --yes"])
+def test_proof_of_a_seizure_is_silent_about_an_exhibit_that_is_more_protected(town, protection):
+    seizure = town.json(SEIZURE, "Karimov")["ids"][0]
+    report(Bag(town, more=f"record={seizure} {protection}"), "tramadol", who="Karimov")
+    said = town.ok(f"prove {seizure} --partial -o proof.html --why 'for the court'", "Karimov")
+    assert "more protected" in " ".join(said.split())
+    assert "tramadol" not in Path("proof.html").read_text()
+
+
+def test_programs_and_tables_get_the_results(in_laboratory):
+    bag, client = in_laboratory, hamkor.Client("mia-hq")
+    cursor = [*client.changes("")][-1]["cursor"]
+    bag.do("Tosheva", "result", "--substance heroin --left 995 --used 5 --report X-1 --purity 35.5")
+    [changed] = [row for page in client.changes(cursor) for row in page["rows"]]
+    for record in (client.get(bag.id), changed):
+        assert [(row["substance"], row["purity_pct"]) for row in record["results"]] == [("heroin", "35.5")]
+    bag.town.ok("export exhibits.csv type:evidence")
+    [row] = csv.DictReader(Path("exhibits.csv").read_text(encoding="utf-8-sig").splitlines())
+    assert (row["results[0].substance"], row["results[0].by"]) == ("heroin", "scc-hq")
+    bag.town.ok("import exhibits.csv --yes", "Karimov")
