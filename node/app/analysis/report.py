@@ -207,7 +207,7 @@ def _load_findings(
 
     With `lists_seizures`, the paper lists no record of another type. The other options are those of `gather_report`.
     """
-    is_narrowed = lists_seizures and bool(words) and not counts_all_types
+    is_narrowed = lists_seizures and not counts_all_types and bool(words or session.memory.is_about_sealed)
     find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
     search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
     is_preview = preview_rows is not None and len(search["hits"]) > preview_rows

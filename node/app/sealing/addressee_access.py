@@ -85,7 +85,8 @@ def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audienc
     """Show what an audience would get, and return whether the person agrees. `no` is as in `YesOrNo`."""
     with session.node() as node:
         notify_of_sharing(session, node, view, [record], [audience])
-    return agreed(word_sharing_question(view, [record], [audience], no), default=False)
+        question = word_sharing_question(session, node, view, [record], [audience], no)
+    return agreed(question, default=False)
 
 
 def _list_readers(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:

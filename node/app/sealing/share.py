@@ -20,7 +20,7 @@ from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_nam
 from node.app.core.interaction import YesOrNo, can_ask, confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.sealed import cannot_decrypt_error, share_step_keys, sign_drafts
+from node.app.reading.sealed import cannot_decrypt_error, note_reading, share_step_keys, sign_drafts
 from node.app.reading.suggestions import no_such
 from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency
 from node.app.sealing.parse_readers import build_directory
@@ -172,24 +172,33 @@ def notify_of_sharing(
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
 
 
-def name_sealed_record(decrypted: DecryptedView, record: EntryId) -> str:
+def name_sealed_record(session: Session, node: Node, decrypted: DecryptedView, record: EntryId) -> str:
     """Return a record's type and summary. The text of a marked one is shown only for a purpose."""
     request = ShowRequest(prefix=record.hex())
     view = request.answer_from(decrypted.desk.look_up(request.as_map()))
     assert view is not None, "the record has just been decrypted"
-    about = view["marked"] or row_text(view)
+    about = row_text(view)
+    if view["marked"] and session.purpose():
+        note_reading(session, node, decrypted, [record], session.command, session.purpose()["why"])
+    elif view["marked"]:
+        about = view["marked"]
     return " ".join(f"{type_label(view['type'])}: {about}".split())
 
 
 def word_sharing_question(
-    decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition], no: str = ""
+    session: Session,
+    node: Node,
+    decrypted: DecryptedView,
+    records: Sequence[EntryId],
+    audiences: Sequence[Definition],
+    no: str = "",
 ) -> YesOrNo:
     """Return the question that names what is shared, and with whom. `no` is as in `YesOrNo`."""
     readers = ", ".join(compartment_text(decrypted.sealed.held, audience) for audience in audiences)
     if len(records) > 1:
         question = _("Share these records ({count}) with {readers}?").format(count=len(records), readers=readers)
     else:
-        name = name_sealed_record(decrypted, records[0])
+        name = name_sealed_record(session, node, decrypted, records[0])
         question = _("Share «{record}» with {readers}?").format(record=name, readers=readers)
     return YesOrNo(question, _("Share with {readers}").format(readers=readers), no)
 
@@ -283,11 +292,11 @@ def _confirm_sharing(
 ) -> bool:
     """Show the records and their new readers, and return whether the person agrees."""
     for record in records if len(records) > 1 or not session.is_answering else ():
-        notify(Notice(id_and_name(record.hex()[:7], name_sealed_record(decrypted, record))))
+        notify(Notice(id_and_name(record.hex()[:7], name_sealed_record(session, node, decrypted, record))))
     notify_of_sharing(session, node, decrypted, records, audiences)
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
-    return confirmed(yes=session.yes, question=word_sharing_question(decrypted, records, audiences))
+    return confirmed(yes=session.yes, question=word_sharing_question(session, node, decrypted, records, audiences))
 
 
 def _sign_grants(

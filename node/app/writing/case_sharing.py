@@ -44,7 +44,7 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
         return [], []
     with session.node() as node:
         notify_of_sharing(session, node, view, records, [audience])
-    question = word_sharing_question(view, records, [audience], _("Go on without sharing"))
+        question = word_sharing_question(session, node, view, records, [audience], _("Go on without sharing"))
     return (records, [audience]) if agreed(question, default=False) else ([], [])
 
 

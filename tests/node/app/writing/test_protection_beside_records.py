@@ -147,3 +147,20 @@ def test_search_that_finds_nothing_is_one_signed_reading_although_the_officer_ha
     town.run("find 01A999AA --why 'routine check'", "Karimov")
     [reading] = town.json("consultations")["pending"]
     assert (reading["why"], bool(reading["officer"])) == ("routine check", True)
+
+
+def test_sealed_report_of_all_time_does_not_publish_its_purpose(town):
+    town.report("tip handling.tlp=AMBER")
+    town.ok(
+        "add seizure seized_at=now region=UZ-SU items='heroin 2 kg' handling.tlp=AMBER --to mia-hq --yes", "Karimov"
+    )
+    town.ok("report --sealed --why 'operation Lochin' -o report.html", "Karimov")
+    town.carry("mia-hq", "scc-hq")
+    assert "Lochin" not in town.run("consultations", at="scc-hq")[1]
+
+
+def test_marked_record_that_is_shared_is_named_only_for_a_purpose(town, monkeypatch):
+    case = town.json("add case title=Burgut handling.tlp=AMBER --to mia-hq --yes", "Karimov")["ids"][0]
+    assert "Burgut" not in town.ok(f"tell {case} --to imt-4 --yes", "Karimov")
+    monkeypatch.setenv("HAMKOR_WHY", "a joint inquiry")
+    assert "Burgut" in town.ok(f"tell {case} --to scc-hq --yes", "Karimov")
