@@ -59,6 +59,7 @@ from protocol.field_meanings import FieldText, texts_holding
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
+_MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:[ ()-]{0,2}\d){6}|[A-Z]\d{6}")  # a phone, a passport or a VIN
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
@@ -319,7 +320,7 @@ def list_sought(fields: Mapping[str, object]) -> Iterator[tuple[str, list[Sought
 
 
 def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
-    """Yield the plates and declarations in a record's texts, and the numbers that stand beside a person's name."""
+    """Yield the plates, phones and numbers in a record's texts, and those that stand beside a person's name."""
     for _field, text in texts_holding(fields, "prose", "label"):
         yield from (Sought("number", number) for number in (find_declarations(text) if "/" in text else ()))
     for _field, text in texts_holding(fields, "prose"):
@@ -327,6 +328,9 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
         yield from (Sought("plate", plate) for plate in known_plates)
         others = (other for other in find_unknown_plates(text) if not any(plate in other for plate in known_plates))
         yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
+        if _MAY_HAVE_LONG_NUMBER.search(text):
+            numbers = (number for number in find_numbers(text) if number.kind != "plate")
+            yield from (Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value))
     for _field, text in texts_holding(fields, "person", "own_name"):
         yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
 

@@ -18,10 +18,11 @@ _BORN_WORD: Final = (
     r"(?:rojd(?:eniya|yeniya|en|ena)?|rodilsya|rodilas|rod|tug(?:ilgan)?|tugan|tuulgan|tavallud|born|birth|dob"
     r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
 )
+_GIVEN_NAME: Final = r"(?:marta|mayy?a|avgusta|april|june) \d{4}"  # «Иванова Марта 1985» has no month
 _DATE: Final = re.compile(
     rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)"
     rf"|{_YEAR}[./-](?:\d\d[./-]\d\d|0\d|1[0-2])"  # 1985-86 is a range
-    rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z]))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
+    rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z])(?!{_GIVEN_NAME}))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
     rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
     rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
 )

@@ -56,9 +56,17 @@ class Lookup(NamedTuple, Generic[_Listing]):
 
 
 def look_up(
-    session: Session, node: Node, query: str, list_matches: Callable[[Session, Node, str], MatchList[_Listing]]
+    session: Session,
+    node: Node,
+    query: str,
+    list_matches: Callable[[Session, Node, str], MatchList[_Listing]],
+    *,
+    may_respell: bool = True,
 ) -> Lookup[_Listing]:
-    """Return the whole answer to a query. Typed words must have gone through `read_search`."""
+    """Return the whole answer to a query. Typed words must have gone through `read_search`.
+
+    If they match nothing, but are the name of a wanted person, the answer is that for the alert's spelling of it.
+    """
     matches = list_matches(session, node, query)
     partial_matches = matches.search.partial_matches if matches.search else []
     older_alerts = matches.search.older_alerts if matches.search else []
@@ -70,9 +78,12 @@ def look_up(
     wanting: Sequence[WantingAlert] = ()
     if _may_be_wanted(query, found):
         from node.app.analysis.connections import add_own_alerts  # imported late: see `_FILTER`
-        from node.app.analysis.wanted_alerts import compare_look_up
+        from node.app.analysis.wanted_alerts import compare_look_up, respell_as_wanted
 
         wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found))
+        is_missed = own_alerts and not matches.rows and '"' not in query  # words in quotes are meant as they are
+        if may_respell and is_missed and (respelt := respell_as_wanted(wanting)):
+            return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})

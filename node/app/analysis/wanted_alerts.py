@@ -9,6 +9,7 @@ from ledger.search.language.name_words import is_given_name
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.language.same_name import compare_words
 from ledger.search.language.selectors import numbers, plates
+from ledger.search.language.targets import read_target
 from ledger.search.query import split_query
 from ledger.search.wanted_list import Sought, read_sought
 from node.api.calls.search import SearchMatch
@@ -53,6 +54,15 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
         return WantedAnswer(alerts, [])
     lead = SubjectLead(subject, Likeness.SAME)
     return WantedAnswer(alerts, [LinkedRecord(row, lead, grade_match(match)) for row, match in alerts])
+
+
+def respell_as_wanted(alerts: Iterable[WantingAlert]) -> str:
+    """Return the name and year by which an alert certainly wants the person who was looked up, or "" if none does."""
+    for _row, match in alerts:
+        persons = read_target(match.target).persons if match.person is not None and not match.doubt else ()
+        if len(persons) == 1:
+            return " ".join([*persons[0].names, *filter(None, [persons[0].born.partition("-")[0]])])
+    return ""
 
 
 def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:

@@ -9,7 +9,14 @@ from node.app.reading.reader import ReadingNode
 from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards, reveal_marked_alerts
 from node.app.teamwork.alert_memory import dismiss_cards
 from node.app.teamwork.card_changes import CardChange, load_card_change
-from node.app.teamwork.signal_cards import CardEntry, CardView, SignalCard, load_signal_cards, reveal_marked
+from node.app.teamwork.signal_cards import (
+    CardEntry,
+    CardView,
+    SignalCard,
+    load_signal_cards,
+    notify_of_uncompared,
+    reveal_marked,
+)
 from node.app.teamwork.signal_memory import dismiss_signals
 from node.client import Node
 from node.text.field_lines import fields_of
@@ -64,6 +71,7 @@ def with_changes(node: Node, officer_cards: OfficerCards) -> OfficerCards:
 
 def load_revealed_cards(session: Session, node: Node, unit: str) -> list[OfficerCard]:
     """Return the cards for a reader who may have a purpose, and whom nothing rings."""
+    notify_of_uncompared(session, node, unit)
     signal_cards = reveal_marked(session, node, unit, load_signal_cards(session, node, unit))
     alert_cards = reveal_marked_alerts(session, node, load_alert_cards(session, node, unit))
     cards: list[OfficerCard] = [*alert_cards, *signal_cards]
@@ -72,6 +80,7 @@ def load_revealed_cards(session: Session, node: Node, unit: str) -> list[Officer
 
 def load_cards_to_print(session: Session, node: Node, unit: str, start_ms: int | None = None) -> list[SignalCard]:
     """Return the cards of the signals from a time on, or else those that `news` has not shown yet."""
+    notify_of_uncompared(session, node, unit)
     cards = load_signal_cards(session, node, unit)
     if start_ms is None:  # so that a marked alert is not read again for a card that was shown
         cards = [card for card in cards if not card.is_printed]

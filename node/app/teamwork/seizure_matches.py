@@ -71,6 +71,14 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
     return [signal for signal in heard if signal.entry["marked"] or signal.record["marked"]]
 
 
+def count_uncompared_alerts(listener: Listener, sent_ids: Sequence[str]) -> int:
+    """Return how many of these alerts only a purpose would compare with the recent seizures; 0 if there are none."""
+    if not _ask_for_seizures(listener, -1)["rows"]:
+        return 0
+    alerts = listener.load_states(sent_ids, is_shown=False).values()
+    return sum(bool(alert["marked"]) and not alert["cause"] for alert in alerts)
+
+
 def _ask_for_seizures(listener: Listener, after: int) -> NewSeizuresAnswer:
     return send(listener.node, NewSeizuresRequest(since_ms=listener.now_ms - NEWS_MS, after=after))
 

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import combinations
 from typing import Final
 
 from keys.errors import UsageError
@@ -17,7 +18,7 @@ from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
 from node.app.subjects.prior_records import describe_other_names
-from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, load_wanted
+from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, is_meant_target, load_wanted
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
@@ -42,7 +43,8 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     sought = _list_sought(words)
     loaded, matches, left_out = _compare_with_wanted(session, sought)
     wanting = [alert for alert in matches if not alert.match.doubt]
-    is_taken_for_id = not wanting and _ID.fullmatch(words) is not None
+    is_phone = words.isdigit() and any(one.kind == "phone" for one in sought)
+    is_taken_for_id = not wanting and _ID.fullmatch(words) is not None and not (is_phone and matches)
     if is_taken_for_id and not any(one.kind in ("plate", "phone") for one in sought):
         matches, left_out = [], []
     for notice in [*(_describe_match(words, alert) for alert in matches), *left_out]:
@@ -55,17 +57,42 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
             target=words,
             hint=translatable("give the alert's id instead; see: {command}", command="hamkor alert list"),
         )
-    alerts = [target_of(session, alert.row["id"], "alert") for alert in wanting]
+    alerts = [target_of(session, alert.row["id"], "alert") for alert in _choose_among_namesakes(session, wanting)]
     remark = [name for name in ("text", "target") if fields.get(name)]  # a target of one's own is free text too
-    without_text = _list_alerts_without_text(session, alerts) if remark else []
+    # The text may answer a protected alert that only possibly wants the target, and on which nothing is written.
+    protected = (row for row, match in matches if remark and match.doubt and (row["marked"] or row.get("sealed")))
+    passed_over = [target_of(session, row["id"], "alert") for row in protected]
+    without_text = _list_alerts_without_text(session, alerts, passed_over) if remark else []
     other_fields = {name: value for name, value in fields.items() if name not in remark}
-    targets = _choose_targets(loaded, sought) if len(alerts) > 1 else {}
+    targets = _choose_targets(loaded, sought) if len(alerts) + len(passed_over) > 1 else {}
     steps = []
     for alert in alerts:
         target = targets.get(alert.record.hex(), words)
         stated = other_fields if alert in without_text else fields
         steps.append(read_step(session, alert, "sighting", {"target": target, **stated}))
     return write_changes(session, steps).with_notices(*map(_describe_missing_text, without_text))
+
+
+def _choose_among_namesakes(session: Session, wanting: Sequence[WantingAlert]) -> Sequence[WantingAlert]:
+    """Return the alerts to report to. If a name fits several different people, only the officer can tell which."""
+    targets = [alert.match.target for alert in wanting if alert.match.person is not None and alert.match.target]
+    if all(is_meant_target(target, [other]) for target, other in combinations(targets, 2)):
+        return wanting
+    text = _("These alerts want different people of that name. Add the patronymic or the year of birth to choose one.")
+    notify(Notice(text, is_alarm=True, kind="possibly_wanted", records=tuple(alert.row["id"] for alert in wanting)))
+    if not session.is_answering:
+        return wanting
+    question = _("Is it the person whom alert {id} wants: {target}?")
+    chosen = [
+        alert
+        for alert in wanting
+        if agreed(
+            question.format(id=alert.row["short"], target=alert.match.target or row_text(alert.row)), default=False
+        )
+    ]
+    if not chosen:
+        raise UsageError("nothing was changed; nothing was written")
+    return chosen
 
 
 def _list_sought(words: str) -> list[Sought]:
@@ -134,9 +161,11 @@ def _describe_match(words: str, alert: WantingAlert) -> Notice:
     )
 
 
-def _list_alerts_without_text(session: Session, alerts: Sequence[Target]) -> list[Target]:
+def _list_alerts_without_text(
+    session: Session, alerts: Sequence[Target], passed_over: Sequence[Target]
+) -> list[Target]:
     """Return the alerts that do not get the remark. If they differ in protection, only its writer can tell."""
-    if len({(alert.marked, _list_audiences(alert)) for alert in alerts}) == 1:
+    if len({(alert.marked, _list_audiences(alert)) for alert in (*alerts, *passed_over)}) == 1:
         return []
     if not session.is_answering:
         return [*alerts]

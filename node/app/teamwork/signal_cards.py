@@ -14,6 +14,7 @@ from ledger.records.signals import rank_precedence
 from node.api.calls.rows import Author, Fields
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import RfiRow
+from node.app.core.interaction import notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.reader import ReadingNode
@@ -32,6 +33,7 @@ from node.client import Node
 from node.system.clock import machine_ms, wall_ms
 from node.text.field_lines import fields_of
 from node.text.i18n import _, noted
+from node.text.notices import Notice
 from protocol import list_limits
 
 _TITLES: Final = {
@@ -186,6 +188,19 @@ def reveal_marked(session: Session, node: Node, unit: str, cards: Sequence[Signa
         signals += hear_marked_seizures(session, listener, answer["sent"])
     revealed = _build_cards(listener, _group_by_card(signals), read_signal_memory(session))
     return [*(card for card in cards if card.key not in masked_keys), *revealed]
+
+
+def notify_of_uncompared(session: Session, node: Node, unit: str) -> None:
+    """Say so if new seizures get no cards for the unit's marked alerts. That never depends on what those say."""
+    if session.purpose():
+        return
+    listener = Listener(node, unit, public_key_of(officer_of(session)), wall_ms(), {}, is_shown=False)
+    if sent_ids := ask_for_signals(listener)["sent"]:
+        from node.app.teamwork.seizure_matches import count_uncompared_alerts  # imported late: as above
+
+        if count := count_uncompared_alerts(listener, sent_ids):
+            text = _("your marked alerts that were NOT compared with new seizures: {count}").format(count=count)
+            notify(Notice(text, _("add --why TEXT to include them"), kind="not_compared"))
 
 
 def mark_printed(session: Session, cards: Iterable[SignalCard]) -> None:

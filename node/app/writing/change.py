@@ -58,6 +58,11 @@ class RecordChange:
             return is_sealed(self.fields, readers=self.readers)
         return self.target.mine is not None or bool(self.readers)
 
+    @property
+    def is_restored(self) -> bool:
+        """Whether its record was read as retracted, and has been restored since: an import corrects no other such."""
+        return self.is_imported and self.target is not None and self.target.cause == "retracted"
+
     def alters(self, *names: str) -> bool:
         """Return whether one of these fields gets another value. A rule looks only at what a change introduces."""
         before = self.before

@@ -38,3 +38,23 @@ def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, s
         for updates, text, command in kinds
         for record, update_id in updates.items()
     ]
+
+
+def warn_of_ended_alerts(session: Session, restored: Sequence[bytes]) -> list[Notice]:
+    """Name each alert whose row is back, and that stays ended because an officer has cancelled it."""
+    with session.node() as node:
+        records = load_states_by_id(ReadingNode(session, node), map(bytes.hex, restored), {}, is_shown=False)
+        replaced = [bytes.fromhex(id_) for id_, record in records.items() if record["cause"] == "replaced"]
+        updated = find_updates_in_force(session, node, replaced)
+    text = _("The row of alert {id} is back, but its targets are NOT wanted: an officer has ended that alert.")
+    return [
+        Notice(
+            text.format(id=id_[:7]),
+            _("If they are wanted again, give the row a new key, or send a new alert."),
+            is_alarm=True,
+            kind="not_in_force",
+            records=(id_,),
+        )
+        for id_, record in records.items()
+        if record["cause"] in ("cancelled", "replaced") and bytes.fromhex(id_) not in updated
+    ]

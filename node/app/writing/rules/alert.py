@@ -31,7 +31,7 @@ class AlertRules(AddressedRules):
         yield from super().check(change)
         if change.target is not None and (change.step == "sighting" or change.fields.get("urgent")):
             yield from self._check_signal(change, change.target)
-        if change.target is not None and change.assigned and not change.target.is_masked:
+        if change.target is not None and change.assigned and not (change.target.is_masked or change.is_restored):
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)

@@ -102,7 +102,7 @@ class Rules:
             yield from map(RuleFinding.miss, check_withdrawal(target, self.agency))
         yield from map(RuleFinding, check_answer(change, target, self.now_ms))
         may_move_review = target.cause == "unreviewed" and change.alters("handling")
-        if change.assigned and target.cause not in ("", "expired") and not may_move_review:
+        if change.assigned and target.cause not in ("", "expired") and not (may_move_review or change.is_restored):
             text = _("{id} is {state}, and a correction does not change that")
             yield RuleFinding(Notice(text.format(id=target.short, state=target.state)))
         yield from map(RuleFinding.miss, self._check_removals(change, target))

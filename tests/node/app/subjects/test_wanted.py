@@ -396,3 +396,39 @@ def test_stop_on_several_alerts_signs_only_what_the_officer_typed(town):
         town.ok(f"alert send --to mia-hq --target '{target}' Stop --yes", "Karimov")
     ids = town.json("alert sighting 'Aliyev Sardor' stopped", "Karimov")["ids"]
     assert [town.json(f"show {id_}")["fields"]["target"] for id_ in ids] == ["Aliyev Sardor"] * 2
+
+
+def send(town, *targets, more="Stop"):
+    words = " ".join(f"--target {shlex.quote(target)}" for target in targets)
+    return town.json(f"alert send --to scc-hq {words} {more}", "Karimov")["ids"][0]
+
+
+def test_text_that_may_answer_a_sealed_alert_is_not_published_on_a_plain_one(town):
+    plain = send(town, "33A102AA")
+    send(town, "33A999AA", more="'It travels with 33A102AA' --sealed --yes")
+    assert "NOT written" in town.ok("alert sighting 33A102AA seen 'The driver is Lochin'", "Karimov")
+    assert "Lochin" not in town.page(plain)
+
+
+def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatch):
+    older, younger = send(town, "Karimov Olim Aliyevich 1980"), send(town, "Karimov Olim Valiyevich 1991")
+    monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
+    monkeypatch.setattr(
+        "node.cli.terminal.prompter.TerminalPrompter.agree", lambda _self, question, **_: "1991" not in question
+    )
+    town.ok("alert sighting 'Karimov Olim' stopped", "Tosheva")
+    assert ["stopped" in town.page(alert) for alert in (older, younger)] == [True, False]
+
+
+def test_look_up_finds_the_alert_that_wants_a_name_in_another_division(town):
+    alert = send(town, "Aminov Muhammad Ali 1990")
+    assert town.run("find Aminov Muhammadali 1990 --format ids")[:2] == (0, f"{alert}\n")
+
+
+def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
+    town.ok(
+        "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=01A777BC handling.tlp=AMBER", "Karimov"
+    )
+    assert "NOT compared" not in "".join(town.run("news", "Karimov")[1:])
+    town.ok("add seizure seized_at=now region=UZ-SU items='heroin 1 kg' vehicles=01B111BB", "Tosheva")
+    assert "marked alerts that were NOT compared" in "".join(town.run("news", "Karimov")[1:])
