@@ -26,7 +26,7 @@ _OWN_FIELDS: Final = {
     ACCOUNT: ("what", "used_g", "document_no", "text"),
 }
 _FINDINGS: Final = (  # other steps decide them
-    "differences", "alternatives", "doubt", "is_order_open", "has_no_effect",
+    "differences", "alternatives", "may_differ", "doubt", "is_order_open", "has_no_effect",
     "lacks_receipt", "is_withdrawn", "timing", "accounted_g", "contradicts_handover", "is_return",
 )  # fmt: skip
 _MINUTE_MS: Final = 60_000  # the precision of shown times
@@ -146,8 +146,9 @@ class _Chain:
         if (comparison := self._state.comparisons.get(step.id)) is None:
             return {}
         between = [step, *(said.step for statements in comparison.stated_by.values() for said in statements)]
-        if self._signers.knows_no_places and any(other.step in _OWN_FIELDS for other in between):
-            return {}  # it may be the statement of a unit that did not hold the exhibit
+        statements = (other for other in between if other.step in _OWN_FIELDS)
+        if not all(self._signers.is_surely_holder(other, comparison.source) for other in statements):
+            return {"may_differ": True}
         is_complete = self._ids.issuperset(step.refs) and self._places.issuperset((step.saw or {}).items())
         uncertain: Row = {
             name: [*values] for name, values in comparison.alternatives.items() if name not in comparison.stated_by

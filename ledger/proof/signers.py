@@ -47,7 +47,7 @@ class ProofSigners(HandoverRights):
         named_acts = [(creation, creation.refs), *((entry, step.acts) for entry, step in steps)]
         self._uncertain_ids = {entry.id for entry, ids in named_acts if ids and standings[entry.key].act not in ids}
         self._places = {entry_id: _UNKNOWN + entry_id.hex() for entry_id in self._uncertain_ids}
-        self.knows_no_places = False  # then all steps count as those of one place, and only their order is used
+        self._knows_no_places = False  # then all steps count as those of one place, and only their order is used
         if self._uncertain_ids:
             self._follow_receipts(creation, steps)
 
@@ -61,7 +61,7 @@ class ProofSigners(HandoverRights):
             named = step.fields.get("after", creation.id.hex() if "for_unit" in step.fields else None)
             receipt = receipts.get(str(named))
             if receipt is None:  # a result that says what it saw names none only if its unit has none
-                self.knows_no_places |= named is not None or step.step != RESULT or step.saw is None
+                self._knows_no_places |= named is not None or step.step != RESULT or step.saw is None
             elif not self._uncertain_ids.isdisjoint((entry.id, receipt.id)):
                 self._places[entry.id] = self.workplace(self.author(receipt.key, receipt.id))
 
@@ -72,12 +72,20 @@ class ProofSigners(HandoverRights):
     def author(self, key: bytes, entry_id: bytes) -> Standing | None:
         """Return a certificate without its `act` for an entry that was written under one that is not here."""
         standing = self._authority.of(PublicKey(key))
-        place = _UNKNOWN if self.knows_no_places else self._places.get(EntryId(entry_id))
+        place = _UNKNOWN if self._knows_no_places else self._places.get(EntryId(entry_id))
         if standing is None or place is None:
             return standing
         if entry_id in self._uncertain_ids:
             return replace(standing, unit=place, rank="officer", act=None)
         return replace(standing, unit=place)
+
+    def is_surely_holder(self, statement: Operation, receipt: Operation) -> bool:
+        """Return whether a result or an account that follows a receipt is known to be by that receipt's unit."""
+        if not self._knows_no_places or statement.fields.get("after") == receipt.id.hex():
+            return True
+        steps = (statement, receipt)
+        places = {self.workplace(self._authority.of(PublicKey(step.author))) for step in steps}
+        return len(places) == 1 and self._uncertain_ids.isdisjoint(step.id for step in steps)
 
     def may_take(self, give: Operation, taker: Standing | None) -> bool:
         if taker is None or not _is_uncertain(taker):

@@ -15,7 +15,7 @@ from ledger.records.field_values import decimal
 from node.reports.html import when_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import caveat_text, describe_condition_correction, describe_uncertain_condition
-from node.text.holder_statements import describe_difference, describe_timing
+from node.text.holder_statements import describe_difference, describe_timing, only_names_return
 from node.text.i18n import noted
 from node.text.labels import (
     code_label,
@@ -97,7 +97,7 @@ def summarise_last_signers(view: _Row, _: Translate) -> list[str]:
         line = text.format(to=value_text(row["to"] or "?"), who=who(row, _), time=when_of(row["time_ms"]))
         lines.append(_label_unattested(line, row, _))
     for row in _list_statement_rows(view, "account"):
-        if row["what"] in GONE and not (row.get("is_withdrawn") or row.get("lacks_receipt")):
+        if row["what"] in GONE and not any(map(row.get, ("is_withdrawn", "lacks_receipt", "contradicts_handover"))):
             line = _("It is gone for good: {what}, as {who} states.").format(
                 what=code_label("what", row["what"]), who=who(row, _)
             )
@@ -145,7 +145,7 @@ def summarise_remarks(view: _Row, _: Translate) -> list[str]:
         name, text = _QUOTED.get(row["step"], ("", ""))
         if row["step"] == "account":
             lines.append(_quote_statement(row, describe_account(row), _))
-        elif row.get(name) and not row.get("is_return"):
+        elif row.get(name) and not _only_ends_trip(row):
             lines.append(_label_unattested(_(text).format(who=who(row, _), text=value_text(row[name])), row, _))
     return _flatten(lines)
 
@@ -162,9 +162,11 @@ def summarise_uses(view: _Row, _: Translate) -> list[str]:
 
 
 def summarise_uncertain(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each seal or mass that may have changed, depending on an order that is unknown."""
+    """Return a sentence for each seal or mass that may have changed, depending on what the proof does not know."""
     rows = view["custody"]
-    return _flatten(_name_step(row, line, _) for row in rows for line in _describe_alternatives(row))
+    lines = [_name_step(row, line, _) for row in rows for line in _describe_alternatives(row)]
+    text = _("this differs from an earlier statement, and the proof cannot tell whether both are by a holder")
+    return _flatten([*lines, *(_name_step(row, text, _) for row in rows if row.get("may_differ"))])
 
 
 def summarise_results(view: _Row, _: Translate) -> list[str]:
@@ -238,6 +240,11 @@ def _was_taken_back(give: _Row, later_rows: Iterable[_Row]) -> bool:
     return is_taken_back and (next_give is None or any(compare_with_last(give, next_give)))
 
 
+def _only_ends_trip(row: _Row) -> bool:
+    """Return whether a row is the `recall` that goes with a return, and has no reason of its own."""
+    return row["step"] == "recall" and bool(row.get("is_return")) and only_names_return(row["reason"])
+
+
 def _is_unanswered(row: _Row) -> bool:
     """Return whether a row is a `give` that no step in the proof completes or calls off."""
     is_settled = any(row.get(name) for name in ("is_taken", "has_any_take", "is_called_off"))
@@ -300,7 +307,7 @@ def list_statements(row: _Row, _: Translate) -> list[str]:
 def list_chain(view: _Row, *, is_apart: bool) -> list[_Row]:
     """Return the rows of the attested steps, or the others. A return stands for the `recall` that goes with it."""
     rows = (row for row in view["custody"] if row["is_apart"] == is_apart)
-    return [row for row in rows if not (row["step"] == "recall" and row.get("is_return"))]
+    return [row for row in rows if not _only_ends_trip(row)]
 
 
 def list_findings(row: _Row, _: Translate) -> list[str]:

@@ -4,11 +4,12 @@ from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Final
 
-from ledger.records.exhibit_accounts import GONE
+from ledger.records.exhibit_accounts import CAME_BACK, GONE
 from node.text.changes import describe_uncertain_condition
 from node.text.formatting import who_of
-from node.text.i18n import _, noted
+from node.text.i18n import _, noted, speaking
 from node.text.labels import (
+    code_label,
     describe_account,
     describe_finding,
     describe_use,
@@ -17,6 +18,7 @@ from node.text.labels import (
     step_label,
 )
 from node.text.record_state import sender_name
+from protocol.country import LANGUAGES
 
 if TYPE_CHECKING:
     from node.api.calls.rows import Author
@@ -53,7 +55,7 @@ def describe_use_and_timing(statement: "StatementRow") -> str:
     elif statement["has_held"] and statement.get("receipt") == "":
         parts.append(_("signed before its unit had signed for the exhibit, so it accounts for no loss"))
     elif is_result and statement["has_held"]:
-        parts.append(_("the laboratory has not handed the exhibit on since"))
+        parts.append(_("its unit has not handed the exhibit on since"))
     return "; ".join(parts)
 
 
@@ -103,6 +105,19 @@ def name_signers(earlier: "Iterable[Author]", later: "Author") -> str:
     return _("stated first by {earlier}, then by {later}").format(earlier=names, later=later_name)
 
 
+def describe_outsider(statement: "StatementRow") -> str:
+    return _("{unit} HAS NEVER HELD THIS EXHIBIT").format(unit=sender_name(statement))
+
+
+def only_names_return(reason: object) -> bool:
+    """Return whether the reason of a `recall` is just the one that an account of a return gives it, in any language."""
+    for code in LANGUAGES:
+        with speaking(code):
+            if reason in [code_label("what", what) for what in (CAME_BACK, *GONE)]:
+                return True
+    return False
+
+
 def list_statement_alarms(statement: "StatementRow") -> list[str]:
     """Say all that is wrong with a result or an account. A withdrawn one keeps its differences."""
     alarms = []
@@ -110,7 +125,7 @@ def list_statement_alarms(statement: "StatementRow") -> list[str]:
         alarms += [line, name_signers(statement["recorded_by"][name], statement["author"])]
     alarms += describe_uncertain_condition(statement.get("maybe_recorded"), statement.get("compared", {}))
     if not statement["has_held"]:
-        alarms.append(_("{unit} HAS NEVER HELD THIS EXHIBIT").format(unit=sender_name(statement)))
+        alarms.append(describe_outsider(statement))
     if dict(statement).get("what") in GONE and statement["give"] and not statement["is_withdrawn"]:
         alarms.append(_("RECORDED AS GONE, BUT ALSO HANDED ON"))
     return alarms

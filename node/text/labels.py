@@ -9,9 +9,9 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final
 
-from ledger.records.exhibit_accounts import NO_DRUG
 from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
+from ledger.search.language.findings import read_finding
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
     country_name,
@@ -402,10 +402,8 @@ def describe_use(result: Mapping[str, Any]) -> str:
 def _describe_substance(result: Mapping[str, Any]) -> str:
     """Return the drug's name, and the signer's own words if they say more than that."""
     code, words = value_text(result.get("substance") or "?"), value_text(result.get("substance_as_written") or "")
-    if code == NO_DRUG:
-        return _("no drug found")
-    name = substance_name(code, language())
-    return f"{name} («{words}»)" if words and substance_of(words) != code else name
+    name = _("no drug found") if read_finding(code) == "none" else substance_name(code, language())
+    return f"{name} («{words}»)" if words and (substance_of(words) or words.replace(" ", "_")) != code else name
 
 
 def _describe_mass(grams: Value) -> str:

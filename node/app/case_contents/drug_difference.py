@@ -4,7 +4,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from shlex import quote
 
-from ledger.records.exhibit_accounts import NO_DRUG
+from ledger.records.field_values import decimal
+from ledger.search.language.findings import read_finding
 from ledger.search.language.gazetteer import substance_name
 from node.api.calls.records import ShowAnswer
 from node.api.calls.states import StateRow
@@ -14,6 +15,7 @@ from node.app.core.session import Session
 from node.app.forms.substances import read_drug
 from node.app.reading.linked import RecordLookup, load_linked
 from node.client import Node
+from node.text.holder_statements import describe_outsider
 from node.text.i18n import _, language
 from node.text.labels import value_text
 from node.text.notices import Notice
@@ -33,13 +35,13 @@ class DrugDifference:
     @property
     def position(self) -> int | None:
         """The item to correct, or None if only a person can tell which it is."""
-        return next(iter(self.stated)) if len(self.stated) == 1 and self.found != NO_DRUG else None
+        return next(iter(self.stated)) if len(self.stated) == 1 and read_finding(self.found) == "named" else None
 
     @property
     def text(self) -> str:
         stated = ", ".join(dict.fromkeys(substance_name(code, language()) for code in self.stated.values()))
         text = _("The laboratory has found {found}, but the seizure {id} says {stated}.")
-        if self.found == NO_DRUG:
+        if read_finding(self.found) == "none":
             text = _("The laboratory has found no drug, but the seizure {id} says {stated}.")
         text = text.format(found=substance_name(self.found, language()), id=self.seizure["short"], stated=stated)
         if self.result is None:
@@ -49,7 +51,8 @@ class DrugDifference:
             number=value_text(self.result["report_no"]),
             unit=sender_name(self.result),
         )
-        return f"{text} {' '.join(source.split())}"
+        outsider = "" if self.result["has_held"] else f"{describe_outsider(self.result)}."
+        return " ".join(f"{text} {source} {outsider}".split())
 
     def is_correctable_by(self, agency: str) -> bool:
         """Return whether the agency's correction takes effect at once. Any other agency's is a proposal."""
@@ -81,7 +84,7 @@ def compare_drug(
     # Of several drugs, an exhibit that is called "heroin 2 kg" is the heroin.
     named = read_drug(str(exhibit["object"])).value.code
     stated = {position: code for position, code in drugs.items() if code == named} or drugs
-    if not stated or not {found, *(() if found == NO_DRUG else found_with)}.isdisjoint(stated.values()):
+    if not stated or not {found, *(found_with if read_finding(found) == "named" else ())}.isdisjoint(stated.values()):
         return None
     return DrugDifference(seizure, found, stated, exhibit)
 
@@ -94,16 +97,25 @@ def load_drug_differences(session: Session, node: RecordLookup, exhibits: Sequen
     differences = []
     for exhibit, result in examined:
         seizure = seizures.get(exhibit.get("seizure", ""))
-        found_with = list_drugs_in_report(exhibit, sender_name(result), result["report_no"])
+        found_with = list_drugs_in_report(exhibit, sender_name(result), result)
         if seizure and (difference := compare_drug(str(result["substance"]), exhibit, seizure, found_with)):
             differences.append(replace(difference, result=result))
     return differences
 
 
-def list_drugs_in_report(exhibit: ExhibitRow, unit: str, report_no: object) -> set[str]:
-    """Return the substances in those standing results on an exhibit that cite one report of a unit."""
+def list_drugs_in_report(exhibit: ExhibitRow, unit: str, stated: Mapping[str, object]) -> set[str]:
+    """Return the substances in a unit's standing results that belong to the same report as the `stated` one.
+
+    They cite one number and leave one mass. «б/н» is no number.
+    """
+
+    def identify(result: Mapping[str, object]) -> tuple[object, object]:
+        return result["report_no"], decimal(str(result.get("net_mass_g")))
+
+    if not any(map(str.isdigit, str(stated["report_no"]))):
+        return set()
     results = (result for result in _list_standing_results(exhibit) if sender_name(result) == unit)
-    return {str(result["substance"]) for result in results if result["report_no"] == report_no}
+    return {str(result["substance"]) for result in results if identify(result) == identify(stated)}
 
 
 def _list_standing_results(exhibit: ExhibitRow) -> list[ResultRow]:

@@ -13,11 +13,14 @@ from functools import cache, partial
 from itertools import chain, repeat, zip_longest
 from typing import Any, Final
 
+from keys.errors import UsageError
 from keys.keyfile import KeyOwner
+from keys.translatable import translatable
 from ledger.records.exhibit_accounts import NO_DRUG, RESULT
 from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, add_qualifiers, split_tag, store_qualifiers, tagged
 from ledger.records.seized_items import GRAMS, without_calculated_mass
+from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
@@ -37,7 +40,6 @@ from node.app.forms.amounts import (
 )
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.end_times import parse_end
-from node.app.forms.findings import says_no_drug
 from node.app.forms.parse_values import (
     date_written,
     day_if_midnight,
@@ -170,10 +172,15 @@ def _with_mass(drug: dict[str, Value]) -> dict[str, Value]:
 
 def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: int) -> dict[str, Value]:
     """Return the fields of a step, fitted to its schema."""
-    schema, finding = step_schemas(type_name).get(step), fields.get("substance")
-    if schema is not None and step == RESULT and isinstance(finding, str) and says_no_drug(finding):
+    schema, words = step_schemas(type_name).get(step), fields.get("substance")
+    if schema is not None and step == RESULT and isinstance(words, str) and (finding := read_finding(words)) != "named":
+        if finding == "unclear":
+            hint = translatable("name only what was found, or write: no drug")
+            raise UsageError(
+                "{text} does not say plainly what was found; nothing was written", text=repr(words), hint=hint
+            )
         others = {name: value for name, value in fields.items() if name != "substance"}
-        return {"substance": NO_DRUG, "substance_as_written": finding.strip()} | fit(schema, others, now_ms)
+        return {"substance": NO_DRUG, "substance_as_written": words.strip()} | fit(schema, others, now_ms)
     return fit(schema, fields, now_ms) if schema is not None else dict(fields)
 
 
@@ -417,6 +424,8 @@ class _FieldPlan:
                 continue
             if _CANONICAL.fullmatch(value):
                 fitted[name] = multiplied(value, factor if name == "amount" else 1)
+            elif name.endswith("_pct") and value.endswith("%"):
+                fitted[name] = (self._parse_amount(name, value.rstrip("% "), "") or (value,))[0]
             elif name == "amount":
                 self._fit_qualified_amount(fitted, value, factor, fields.get("substance"))
             elif amount := self._parse_amount(name, value, "g" if name.endswith("_g") else ""):

@@ -110,6 +110,6 @@ def _describe_values(row: ReturningRow) -> Iterator[str]:
         elif blank and kind == "file" and isinstance(value, dict):
             yield f"{_('file')}: {value.get('name')}"
         elif blank and kind == "withdrawn":
-            yield f"{_('comment')} {rest[:7]}"
+            yield _("the withdrawn statement {id}").format(id=rest[:7])
         else:
             yield f"{label(name)} {code_label(name, value)}"

@@ -20,6 +20,7 @@ from node.app.reading.purpose import send_signed, to_write
 from node.app.writing.target import Target
 from node.text.changes import caveat_text
 from node.text.formatting import when, who_of
+from node.text.holder_statements import only_names_return
 from node.text.i18n import _
 from node.text.labels import amount_text, code_label
 from node.text.notices import Notice
@@ -177,8 +178,6 @@ def warn_before_taking(move: CustodyMove) -> list[Notice]:
 
 def describe_calling_off(move: CustodyMove) -> list[str]:
     """Say who has withdrawn or declined a handover, when and why. A return from outside is neither."""
-    if move.get("ended_by"):
-        return []
     texts = {
         "recall": _("WITHDRAWN by {who} on {time}: {reason}"),
         "reject": _("DECLINED by {who} on {time}: {reason}"),
@@ -186,6 +185,7 @@ def describe_calling_off(move: CustodyMove) -> list[str]:
     return [
         texts[step["step"]].format(who=who_of(step), time=when(step["time_ms"]), reason=step.get("reason") or "-")
         for step in move.get("called_off", ())
+        if not (move.get("ended_by") and only_names_return(step.get("reason")))
     ]
 
 

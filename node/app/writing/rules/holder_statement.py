@@ -11,7 +11,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.conditions import to_compared_fields
-from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, may_use_up
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, NO_DRUG, may_use_up
 from ledger.records.exhibits import RECALL
 from ledger.records.field_values import decimal
 from node.api.calls.teamwork import CustodyMove, StatementRow
@@ -56,6 +56,8 @@ class StatementRules:
     def _check_result(self, result: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         if (decimal(result.fields.get("purity_pct")) or 0) > _PURE:
             raise UsageError("{field}: at most 100", field=label("purity_pct"))
+        if result.fields.get("substance") == NO_DRUG and decimal(result.fields.get("purity_pct")):
+            raise UsageError("a result that has found no drug has no purity; nothing was written")
         if exhibit.cause:
             text = _("{id} is {state}, so nobody is waiting for this")
             yield RuleFinding(Notice(text.format(id=exhibit.short, state=exhibit.state), kind="not_in_force"))
@@ -155,7 +157,7 @@ class StatementRules:
         with open_reading(self._session) as node:
             seizures = load_linked(self._session, node, [seizure_id])
         found = str(result.fields["substance"])
-        others = list_drugs_in_report(row, self._unit, result.fields["report_no"])
+        others = list_drugs_in_report(row, self._unit, result.fields)
         if not seizures or seizures[0].get("masked"):
             text = _("The drug was not compared with the seizure's: that is marked, sealed for others or not here.")
             yield Notice(text)

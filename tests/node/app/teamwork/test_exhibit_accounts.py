@@ -2,6 +2,7 @@
 
 import csv
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -198,7 +199,18 @@ def test_laboratory_can_say_that_it_found_no_drug(in_laboratory, words):
     assert "substance=no_drug" not in in_laboratory.listed()
 
 
-@pytest.mark.parametrize("words", ["героин не обнаружен", "not heroin", "geroin emas"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        "героин не обнаружен",
+        "not heroin",
+        "geroin emas",
+        "вещество не установлено",
+        "tekshirilmadi",
+        "no result",
+        "н/о",
+    ],
+)
 def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
     options = f"--substance '{words}' --left 995 --used 5 --report 1"
     assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
@@ -241,3 +253,52 @@ def test_programs_and_tables_get_the_results(in_laboratory):
     [row] = csv.DictReader(Path("exhibits.csv").read_text(encoding="utf-8-sig").splitlines())
     assert (row["results[0].substance"], row["results[0].by"]) == ("heroin", "scc-hq")
     bag.town.ok("import exhibits.csv --yes", "Karimov")
+
+
+def test_return_hides_no_reason_that_an_officer_gave_for_withdrawing(bag):
+    bag.do("Karimov", "give", "--to 'Forensic Centre' --seal A1 --mass 1000")
+    bag.do("Karimov", "withdraw", "--reason 'refused: seal torn'")
+    bag.do("Karimov", "record", "--what came_back --seal A9 --mass 1000")
+    assert "seal torn" in bag.listed()
+    assert "seal torn" in bag.first_page()
+
+
+@pytest.mark.parametrize(
+    ("who", "expected"), [("Tosheva", "THE MASS IS 295 g LESS"), ("Umarov", "cannot tell whether")]
+)
+def test_transfer_hides_no_loss_in_a_chain_whose_steps_name_no_receipts(bag, who, expected):
+    with patch("node.app.writing.rules.evidence.find_receipt", return_value=None):  # as in 0.7.0
+        bag.move("Karimov", "scc-hq", "Tosheva")
+    report(bag, figures="--left 700 --used 5", who=who)
+    bag.town.ok("certify Karimov --unit imt-4", "mia")
+    bag.move("Tosheva", "imt-4", "Karimov", "--seal A1 --mass 700")
+    assert expected in bag.first_page()
+    assert "agree" not in bag.first_page()
+
+
+def test_contradiction_by_a_unit_that_never_held_the_exhibit_says_so(in_laboratory):
+    bag = in_laboratory
+    report(bag, "no drug", who="Umarov")
+    for text in (bag.town.page(bag.seizure), bag.first_page(record=bag.seizure)):
+        assert "NEVER HELD" in " ".join(text.split())
+
+
+@pytest.mark.parametrize(("number", "left"), [("б/н", 995), ("1", 994)])
+def test_later_test_under_the_same_number_hides_no_contradiction(in_laboratory, number, left):
+    report(in_laboratory, "tramadol", number=number)
+    report(in_laboratory, "heroin", f"--left {left} --used {995 - left}", number)
+    assert "has found tramadol" in in_laboratory.listed()
+
+
+def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_laboratory):
+    with patch("node.app.forms.normalize.read_finding", return_value="named"):
+        report(in_laboratory, "не обнаружено")
+    assert "has found no drug" in in_laboratory.listed()
+    assert "substance=" not in in_laboratory.listed()
+
+
+def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
+    report(in_laboratory, figures="--left 995 --used 5 --purity 45,5%")
+    assert in_laboratory.row()["results"][0]["purity_pct"] == "45.5"
+    options = "--substance none --left 995 --used 0 --report 2 --purity 40"
+    assert "no purity" in in_laboratory.refuse("Tosheva", "result", options)

@@ -1,0 +1,46 @@
+"""Reads the words by which a laboratory says that it has found no drug."""
+
+import re
+from typing import Final, Literal, TypeAlias
+
+from ledger.search.language.folding import fold, words_of
+
+Finding: TypeAlias = Literal["named", "none", "unclear"]
+
+# All patterns are for folded words.
+_NEGATIVE: Final = r"negative|otri(?:t?s)atel\w*|manfiy|salbiy"
+_DENIAL: Final = re.compile(
+    rf"no|not|none|nothing|nil|absent|undetected|ne|net|netu|bez|nichego|otsut?stv\w*|{_NEGATIVE}"
+    r"|ne(?:obnaruj|viyavl|nayden|narkot)\w*|yoq|emas|hech|(?:topil|aniqlan|hisoblan|kir|bol)ma(?:di|gan|ydi)"
+)
+_OTHER_DENIAL: Final = re.compile(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov)\w*")
+_DRUG: Final = re.compile(
+    r"drugs?|narcotics?|controlled|psychotropic|narkot\w*|psixotrop\w*|prekursor\w*|zapreshen\w*|kontrolir\w*"
+    r"|podkontroln\w*|giyo[hx]vand\w*"
+)
+_SUBSTANCE: Final = re.compile(r"substances?|sredstv\w*|veshestv\w*|modda\w*|vosita\w*")
+_RESULT: Final = re.compile(r"result|rezultat|natija\w*")
+_GENERAL: Final = re.compile(
+    r"found|detected|present|was|were|is|are|a|any|or|and|obnaruj\w*|viyavl\w*|nayden\w*|yavlya\w*|soderj\w*"
+    r"|otnosi\w*|sled\w*|i|ili|k|ix|mavjud|narsa|va|yoki|tarkibida"
+)
+
+
+def read_finding(text: str) -> Finding:
+    """Return whether a result's words or code name a substance, say that there is no drug, or deny something else.
+
+    >>> [read_finding(text) for text in ("sugar", "наркотики не обнаружены", "вещество не установлено", "not heroin")]
+    ['named', 'none', 'unclear', 'unclear']
+    """
+    words = words_of(fold(text.replace("_", " ")))
+    if words == ["n", "o"] or any(map(_OTHER_DENIAL.fullmatch, (w for w in words if not _DENIAL.fullmatch(w)))):
+        return "unclear"  # «н/о» may be "not found" or "not determined"
+    others = [word for word in words if not _DENIAL.fullmatch(word)]
+    if len(others) == len(words):
+        return "named"
+    known = [_GENERAL, _DRUG]
+    if any(map(_DRUG.fullmatch, others)):  # "modda aniqlanmadi" may say that the substance was not identified
+        known.append(_SUBSTANCE)
+    if any(re.fullmatch(_NEGATIVE, word) for word in words):  # "no result" is no finding
+        known.append(_RESULT)
+    return "none" if all(any(pattern.fullmatch(word) for pattern in known) for word in others) else "unclear"
