@@ -102,6 +102,14 @@ def is_certain_birth(folded: str, birth: BirthDate) -> bool:
     return not is_rough and (birth.is_stated or not _FURTHER_WORD.match(folded, birth.end))
 
 
+def without_birth_words(text: str) -> str:
+    """Return the folded date in «09.11.1982 г.р.» or "born 1985". Any other text is returned as it is."""
+    folded = fold(text).strip(" ,()")
+    birth, date = find_birth(folded), _DATE.search(folded)
+    is_whole = birth is not None and birth.is_stated and (birth.start, birth.end) == (0, len(folded))
+    return date[0] if date and is_whole else text
+
+
 def is_birth_word(word: str) -> bool:
     """Return whether a word can only go with a date of birth, if it stands beside one."""
     return _BIRTH_WORD.fullmatch(fold(word)) is not None

@@ -153,6 +153,7 @@ class DateParts(NamedTuple):
     days_ahead: int | None = None
     weekday: int | None = None
     years_ahead: int | None = None
+    is_range: bool = False  # `clock` is the start of a range of hours
 
     @property
     def is_plain(self) -> bool:
@@ -186,6 +187,35 @@ def is_day_part(text: str) -> bool:
     return re.fullmatch(_DAY_PART, fold(text).strip(" ,")) is not None
 
 
+def is_time_word(word: str) -> bool:
+    """Return whether a word says something of a day or an hour."""
+    bare = "".join(words_of(fold(word)))
+    is_listed = any(bare in words for words in (_MONTH_OF, _WEEKDAY_OF, _DAYS_AHEAD, _MINUTES_IN, _NOW))
+    return is_listed or is_day_part(bare) or re.fullmatch(f"{kinds.OTHER_TIME_WORD}|{_NOON.pattern}", bare) is not None
+
+
+def may_be_hours(first: int, second: int) -> bool:
+    """Return whether the numbers in "10-11" may be a range of hours, which may pass midnight. 13-45 is none."""
+    return first < second <= 24 or (first >= 18 and 0 < second <= 8)
+
+
+def has_range_of_hours(text: str) -> bool:
+    """Return whether the time of day in a text may be a range of hours. Its second reading is the first hour."""
+    return "-" in text and any(parts.is_range for parts in date_parts(text))
+
+
+def says_night_before(text: str) -> bool:
+    """Return whether a text is like «в ночь с 14 на 15 марта», which may name the day before its own."""
+    return _NIGHT_BEFORE.search(fold(text)) is not None
+
+
+def is_last_night(text: str) -> bool:
+    """Return whether a text has "yesterday" and "night", which people also say of the hours after midnight."""
+    words = fold(text)
+    has_night = any(part.lastgroup == "night" for part in re.finditer(_DAY_PART, words))
+    return has_night and any(_DAYS_AHEAD.get(word, 0) < 0 for word in words_of(words))
+
+
 def date_parts(text: str) -> list[DateParts]:
     """Return each way to read a text as a date: two for 05.12 and for «в 3 часа», none if a word is unknown.
 
@@ -198,7 +228,7 @@ def date_parts(text: str) -> list[DateParts]:
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)
     words, is_night_before = _NIGHT_BEFORE.subn(r" \g<day> ", words)
-    clocks, rest = _split_clock(" ".join(_NOON.sub("12:00", words).split()))
+    clocks, rest, is_range = _split_clock(" ".join(_NOON.sub("12:00", words).split()))
     if clocks is None:
         return [] if is_about or is_night_before else _read_without_clock(rest, years_ahead)
     if is_night_before:  # an hour before midnight would be on a day that is not named
@@ -206,8 +236,11 @@ def date_parts(text: str) -> list[DateParts]:
     readings = [
         parts._replace(clock=clock) for parts in _read_day(rest, years_ahead, has_clock=True) for clock in clocks
     ]
-    if readings and _is_after_midnight_of_yesterday(words, readings[0]):
-        readings.append(readings[0]._replace(days_ahead=0))
+    if is_last_night(text):
+        early = [parts for parts in readings if parts.month is None and (parts.clock or (0, 0))[0] < 6]
+        readings += [parts._replace(days_ahead=(parts.days_ahead or 0) + 1) for parts in early]
+    if is_range:
+        readings += [parts._replace(clock=(parts.clock[0], 0), is_range=True) for parts in readings if parts.clock]
     return readings
 
 
@@ -218,14 +251,6 @@ def _may_be_date(words: str) -> bool:
     return any(word in _MONTH_OF or word in _DAYS_AHEAD or word in _WEEKDAY_OF for word in words_of(words))
 
 
-def _is_after_midnight_of_yesterday(words: str, parts: DateParts) -> bool:
-    """Return whether a text is like «вчера ночью в 2:00», which people also say of the night that has just ended."""
-    day_part = re.search(_DAY_PART, words)
-    if day_part is None or day_part[0] not in ("nochyu", "kechasi", "tunda", "night"):
-        return False
-    return parts.days_ahead == -1 and parts.month is None and (parts.clock or (0, 0))[0] < 6
-
-
 def _without(match: re.Match[str]) -> str:
     return f"{match.string[: match.start()]} {match.string[match.end() :]}"
 
@@ -234,15 +259,21 @@ def _without_fillers(words: str) -> str:
     return " ".join(_FILLERS.sub(" ", words).split()).strip(" -")
 
 
-def _split_clock(words: str) -> tuple[list[_Clock] | None, str]:
-    """Return each time of day that the words may give, or None if they give none, and the words for the day."""
+def _is_range(clock: re.Match[str]) -> bool:
+    pair = re.search(r"(\d+)-(\d+)", clock[0])
+    return pair is not None and may_be_hours(int(pair[1]), int(pair[2]))
+
+
+def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
+    """Return each time of day that the words may give or None, the words for the day, and if it may be a range."""
     day_part = re.search(_DAY_PART, words)
     patterns = (*_CLOCKS, _HOUR_OF_DAY_PART) if day_part else _CLOCKS
     match = next(filter(None, (re.search(pattern, words) for pattern in patterns)), None)
     if match is None:
         rest = _without_fillers(words)
-        last = _LAST_CLOCK.search(rest)
-        return (None, rest) if last is None else ([(int(last[1]), int(last[2]))], rest[: last.start()].strip(" -"))
+        if (last := _LAST_CLOCK.search(rest)) is None:
+            return None, rest, False
+        return [(int(last[1]), int(last[2]))], rest[: last.start()].strip(" -"), _is_range(last)
     rest, groups = _without(match), match.groupdict()
     hour, minute = int(match["hour"]), groups.get("minute")
     if groups.get("half") and hour <= 12:
@@ -255,7 +286,7 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str]:
     else:
         is_spoken = minute is None and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
         hours = [hour, hour + 12] if is_spoken else [hour]
-    return [(each, int(minute or 0)) for each in hours], _without_fillers(rest)
+    return [(each, int(minute or 0)) for each in hours], _without_fillers(rest), _is_range(match)
 
 
 def _read_without_clock(words: str, years_ahead: int | None) -> list[DateParts]:

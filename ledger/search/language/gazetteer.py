@@ -45,6 +45,7 @@ _UNKNOWN_REGION_NAMES: Final = {"en": "region unknown", "uz": "hududi noma’lum
 _UNKNOWN_REGION_WORDS: Final = frozenset(
     map(fold, (UNKNOWN_REGION, "unknown", "noma’lum", "неизвестно", "неизвестен", *_UNKNOWN_REGION_NAMES.values()))
 )
+SHORT_REGION: Final = re.compile(r"\b([a-z]{3,7}?)\.? ?(?:obl(?:ast[iy]?)?|vil(?:oyati)?)\b\.?")  # in folded text
 _PLACE_ENDING: Final = re.compile(r"(?:in|i)?sk(?:ii?|aia|ai?|aga)?$|[aeiu]+$")  # of a coarse word
 
 
@@ -244,7 +245,20 @@ def region_of(text: str) -> str | None:
         return code
     if fold(text.strip()) in _UNKNOWN_REGION_WORDS:
         return UNKNOWN_REGION
-    return _look_up_code("regions", text) or _look_up_region_adjective(text)
+    return _look_up_code("regions", text) or _look_up_region_adjective(text) or _look_up_short_region(text)
+
+
+def _look_up_short_region(text: str) -> str | None:
+    """Return the code of the only region whose name a text such as «Таш. обл.» or "Tosh. vil." shortens, or None."""
+    short = SHORT_REGION.fullmatch(fold(text).strip())
+    names = _index_by_name("regions").items() if short else ()
+    codes = {
+        code
+        for words, codes in names
+        if words[1:] == ("oblast",) and short and words[0].startswith(short[1])
+        for code in codes
+    }
+    return codes.pop() if len(codes) == 1 else None
 
 
 def _look_up_region_adjective(text: str) -> str | None:

@@ -117,7 +117,9 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
             full_parts = parts._replace(year=parts.year or (now + timedelta(days=parts.days_ahead)).year)
         elif old is not None and parts.year is None and parts.month:
             full_parts = parts._replace(year=_corrected_year(parts, old, now, tense))
-        elif old is not None and parts == DateParts(parts.clock) and len(earlier) >= _DAY_CHARS:
+        elif (
+            old is not None and parts == DateParts(parts.clock, is_range=parts.is_range) and len(earlier) >= _DAY_CHARS
+        ):
             full_parts = DateParts(parts.clock, old.year, old.month, old.day)
         readings += filter(None, [_complete_parts(full_parts, now, tense)])
     if old is not None and len(earlier) > _DAY_CHARS:

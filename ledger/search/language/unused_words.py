@@ -9,7 +9,7 @@ No reader drops a word by itself. It returns a `WordReading`, and `judge` gives 
 | change a meaning, as «до» and "not" do         | ask                     | ask              | refuse          |
 
 So an unknown word is never taken for harmless, and the lists here only decide how tiresome it is. Instead of being
-refused, a person may confirm the value, if the record can keep its words and `may_be_confirmed` allows it.
+refused, a person may confirm the value, if the record can keep its words and they can hold no denial, number or time.
 """
 
 import re
@@ -34,7 +34,7 @@ _OF_DRUGS: Final = (  # they leave a drug what it is
     r"|rastiteln|proisxojd|pressovan|giyo[hx]vand|vosita|modda|dori|quritil|quruq|maydalan|kuchli|gidroxlorid"
     r"|hydrochlorid|narcotic|psychotropic|izyat)[a-z]*"
     r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
-    r"|sul(?:f|ph)ate?|type|unspecified|other|non|specified|illicit|seized|of|forme?"
+    r"|sul(?:f|ph)ate?|type|unspecified|other|non[- ]specified|illicit|seized|of|forme?"
     f"|{kinds.DRUG_WORD}"
 )
 _OF_PACKAGING: Final = f"{kinds.CONTAINER}|{kinds.MATERIAL}|{kinds.PACKED}|so?|vo?|in|with"
@@ -76,7 +76,11 @@ _MULTIPLIERS: Final = {
 }
 _NEGATIONS: Final = (
     r"ne|net|bez|krome|pomimo|isklyuch[a-z]+|vne|predelami|not|no|without|except|excluding|excl|outside"
-    r"|emas|tashqari|siz|yoq"
+    r"|emas[a-z]*|tashqari|siz|yoq"
+)
+_DENIALS: Final = (  # they take back what stands beside them
+    r"neverno|nevern[a-z]+|nepravil[a-z]+|oshib[a-z]+|nepodtver[a-z]+|otri(?:t?s)atel[a-z]+|otsut?stv[a-z]+|yakobi"
+    r"|notogri|xato[a-z]*|[a-z]{3,}ma(?:di|gan)|wrong|incorrect|mistake[a-z]*|false|unconfirmed|negative|never|isnt|wasnt"
 )
 _AMOUNT_BOUNDS: Final = (
     r"do|ot|svishe|boleye|bolshe|meneye|menshe|over|under|above|below|more|less|least|up|gacha|ortiq|ziyod|kop|kam"
@@ -104,6 +108,7 @@ class UnusedWordsError(UsageError):
     """A text has words that may change the meaning of its value."""
 
     words: tuple[str, ...] = ()
+    kind: ValueKind = "amount"
 
 
 def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
@@ -124,7 +129,7 @@ def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> 
             words=" ".join(words)[:200],
             example=_EXAMPLES[kind],
         )
-        error.words = words
+        error.words, error.kind = words, kind
         raise error
     return reading.value
 
@@ -154,7 +159,7 @@ def changes_meaning(word: str) -> bool:
 
 def may_be_confirmed(words: Iterable[str]) -> bool:
     """Return whether a value may be right despite these words: none of them denies or multiplies it."""
-    return not any(is_negation(word) or multiplier_of(word) > 1 or "×" in word for word in words)
+    return not any(denies(word) or multiplier_of(word) > 1 or "×" in word for word in words)
 
 
 def bounds_amount(word: str) -> bool:
@@ -164,6 +169,18 @@ def bounds_amount(word: str) -> bool:
 
 def is_negation(word: str) -> bool:
     return re.fullmatch(_NEGATIONS, _bare(word)) is not None
+
+
+def denies(word: str) -> bool:
+    """Return whether a word may say that the value before or after it is not so."""
+    return is_negation(word) or re.fullmatch(_DENIALS, _bare(word)) is not None
+
+
+def may_be_number(word: str) -> bool:
+    bare = _bare(word)
+    if word.casefold() in ("a", "an", "on", "он"):  # "o‘n" folds to the last two
+        return False
+    return bare in kinds.COUNT_WORDS or any(map(str.isnumeric, word)) or bool(re.fullmatch(kinds.NUMBER_WORD, bare))
 
 
 def multiplier_of(word: str) -> int:

@@ -38,12 +38,29 @@ COLOUR: Final = _kind(
 )
 CONSISTENCY: Final = _kind(
     adjectives="смолообразн смолист пастообразн мазеобразн пластилинообразн камнеобразн комкообразн комковат вязк "
-    "сыпуч тверд твёрд мягк липк влажн густ гранулированн спрессованн мелк крупн характерн специфическ резк прян",
-    nouns="запах кусок куск кусочк комк фрагмент част частиц консистенци состояни",
-    uzbek="hid bo‘lak bo‘lakcha ko‘rinish shakl hol holat",
-    english="lump piece chunk smell odour odor material matter",
-    fixed="smolasimon qatronsimon mumsimon yopishqoq qattiq yumshoq nam quyuq mayda o‘ziga xos o‘tkir "
-    "sticky solid resinous compressed crushed shredded moist wet fine pungent characteristic",
+    "сыпуч тверд твёрд мягк липк влажн густ гранулированн спрессованн мелк крупн",
+    nouns="кусок куск кусочк комк фрагмент част частиц консистенци состояни",
+    uzbek="bo‘lak bo‘lakcha ko‘rinish shakl hol holat",
+    english="lump piece chunk material matter",
+    fixed="smolasimon qatronsimon mumsimon yopishqoq qattiq yumshoq nam quyuq mayda "
+    "sticky solid resinous compressed crushed shredded moist wet fine",
+)
+_SMELL: Final = _kind(
+    adjectives="пахнущ пахуч",
+    nouns="запах аромат",
+    uzbek="hid is",
+    english="smell odour odor scent",
+    fixed="пахнет smelling",
+)
+_OF_A_SMELL: Final = _kind(
+    adjectives="характерн специфическ специфичн резк прян сильн стойк едк",
+    fixed="o‘ziga_xos o‘tkir pungent characteristic strong distinctive",
+)
+# Such a smell is that of the drug beside it. Any other is that of a drug which the substance may not be.
+OWN_SMELL: Final = (
+    rf"(?:{_OF_A_SMELL} (?:, )?)*{_OF_A_SMELL} (?:zapax[a-z]*|smell|odou?r)"
+    r"(?= [,;:()] (?!xarakt|svoystv|prisush|kak |typical|like)| \d| obsh| ves| mass| weigh|$)"
+    r"|oziga xos (?:, )?(?:otkir )?hid[a-z]*(?: ega)?"
 )
 MATERIAL: Final = _kind(
     adjectives="полиэтиленов полимерн целлофанов пластиков пластмассов бумажн картонн стеклянн фольгированн вакуумн "
@@ -79,12 +96,16 @@ MASS_LABEL: Final = _kind(
     fixed="нетто всего итого составил составила составило составляет net sof jami umumiy bo‘lgan bo‘lib "
     "weight weighing weighs mass amount quantity total totalling totaling of",
 )
+TOTAL: Final = _kind(
+    adjectives="общ суммарн совокупн", fixed="всего итого jami umumiy hammasi total totalling totaling altogether"
+)
+PART_OF_TOTAL: Final = _one_of("из_них из_которых в_том_числе в_т_ч shundan jumladan of_which including")
 _WRAPPING: Final = _kind(nouns="упаковк тар обертк обёртк", uzbek="qadoq qadog o‘ram idish", fixed="packaging wrapping")
-NET: Final = f"(?:bez|without|excluding) {_WRAPPING}|(?:qadoq|qadogi|orami?|idishi?)siz"
+NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
 GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
-    f"|so? (?:upakovk|tar|oby?[eo]rtk)(?:oy|ami)|vmeste so? {CONTAINER}"
-    f"|{_WRAPPING} bilan(?: birga(?:likda)?)?|{CONTAINER} bilan birga(?:likda)?"
+    f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:{COLOUR}|{MATERIAL}) )*(?:{_WRAPPING}|{CONTAINER})"
+    f"|(?:{_WRAPPING}|{CONTAINER}) (?:bilan(?: birga(?:likda)?)?|included)|(?:ves|mass)[a-z]* {CONTAINER}(?= so? )"
 )
 _ABOUT_WORDS: Final = _kind(
     adjectives="примерн приблизительн ориентировочн",
@@ -96,7 +117,8 @@ SUSPECTED: Final = (
     f"{_kind(adjectives='похож схож сходн')}(?: (?:na|so?))?"
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
     "|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m? na|po vneshn[a-z]+ (?:priznakam|vidu)"
-    "|zapaxom(?= (?:konopli|marixuani|kannabisa|gashisha|opiya))|smelling (?:of|like)"
+    f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
+    f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}|(?<!oziga )xos|typical of|[?]"
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"
     "|(?:ga )?oxshash|(?:deb |deya |ekanligi |ekani )?(?:gumon|taxmin) (?:qilin|etil)[a-z]+|gumonli|ehtimol"
 )
@@ -119,6 +141,21 @@ COUNT_WORDS: Final = {
     )
     for word in words.split()
 }
+
+NUMBER_WORD: Final = "|".join((  # beside `COUNT_WORDS`. They are only recognised, and never read
+    _one_of(
+        "одиннадцат двенадцат тринадцат четырнадцат пятнадцат шестнадцат семнадцат восемнадцат девятнадцат двадцат "
+        "тридцат сорок пятьдесят пятидесят шестьдесят шестидесят семьдесят семидесят восемьдесят восьмидесят девяност "
+        "двест двухсот трист трехсот четырест четырехсот пятьсот пятисот шестьсот семьсот восемьсот девятьсот сотн "
+        "десят дюжин полтор полутор половин полкил полграмм полчас четверт нескольк дважды трижды вдвое втрое двойн "
+        "кажд yigirma o‘ttiz qirq ellik oltmish yetmish sakson to‘qson yarim chorak necha baravar eleven twel thirt "
+        "fourteen fift sixt sevent eight ninet twent forty hundred dozen half quarter several couple twice double",
+        "[a-z]*",
+    ),
+    _kind(adjectives="перв втор трет пят шест седьм восьм девят", nouns="пар раз", uzbek="yuz juft marta"),
+    _one_of("сто ста пол ноль оба обе много часть both few many each times"),
+    _one_of("bir ikki uch to‘rt besh olti yetti sakkiz to‘qqiz o‘n", "(?:ta|i?nchi)?(?:dan|da|ga|larda)?"),
+))  # fmt: skip
 
 # -- forms, and what is made of a drug ----------------------------------------------------------------
 
@@ -168,3 +205,14 @@ DAY_PARTS: Final = {
     + _one_of("вечера вечером kechqurun kechki_payt kechki kech kechda oqshom in_the_evening evening"),
     "night": "(?:pozdno |pozdney |glubokoy |late )?" + _one_of("ночи ночью tunda tungi kechasi at_night night"),
 }
+OTHER_TIME_WORD: Final = "|".join((  # those that `date_words.py` does not list
+    THIS,
+    LAST,
+    _one_of(
+        "утр вечер ноч полноч полуноч полудн обед рассвет закат сумерк час минут недел месяц сутк накануне назад "
+        "спустя следующ позапрошл московск мск tong sahar kech oqshom kunduz tush peshin soat daqiqa hafta keyingi "
+        "ertasi moskva morning evening night tonight midnight dawn dusk lunch hour minute week month moscow",
+        "[a-z]*",
+    ),
+    _kind(uzbek="tun oy", fixed="tungi am pm utc gmt ago next past to"),
+))  # fmt: skip

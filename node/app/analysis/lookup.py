@@ -85,6 +85,10 @@ def look_up(
         if may_respell and is_missed and (respelt := respell_as_wanted(wanting)):
             return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
+    if " " in matches.empty_query and not (wanting or connections or any(row["type"] == "alert" for row in found)):
+        from ledger.search.language.misread_words import refuse_misread_words  # imported late: see `_FILTER`
+
+        refuse_misread_words(query)
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
     return Lookup(

@@ -1,16 +1,22 @@
 """Takes the phrases out of a text that qualify a drug or an amount, or that only say how it was packed."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import cache, lru_cache
 from typing import Final, NamedTuple
 
+from keys.translatable import translatable
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import multiplier_of
-from node.app.forms.amounts import PIECES, read_unit
+from node.app.core.interaction import Choose
+from node.app.forms.amounts import read_unit
+from node.app.forms.stray_numbers import StrayNumberError, check_numbers
+from node.app.forms.substances import STRENGTHS
+from node.app.forms.unknown_words import confirm_or_raise
+from node.text.i18n import _
 
-_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]")
+_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
 _MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|gr?|(?:kilo)?gram[a-z]*)"
@@ -18,6 +24,12 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
     "suspected": kinds.SUSPECTED,
+    "own smell": kinds.OWN_SMELL,
+    "total": kinds.TOTAL,
+    "part": kinds.PART_OF_TOTAL,
+    "mass label": kinds.MASS_LABEL,
+    "container": kinds.CONTAINER,
+    "tablet": f"{kinds.FORM_WORDS['tablet']}|tabl?",
     "approximate": f"{kinds.ABOUT}|ga yaqin|cha",
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? {kinds.CONTAINER}",
@@ -28,7 +40,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "mass, then gross": f"{_MASS} (?:{kinds.GROSS})",
     "adjective ending": "lik",  # "980 grammlik"
 }
-_TOTAL_MARKS: Final = frozenset(("(", "vsego", "itogo", "obshim", "jami", "total", "s", "with", "containing"))
+_EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
 _CHARS_MAX: Final = 300
 
 
@@ -37,6 +49,7 @@ class QualifiedText(NamedTuple):
 
     text: str
     qualifiers: tuple[str, ...] = ()
+    declared: tuple[str, ...] = ()  # the phrases that it has lost, whose numbers are plainly not the amount
 
 
 class _Phrase(NamedTuple):
@@ -57,22 +70,58 @@ def split_name_qualifiers(name: str) -> QualifiedText:
 
 @lru_cache(1 << 12)
 def split_amount_qualifiers(text: str) -> QualifiedText:
-    """Read the qualifiers in a text that has an amount. A number of packages goes too, if the amount is their total.
+    """Read the qualifiers in a text that has an amount. A number of packages goes too: see `check_amount_numbers`.
 
-    >>> split_amount_qualifiers("3 пакета с опием, около 2 кг брутто")
-    QualifiedText(text='с опием, 2 кг', qualifiers=('approximate', 'gross'))
+    >>> split_amount_qualifiers("3 пакета с опием, всего около 2 кг брутто")
+    QualifiedText(text='с опием, всего 2 кг', qualifiers=('approximate', 'gross'), declared=('3 пакета',))
     """
     if len(text) > _CHARS_MAX:
         return QualifiedText(text)
-    text = _without_gross_beside_net(_UZBEK_SUFFIX.sub(_detach_suffix, _with_digits(text)))
-    text, qualifiers = _split_qualifiers(text, ("suspected", "approximate", "gross"))
+    text, gross_masses = _split_gross_from_net(_UZBEK_SUFFIX.sub(_detach_suffix, _with_digits(text)))
+    text, qualifiers, _declared = _split_qualifiers(text, ("suspected", "approximate", "gross"))
     text = _cut(text, _find("material", text))
     packages = _find("packages", text)
     if not packages:
-        return QualifiedText(_cut(text, _find("adjective ending", text)), qualifiers)
-    if len(packages) == 1 and not _find("each", text) and _has_total(packages[0]):
-        text = _cut(text, packages)
-    return QualifiedText(text, qualifiers)
+        return QualifiedText(_cut(text, _find("adjective ending", text)), qualifiers, gross_masses)
+    units = _list_units([*packages[0].before, *packages[0].after])
+    if len(packages) > 1 or _find("each", text) or not units:
+        return QualifiedText(text, qualifiers, gross_masses)
+    counts = [text[packages[0].start : packages[0].end]] if _is_plain_count(packages[0], text, units) else []
+    return QualifiedText(_cut(text, packages), qualifiers, (*gross_masses, *counts))
+
+
+def check_amount_numbers(text: str, amount: str, choose: Choose) -> None:
+    """Ask whether the `amount` that was read from a text is the whole one, if the text has another number too.
+
+    Raises UsageError if nobody can be asked, or if it is not.
+    """
+    rest, _qualifiers, declared = split_amount_qualifiers(text)
+    try:
+        check_numbers(text, (rest, *declared), _EXAMPLE)
+        _refuse_strength(text, amount)
+    except StrayNumberError as error:
+        question = _("{text}: is {amount} all that was seized, in all packages together?")
+        confirm_or_raise(
+            error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose
+        )
+
+
+def _refuse_strength(text: str, amount: str) -> None:
+    """Raise StrayNumberError for milligrams beside a package or a tablet, unless a word says that they are a mass."""
+    words = _split_tokens(text)[1]
+    is_dose = _find("container", text) or (_find("tablet", text) and not STRENGTHS.isdisjoint(words))
+    if is_dose and "mg" in _list_units(words) and not _find("mass label", text):
+        raise StrayNumberError(
+            "{text}: {amount} may be the strength; an accepted form is: {example}",
+            text=text,
+            amount=amount,
+            example=_EXAMPLE,
+        )
+
+
+def may_name_total(text: str) -> bool:
+    """Return whether a text says that its amount is a total or a part of one, or is gross or net."""
+    return any(_find(kind, text) for kind in ("total", "part", "gross", "net label"))
 
 
 def is_per_package(text: str) -> bool:
@@ -88,14 +137,17 @@ def _with_digits(text: str) -> str:
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
 
 
-def _without_gross_beside_net(text: str) -> str:
-    """Return a text that gives both masses, as «нетто 5 г, брутто 7 г» does, with only the net one."""
+def _split_gross_from_net(text: str) -> tuple[str, tuple[str, ...]]:
+    """Return a text that gives both masses, as «нетто 5 г, брутто 7 г» does, with only the net one; and the other."""
     net_labels, gross_labels = _find("net label", text), _find("gross", text)
     if not net_labels or len(gross_labels) != 1:
-        return text
+        return text, ()
     first_label = min(net_labels[0], gross_labels[0])
-    rest = _cut(text, _find("mass, then gross" if _follows_amount(first_label) else "gross, then its mass", text))
-    return rest if any(map(str.isdigit, rest)) and _find("net label", rest) else text
+    masses = _find("mass, then gross" if _follows_amount(first_label) else "gross, then its mass", text)
+    rest = _cut(text, masses)
+    if not any(map(str.isdigit, rest)) or not _find("net label", rest):
+        return text, ()
+    return rest, tuple(text[mass.start : mass.end] for mass in masses)
 
 
 def _detach_suffix(match: re.Match[str]) -> str:
@@ -110,30 +162,34 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
     if len(text) > _CHARS_MAX:
         return QualifiedText(text)
     text, qualifiers = _cut(text, _find("net", text)), []
+    text = _cut(text, _find("own smell", text))
     for qualifier in wanted:
-        if phrases := _find(qualifier, text):
+        if phrases := [phrase for phrase in _find(qualifier, text) if not _doubts_amount(phrase)]:
             text = _cut(text, phrases)
             qualifiers.append(qualifier)
     return QualifiedText(text, tuple(qualifiers))
 
 
-def _has_total(packages: _Phrase) -> bool:
-    """Return whether a text has an amount besides a number of packages, and that is the amount in them all.
+def _doubts_amount(phrase: _Phrase) -> bool:
+    """Return whether a phrase is the question mark in "5 g?", of which nobody knows what it doubts."""
+    *_earlier, number, last = "_", "_", *(word for word in phrase.before if word != "(")
+    is_after_number = last[0].isdigit() or bool(_unit_of_amount([number, last]))
+    return phrase.last_word == "?" and is_after_number
 
-    With nothing between the two, as in «3 пакета 5 г» and "3 bags of 5 g", it may be the amount in each.
-    """
-    before, after = packages.before, packages.after
-    is_inside = before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
-    following = [word for word in after if word != "of"]
-    if _unit_of_amount(following) and not is_inside:
-        return False
-    if _follows_amount(packages):
-        return False
-    tokens = [*before, *after]
-    units = {_unit_of_amount(tokens[index : index + 3]) for index in range(len(tokens))} - {""}
-    if units & {"tablet", PIECES}:  # «2 пачки трамадола 20 таблеток» may be 40
-        return is_inside or not _TOTAL_MARKS.isdisjoint(tokens)
-    return bool(units)
+
+def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> bool:
+    """Return whether the words say that the amount beside a number of packages is that in them all."""
+    if _find("total", text):
+        return True
+    count = text[packages.start : packages.end].split()[0]
+    is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
+    is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
+    return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
+
+
+def _list_units(tokens: Sequence[str]) -> set[str]:
+    """Return the units of the amounts among some tokens, apart from packages."""
+    return {_unit_of_amount(tokens[index : index + 3]) for index in range(len(tokens))} - {""}
 
 
 def _follows_amount(phrase: _Phrase) -> bool:

@@ -197,6 +197,37 @@ def amended_fields(words: list[str], now: Mapping[str, Value]) -> dict[str, Valu
     return fields
 
 
+def removed_fields(names: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
+    """Remove fields, parts or list items from the fields `now`, and return the complete top-level fields that change.
+
+    An index counts in the list as it is now. Raises UsageError if there is no such item.
+    """
+    paths = {(name,) if name in now else _split_name(name): name for name in names}
+    fields: dict[str, Value] = {}
+    for path in sorted(paths, key=lambda path: [f"{part:>9}" for part in path], reverse=True):
+        top_name = str(path[0])
+        fields[top_name] = _copy_without(fields.get(top_name, now.get(top_name)), path[1:], paths[path])
+    return fields
+
+
+def _copy_without(container: Value, parts: tuple[str | int, ...], name: str) -> Value:
+    """Return a copy of `container` without what is at the path `parts`; None if nothing is left."""
+    if not parts:
+        return None
+    part = parts[0]
+    if isinstance(part, int):
+        elements = container if isinstance(container, list) else []
+        if not 0 <= part < len(elements):
+            raise UsageError("{name}: there is no such item; the first one is [0]", name=name)
+        rest = _copy_without(elements[part], parts[1:], name)
+        return [*elements[:part], *([] if rest is None else [rest]), *elements[part + 1 :]] or None
+    if container is not None and not isinstance(container, dict):
+        raise UsageError("{name} is not a valid field name; write a.b, list[] or list[0].a", name=repr(name))
+    fields = {**(container or {})}
+    fields[part] = _copy_without(fields.get(part), parts[1:], name)
+    return {key: value for key, value in fields.items() if value is not None} or None
+
+
 def _copy_with(container: Value, parts: tuple[str | int, ...], value: Value, name: str) -> Value:
     """Return a copy of `container` with `value` at the path `parts`. `name` is the path as typed, for messages."""
     if not parts:

@@ -20,13 +20,13 @@ from ledger.records.exhibit_accounts import NO_DRUG, RESULT
 from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, add_qualifiers, split_tag, store_qualifiers, tagged
 from ledger.records.seized_items import GRAMS, without_calculated_mass
+from ledger.search.language.birth_dates import without_birth_words
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
-from ledger.search.language.unused_words import UnusedWordsError, bounds_amount
 from node.app.core.interaction import Choose, can_ask, choose
-from node.app.forms.amount_phrases import is_per_package, split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     PIECES,
     WrittenUnit,
@@ -38,6 +38,7 @@ from node.app.forms.amounts import (
     rounded,
     split_words,
 )
+from node.app.forms.coordinates import read_coordinate
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.end_times import parse_end
 from node.app.forms.parse_values import (
@@ -48,6 +49,7 @@ from node.app.forms.parse_values import (
     item_of,
     notify_of_kept_words,
     qualifiers_of_time,
+    read_qualified,
     read_time,
     read_time_among_words,
     refuse_words_beside_time,
@@ -58,7 +60,6 @@ from node.app.forms.parse_values import (
 from node.app.forms.past_dates import possible_date
 from node.app.forms.split_answers import split_list, split_texts
 from node.app.forms.substances import known_substance, read_drug
-from node.app.forms.unknown_words import confirm_reading
 from node.app.forms.value_readers import (
     VALUE_READERS,
     has_stored_form,
@@ -66,7 +67,7 @@ from node.app.forms.value_readers import (
     move_words_to_text,
     with_region_of_place,
 )
-from node.text.labels import code_label, describe_item, label
+from node.text.labels import code_label, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.field_meanings import declared_kind
@@ -86,6 +87,7 @@ _CODED: Final = ("substance", "form", "unit")
 _CANONICAL: Final = re.compile(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
 _STORED_CODE: Final = re.compile(r"[a-z][a-z0-9_]+")
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}|[~≈<>?]")
+_DASHED_CLOCK: Final = re.compile(r"(?<!\S)\d\d?-\d\d(?![\d-])")
 _NUMBER_AND_WORD: Final = re.compile(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
 _STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
@@ -224,10 +226,15 @@ class _Fitter:
         self._fields_with_words = {
             name: resolve(field_schema) for name, field_schema in properties.items() if name + AS_WRITTEN in properties
         }
-        self._now_ms = context.now_ms if context.typed else None
+        self._now_ms, self._choose = context.now_ms if context.typed else None, context.about("items")
         self._plan = _FieldPlan(replace(context, kept_paths=frozenset(self._fields_with_words)), schema, within)
 
     def fit(self, fields: Mapping[str, Value]) -> dict[str, Value]:
+        if isinstance(fields.get("items"), str) and "items" in self._fields_with_words:  # splitting may ask a question
+            fields = {
+                **fields,
+                "items": _as_list("items", self._fields_with_words["items"], fields["items"], self._choose),
+            }
         fitted = self._plan.object(fields)
         for name in filter(self._fields_with_words.__contains__, fields):
             words_field, value, schema = name + AS_WRITTEN, fitted[name], self._fields_with_words[name]
@@ -245,9 +252,9 @@ class _Fitter:
         if isinstance(time, str) and _WHOLE_DAY.fullmatch(time):
             fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
             fitted.setdefault(words_field, text)
-        if time == text or not _HAS_WORD.search(text):
+        if time == text or not (_HAS_WORD.search(text) or _DASHED_CLOCK.search(text)):
             return
-        if qualifiers := qualifiers_of_time(text, self._now_ms):
+        if qualifiers := qualifiers_of_time(text, self._now_ms, str(time)):
             fitted[words_field] = tagged(str(fitted.get(words_field) or text), qualifiers)
         elif read_time(text, self._now_ms).unused:
             fitted.setdefault(words_field, text)
@@ -436,7 +443,7 @@ class _FieldPlan:
         """Give a seized item its unit's code, and the form that its name says. Return the factor for its amount."""
         name, unit = fields.get("substance"), drug.get("unit")
         if isinstance(name, str) and name != drug["substance"]:
-            name, qualifiers = split_name_qualifiers(name.strip())
+            name, qualifiers, _declared = split_name_qualifiers(name.strip())
             if qualifiers:
                 add_qualifiers(drug, qualifiers)
             if drug.get("form") in (None, "unspecified") and len(forms := read_drug(name).value.forms) == 1:
@@ -455,23 +462,15 @@ class _FieldPlan:
         if not self._has_unit or _NUMBER_AND_WORD.fullmatch(text):
             self._fit_amount(drug, text, factor, name)
             return
-        rest, qualifiers = split_amount_qualifiers(text)
 
         def read(words: str) -> dict[str, Value]:
-            fitted = add_qualifiers(dict(drug), qualifiers)
+            fitted = dict(drug)
             self._fit_amount(fitted, words, factor, name)
             return fitted
 
-        try:
-            drug |= read(rest)
-        except UnusedWordsError as error:
-            if not self._context.typed or is_per_package(rest):
-                raise
-            qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
-            choose = self._context.about(f"{self._where}.amount")
-            confirmed: dict[str, Value] = confirm_reading(error, rest, read, describe_item, choose)
-            drug |= confirmed
-        if qualifiers:
+        choose = self._context.about(f"{self._where}.amount")
+        drug |= read_qualified(text, read, choose, may_confirm=self._context.typed)
+        if split_amount_qualifiers(text).qualifiers:
             self._context.keep(text)
 
     def _fit_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int, name: Value) -> None:
@@ -593,6 +592,7 @@ class _FitContext:
     def _date(self, text: str, path: str) -> str:
         """Do `text` for a date without a time."""
         earlier = self.old_texts.get(path, "")
+        text = without_birth_words(text) if path == "date_of_birth" and any(map(str.isalpha, text)) else text
         may_omit_year = self.typed and (earlier or path not in _NEED_A_YEAR)
         now_ms = self.now_ms if may_omit_year else None
         day = date_written(text, self.about(path), now_ms, _TENSES.get(path, "past"), earlier)
@@ -624,7 +624,7 @@ class _FitContext:
             is_signed = (self.is_export or text in self.old_values) and has_stored_form(schema, text)
             return text if is_signed else read(text, self.about(path))
         if path.endswith((".latitude", ".longitude")):
-            return text.replace(",", ".")
+            return read_coordinate(text, path.rpartition(".")[2]) or text.replace(",", ".")
         if reference == "date" and text:
             return self._date(text, path)
         if (code := self._code_for_words(schema.get("words"), text, path)) is not None:

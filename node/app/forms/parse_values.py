@@ -4,13 +4,22 @@ The user is asked about an ambiguous value (`Choose`): it is never guessed. An u
 """
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from datetime import date, timedelta
 from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
-from ledger.search.language.date_words import date_parts, is_day_part, says_about
+from ledger.search.language.date_words import (
+    date_parts,
+    has_range_of_hours,
+    is_day_part,
+    is_last_night,
+    says_about,
+    says_night_before,
+)
 from ledger.search.language.gazetteer import substance_codes, substance_name, unit_of
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.unused_words import (
@@ -19,12 +28,19 @@ from ledger.search.language.unused_words import (
     accept_reading,
     bounds_amount,
     changes_meaning,
+    denies,
+    may_be_number,
     meaningful_words,
     multiplier_of,
     read_among_words,
 )
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
-from node.app.forms.amount_phrases import is_per_package, split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amount_phrases import (
+    check_amount_numbers,
+    is_per_package,
+    split_amount_qualifiers,
+    split_name_qualifiers,
+)
 from node.app.forms.amounts import (
     COUNTED,
     NUMBER,
@@ -37,6 +53,7 @@ from node.app.forms.amounts import (
 )
 from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of
 from node.app.forms.past_dates import possible_date
+from node.app.forms.stray_numbers import check_numbers
 from node.app.forms.substances import (
     STRENGTHS,
     NamedDrug,
@@ -51,7 +68,7 @@ from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, describe_item, unit_text, value_text
 from node.text.notices import Notice
 from protocol.codec import Value
-from protocol.zone import ZONE_SUFFIX
+from protocol.zone import ZONE_SUFFIX, parse_iso
 
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
@@ -65,6 +82,8 @@ _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, 
 )
 _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
+_HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
+_TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 
 
@@ -119,18 +138,26 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
     The caller must keep the text as written, since a person may have confirmed it despite unknown words.
     """
-    rest, qualifiers = split_amount_qualifiers(text)
+    return read_qualified(text, lambda words: _read_item(words, text, choose, earlier), choose)
+
+
+def read_qualified(
+    text: str, read: Callable[[str], dict[str, Value]], choose: Choose, *, may_confirm: bool = True
+) -> dict[str, Value]:
+    """Return the item that `read` makes of a text without its qualifiers, with those. Raises UsageError."""
+    rest, qualifiers, _declared = split_amount_qualifiers(text)
     try:
-        return add_qualifiers(_read_item(rest, text, choose, earlier), qualifiers)
+        drug = add_qualifiers(read(rest), qualifiers)
     except UnusedWordsError as error:
-        if is_per_package(rest) or any(map(_is_unit, error.words)):  # the amount itself is then in doubt
+        if not may_confirm or is_per_package(rest) or any(map(_is_unit, error.words)):  # the amount is then in doubt
             raise
         qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
-
-        def read(known_words: str) -> dict[str, Value]:
-            return add_qualifiers(_read_item(known_words, text, choose, earlier), qualifiers)
-
-        return confirm_reading(error, rest, read, describe_item, choose)
+        qualifiers += ("suspected", "approximate") * ("?" in error.words)
+        drug = confirm_reading(
+            error, rest, lambda words: add_qualifiers(read(words), qualifiers), describe_item, choose
+        )
+    check_amount_numbers(text, amount_text(str(drug.get("amount")), str(drug.get("unit") or "")), choose)
+    return drug
 
 
 def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value]) -> dict[str, Value]:
@@ -180,6 +207,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     drug = read_drug(name)
     needs_words_after = bool(drug.value.code) and not name_before.value.code
     strays = _find_stray_words(drug.unused, other_words, is_named_before=is_named_before and not needs_words_after)
+    strays += [word for word in name.split() if word in drug.unused and _counts_or_denies(word) and word not in strays]
     accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
@@ -188,6 +216,12 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     else:
         code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
     return unit._replace(code=code), name
+
+
+def _counts_or_denies(word: str) -> bool:
+    """Return whether a word beside a drug's name is like «двадцать», "x3" or «ошибочно»."""
+    is_number = (word.isalpha() and may_be_number(word)) or re.fullmatch(r"[xх]\d+|\d+[xх]", word) is not None
+    return bool(meaningful_words([word], "drug")) and (is_number or denies(word))
 
 
 def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_named_before: bool) -> list[str]:
@@ -224,7 +258,7 @@ def substance_written(
 
     `keep` is given the text if it has a remark or a qualifier, which only the field of original words will have.
     """
-    name, qualifiers = split_name_qualifiers(text)
+    name, qualifiers, _declared = split_name_qualifiers(text)
     if qualifiers or judge_drug(read_drug(name)) == "keep":
         keep(text)
     return substance_code(name, choose, typed=typed)
@@ -347,7 +381,7 @@ def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = F
             "{text} is not a valid time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40",
             text=repr(text),
         )
-    return tagged(possible_date("seized_at", time, text, now_ms), qualifiers_of_time(text, now_ms))
+    return tagged(possible_date("seized_at", time, text, now_ms), qualifiers_of_time(text, now_ms, time))
 
 
 def read_time_among_words(
@@ -362,21 +396,26 @@ def read_time_among_words(
     if is_day_part(" ".join(reading.unused)):
         day = read(without_words(text, reading.unused))
         if day is not None and "T" not in day:
-            return day
+            days = [day, str(date.fromisoformat(day) + timedelta(days=1))] if is_last_night(text) else [day]
+            return _choose_time(text, days, choose) if choose and days[1:] else day
     try:
         accept_reading(reading, "date", text)
     except UnusedWordsError as error:
         if choose is None:
             raise
-        qualifiers = qualifiers_of_time(text, now_ms)
-        return confirm_reading(error, text, read, lambda time: value_text(tagged(str(time), qualifiers)), choose)
+
+        def describe(time: str | None) -> str:
+            return value_text(tagged(str(time), qualifiers_of_time(text, now_ms, str(time))))
+
+        return confirm_reading(error, text, read, describe, choose)
     return None
 
 
-def qualifiers_of_time(text: str, now_ms: int | None) -> list[str]:
-    """Return "approximate" in a list if a time's text says "about", or is confirmed despite a word such as «после»."""
-    is_approximate = says_about(text) or any(map(changes_meaning, read_time(text, now_ms).unused))
-    return ["approximate"] if is_approximate else []
+def qualifiers_of_time(text: str, now_ms: int | None, time: str) -> list[str]:
+    """Return "approximate" in a list if the text of a `time` has "about" or «после», or is a range."""
+    unused = read_time(text, now_ms).unused
+    is_range = ":00:00" in time and has_range_of_hours(without_words(text, unused))
+    return ["approximate"] if is_range or says_about(text) or any(map(changes_meaning, unused)) else []
 
 
 def read_time(text: str, now_ms: int | None) -> WordReading[bool]:
@@ -406,10 +445,27 @@ def time_written(
     Without `now_ms`, the text must be a complete date. `earlier` is the value that the text corrects.
     """
     times = moments(text) if now_ms is None else typed_moments(text, now_ms, tense, earlier)
-    if len(times) < 2:
-        return times[0] if times else None
-    options = Unranked(value_text(time) if time.endswith(f":00{ZONE_SUFFIX}") else time for time in times)
-    return times[choose(_("{text}: which do you mean?").format(text=text), options)]
+    if not times:
+        return None
+    if _HAS_WORD.search(text) and date_parts(text):  # any other form has a place for each of its numbers
+        check_numbers(text, (number for time in times for number in _list_parts(time, text)), _TIME_EXAMPLE)
+    return times[0] if len(times) == 1 else _choose_time(text, times, choose)
+
+
+def _list_parts(time: str, text: str) -> Iterator[object]:
+    """Yield the numbers by which a text may give an ISO time or day."""
+    moment = parse_iso(time)
+    yield from (time.removesuffix(ZONE_SUFFIX), moment.year % 100, moment.hour % 12 or 12)
+    if says_night_before(text):
+        yield (moment - timedelta(days=1)).day
+
+
+def _choose_time(text: str, times: Sequence[str], choose: Choose) -> str:
+    def describe(time: str) -> str:
+        is_range = ":00:00" in time and has_range_of_hours(text)
+        return value_text(tagged(time, ["approximate"] * is_range)) if time.endswith(f":00{ZONE_SUFFIX}") else time
+
+    return times[choose(_("{text}: which do you mean?").format(text=text), Unranked(map(describe, times)))]
 
 
 def date_written(

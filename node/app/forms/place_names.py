@@ -6,7 +6,15 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import coarse, fold, words_of
-from ledger.search.language.gazetteer import concepts, is_kind, named, places_spelt_like
+from ledger.search.language.gazetteer import (
+    SHORT_REGION,
+    concepts,
+    is_kind,
+    named,
+    places_spelt_like,
+    region_name,
+    region_of,
+)
 from ledger.search.language.unused_words import is_negation
 
 # All patterns are for folded words.
@@ -118,7 +126,12 @@ def _split_words(part: str) -> list[str]:
     folded = fold(part)
     for pattern, usual_words in _REWORDED:
         folded = pattern.sub(usual_words, folded)
-    return words_of(folded)
+    return words_of(SHORT_REGION.sub(_write_out_region, folded))
+
+
+def _write_out_region(short: re.Match[str]) -> str:
+    code = None if concepts(short[0]) else region_of(short[0])
+    return f"{fold(region_name(code, 'uz'))} " if code else short[0]
 
 
 def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:

@@ -6,10 +6,10 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from ledger.search.language.folding import fold
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
-from ledger.search.language.unused_words import is_negation
+from ledger.search.language.unused_words import denies
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
@@ -21,6 +21,9 @@ _MAKE: Final = re.compile(  # folded. No plate has a word of five letters, so on
 )
 _SEPARATOR: Final = re.compile(
     r"(,(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+/]) )", re.IGNORECASE
+)
+_NO_DENIAL: Final = re.compile(  # folded. These deny something else than the plate
+    r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+)\b"
 )
 _YEAR: Final = re.compile(r"\s*(?:19|20)\d\d\s*")
 _WORD: Final = re.compile(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
@@ -60,6 +63,8 @@ def plate_written(text: str) -> str | None:
 @lru_cache(_CACHED_MAX)
 def _read_unusual_plate(text: str) -> str | None:
     text = " ".join(plain_gaps(text).split())
+    if "?" in text:  # its writer is not sure of it
+        return None
     if (plate := read_plate(text)) is not None:
         return plate
     plate_keys = plates(text)
@@ -125,7 +130,7 @@ def split_plate_and_words(text: str) -> ValueWithWords:
         return ValueWithWords(text, "")
     before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
-    is_denied = any(word != "no" and is_negation(word) for word in fold(before).split()[-1:])  # «не 01A123BC»
+    is_denied = any(map(denies, words_of(_NO_DENIAL.sub(" ", fold(f"{before} {after}")))))  # «не 01A123BC»
     return ValueWithWords(plate_keys[0], words) if _WORD.search(words) and not is_denied else ValueWithWords(text, "")
 
 

@@ -1,6 +1,5 @@
 """Reads a point on the map from a pair of coordinates, the name of a town, or a location that is on record."""
 
-import re
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -12,16 +11,14 @@ from node.api.calls.search import FindRequest
 from node.api.request import send
 from node.app.core.interaction import Unranked, choose
 from node.app.core.session import Session
+from node.app.forms.coordinates import read_coordinates
 from node.reports.atlas import load_atlas
 from node.text.i18n import _, language
 from node.text.labels import label
 from protocol import list_limits
 from protocol.codec import Value
 
-_DEGREES: Final = r"(-?[0-9]{1,3}(?:[.,][0-9]{1,20})?)\s*°?"
-_PAIR: Final = re.compile(rf"{_DEGREES}\s*N?(?:\s*[,;]\s*|\s+){_DEGREES}\s*E?")
 _PARTS: Final = ("latitude", "longitude", "accuracy_m")
-_DECIMALS_MAX: Final = 9  # that the schema allows
 
 
 class TownCentre(NamedTuple):
@@ -46,12 +43,8 @@ def list_towns() -> list[TownCentre]:
 
 def parse_point(session: Session, text: str) -> Value:
     """Return the latitude and longitude that a text gives or names, asking if it may be several. Raises UsageError."""
-    if pair := _PAIR.fullmatch(text.strip()):
-        if not all(re.search("[.,]", number) for number in pair.groups()):  # "38,41" is one number, and not two
-            raise UsageError("write both coordinates with decimals, such as 38.41, 67.96")
-        parts = (re.split("[.,]", number) for number in pair.groups())
-        latitude, longitude = (f"{degrees}.{decimals[:_DECIMALS_MAX]}" for degrees, decimals in parts)
-        return {"latitude": latitude, "longitude": longitude}
+    if pair := read_coordinates(text):
+        return {"latitude": pair[0], "longitude": pair[1]}
     places = _find_towns(text, is_main=True) | _find_locations(session, text)
     # The smaller towns come last, so that renewing the atlas cannot change what a known name is signed as.
     places = places or _find_towns(text, is_main=False)

@@ -5,7 +5,15 @@ from collections.abc import Sequence
 from typing import Final
 
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, region_name, region_of
+from ledger.search.language.gazetteer import (
+    UNKNOWN_REGION,
+    concepts,
+    is_kind,
+    named,
+    region_codes,
+    region_name,
+    region_of,
+)
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.place_names import PlaceName, read_place_names
 from node.text.i18n import _, language
@@ -13,6 +21,8 @@ from protocol.codec import Value
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
+_SHORT_COUNTRIES: Final = ("РТ", "КР", "РК", "РФ")
+_OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
 
 def find_regions(place: str) -> list[str]:
@@ -22,6 +32,8 @@ def find_regions(place: str) -> list[str]:
     """
     if _REGION_CODE.fullmatch(place.upper()):
         return [place.upper()]
+    if _names_other_country(place):
+        return []
     first_parts, _comma, last_part = place.rpartition(",")
     region = region_of(last_part)
     if region and not first_parts:
@@ -35,6 +47,27 @@ def find_regions(place: str) -> list[str]:
         return sorted(stated & bare or bare)
     # A village may have the name of a district elsewhere, but «в Бухарской и Навоийской области» is two regions.
     return sorted(stated.union(*(_regions_of(name) for name in names if name.is_bare_region)))
+
+
+def _names_other_country(place: str) -> bool:
+    """Return whether a text says that it lies abroad, as «Таджикистан, г. Гулистан» does. A border does not."""
+    for part in re.split("[,;()/]", place):
+        words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
+        if "," in place and part.strip(" .") in _SHORT_COUNTRIES:
+            return True
+        spans = [*named(words)]
+        if not spans or spans[0][0] > 0:
+            continue
+        named_indexes = {index for start, end, _concepts in spans for index in range(start, end)}
+        is_only_names = all(index in named_indexes or is_kind(word) for index, word in enumerate(words))
+        has_kind_next = any(map(is_kind, words[spans[0][1] : spans[0][1] + 1]))
+        countries = [
+            start for start, _end, names in spans if any(_is_foreign(name) and "/" not in name for name in names)
+        ]
+        countries = [start for start in countries if not words[start].endswith(("dan", "ga", "lik"))]
+        if countries and (is_only_names or (countries[0] == 0 and has_kind_next)):
+            return True
+    return False
 
 
 def _may_be_street(last_part: str, first_parts: str) -> bool:
@@ -57,15 +90,8 @@ def _regions_of(name: PlaceName) -> set[str]:
 
 
 def is_abroad(place: str) -> bool:
-    """Return whether a text names a foreign town or province, or is just the name of another country."""
-    words = words_of(fold(place))
-    for start, end, concepts in named(words):
-        is_whole_text = end - start == len(words)
-        for concept in filter(_is_foreign, concepts):
-            is_town_or_province = "/" in concept
-            if is_town_or_province or is_whole_text:
-                return True
-    return False
+    """Return whether a text names a foreign town or province, or says that it lies in another country."""
+    return _names_other_country(place) or any(_is_foreign(name) and "/" in name for name in concepts(fold(place)))
 
 
 def _is_foreign(concept: str) -> bool:

@@ -10,6 +10,7 @@ from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
+from node.app.forms.lots import check_lots
 from node.app.forms.parse_values import is_one_item, names_a_drug
 from node.text.i18n import _
 from protocol.field_meanings import fields_holding
@@ -33,7 +34,11 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
     parts = [part.strip() for part in re.split("[;\n]", text)]
     if name in PEOPLE_FIELDS:
         return [person for part in parts for person in split_people(part, choose)]
-    return [drug for part in parts for drug in split_items(part)] if name == "items" else parts
+    if name != "items":
+        return parts
+    lines = [drug for part in parts for drug in split_items(part)]
+    check_lots(lines, choose)
+    return lines
 
 
 def split_texts(name: str, text: str, choose: Choose) -> list[str]:

@@ -5,7 +5,8 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from keys.errors import UsageError
-from ledger.search.language.unused_words import UnusedWordsError, may_be_confirmed
+from ledger.search.language.date_words import is_time_word
+from ledger.search.language.unused_words import UnusedWordsError, may_be_confirmed, may_be_number
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
@@ -17,20 +18,36 @@ def confirm_reading(
 ) -> _Value:
     """Return the value of the other words of a text, if the person confirms it. The caller keeps the text as written.
 
-    Raises `error` if nobody can be asked, if the person wants to type again, or if a word denies the value.
+    Raises `error` if nobody can be asked, if the person wants to type again, or if the rest would be a guess.
     """
-    if not may_be_confirmed(error.words):
+    if not may_be_confirmed(error.words) or _may_change_value(error):
         raise error
     try:
         value = read(without_words(text, error.words))
-        question = _("«{words}» is not understood. The rest means: {value}. Is that right?")
-        options = Unranked([_("no, type it again"), _("yes, and keep the text as written")])
-        is_confirmed = choose(question.format(words=" ".join(error.words), value=describe(value)), options) == 1
+    except UsageError:
+        raise error from None
+    question = _("«{words}» is not understood. The rest means: {value}. Is that right?")
+    question = question.format(words=" ".join(error.words), value=describe(value))
+    confirm_or_raise(error, question, _("yes, and keep the text as written"), choose)
+    return value
+
+
+def confirm_or_raise(error: UsageError, question: str, yes: str, choose: Choose) -> None:
+    """Raise `error` unless a person answers a question with `yes`. Enter is no answer."""
+    try:
+        is_confirmed = choose(question, Unranked([_("no, type it again"), yes])) == 1
     except UsageError:
         raise error from None
     if not is_confirmed:
         raise error
-    return value
+
+
+def _may_change_value(error: UnusedWordsError) -> bool:
+    """Return whether unknown words may hold a part of an amount or a time, as «два» does in «два часа назад»."""
+    if error.kind == "phone":
+        return False
+    parts = [part for word in error.words for part in (word, *word.split("-"))]
+    return any(map(may_be_number, parts)) or (error.kind == "date" and any(map(is_time_word, parts)))
 
 
 def without_words(text: str, words: tuple[str, ...]) -> str:

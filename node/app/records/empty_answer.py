@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cache
 from typing import Final, NamedTuple
 
+from ledger.search.language.misread_words import refuse_misread_words
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import phone_written
 from ledger.search.query import join_query, split_query
@@ -63,7 +64,8 @@ def explain_empty_search(
 
 
 def explain_empty_figures(session: Session, node: Node, query: str, *, plain: bool = False) -> list[Notice]:
-    """Say which part of a query leaves the figures without a seizure."""
+    """Say which part of a query leaves the figures without a seizure. Raises UsageError if it was misread."""
+    refuse_misread_words(query)
 
     def count(words: str) -> int:
         request = StatsRequest(words=words, by="month", plain=plain, **session.purpose())

@@ -281,7 +281,12 @@ def _take_reply(
     """Add the answers in a reply to `progress`, up to the first one that is not understood."""
     old_lines, old_values = progress.old_lines, progress.old_values
     answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
-    parts = _split_reply(question, reply, old_lines, picks)
+    try:
+        parts = _split_reply(question, reply, old_lines, picks)
+    except HamkorError as error:
+        _print_rejection(error)
+        progress.rejected_text = reply
+        return
     for index, part in enumerate(parts):
         answers.unfinished, answers.typed = question.name, "; ".join(parts[index:])  # parsing may ask a question
         is_unchanged = part in old_lines

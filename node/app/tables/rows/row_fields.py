@@ -9,7 +9,8 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
-from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS
+from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, add_qualifiers
+from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
 from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.amounts import multiplied
@@ -62,7 +63,7 @@ class FieldPlan:
     is_list: bool = False  # the field is a list of texts
     has_codes: bool = False  # those texts contain no commas, so a comma separates them
     original_field: str = ""  # the field that keeps the cell's original text
-    kind: str = ""  # "substance", "country", "name" or "coordinate", which have rules of their own
+    kind: str = ""  # "substance", "country", "name", "coordinate" or "qualifiers", which have rules of their own
     grams: "FieldPlan | None" = None  # the column with the grams of a weight in kilograms
     is_copied: bool = False  # it is the text of one column, which the map does not change
     item_key: str = ""  # for a part of the first seized item, such as "amount"; it is set in a faster way
@@ -71,6 +72,7 @@ class FieldPlan:
     qualifiers: tuple[str, ...] = ()  # that the name of its column gives each amount, as «Вес брутто» does
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
+    has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
     @property
@@ -99,6 +101,12 @@ def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
     if _NUMBER.fullmatch(text := cell_at(cells, plan.indexes[-1])) and not text.startswith(("0.", "0,")):
         plan.has_hours = True
         plan.has_decimal_hours |= not text.isdigit() and not clock_time(text) and len(text.split(".")[0]) < 3
+    plan.has_dashed_minutes |= "-" in text and _CLOCK.fullmatch(text) is not None and not _may_be_range(text)
+
+
+def _may_be_range(clock: str) -> bool:
+    match = _CLOCK.fullmatch(clock)
+    return match is not None and "-" in clock and not match[3] and may_be_hours(int(match[1]), int(match[2]))
 
 
 def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: Callable[[str], int]) -> FieldPlan:
@@ -133,6 +141,8 @@ def _special_kind(field_name: str, schema: Schema, reference: str) -> str:
     """Return `FieldPlan.kind` for a field. `reference` names its kind of value in the schema."""
     if reference == "country":
         return "country"
+    if field_name.endswith(f"].{QUALIFIERS}"):
+        return QUALIFIERS
     if schema.get("words") == "substance":
         return "substance"
     if field_name.partition("[")[0] in _NAME_FIELDS:
@@ -166,17 +176,27 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             value = _field_value(plan, cells, line)
         if not value:
             continue
-        if plan.item_key and (first_item or "items" not in fields):
+        if plan.kind == QUALIFIERS:
+            _add_item_qualifiers(fields, plan, str(value).casefold().replace(",", " ").split())
+        elif plan.item_key and (first_item or "items" not in fields):
             if not first_item:
                 fields["items"] = [first_item]
             first_item[plan.item_key] = value
         else:
             put_field(fields, plan.source.field, value)
         if plan.qualifiers:
-            put_field(fields, plan.source.field.removesuffix("amount") + QUALIFIERS, [*plan.qualifiers])
+            _add_item_qualifiers(fields, plan, plan.qualifiers)
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
     return fields
+
+
+def _add_item_qualifiers(fields: dict[str, Value], plan: FieldPlan, words: Sequence[str]) -> None:
+    """Qualify the item that a field is part of, if the row has it. Raises UsageError for an unknown word."""
+    if unknown := [word for word in words if word not in QUALIFIED_PARTS]:
+        raise UsageError("{text} is none of these: {choices}", text=unknown[0][:40], choices=", ".join(QUALIFIED_PARTS))
+    for drug in cast("list[dict[str, Value]]", fields.get("items", []))[plan.item_index : plan.item_index + 1]:
+        add_qualifiers(drug, words)
 
 
 def _cached_cell_value(plan: FieldPlan, cells: Sequence[str], line: int) -> str:
@@ -314,12 +334,12 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     """Return the date in several columns: a day and its time; or a day, a month, a year and perhaps a time."""
     source = plan.source
     *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
+    if _may_be_range(clock) and not plan.has_dashed_minutes:
+        raise _unclear_clock_error(clock)
     if _NUMBER.fullmatch(clock):
         may_be_fraction = isinstance(clock, NumberCell) and clock.startswith("0.") and not plan.has_hours
         if may_be_fraction or (plan.has_decimal_hours and isinstance(clock, NumberCell)) or not clock_time(clock):
-            raise UsageError(
-                "{text} may not be hours and minutes; write the time with a colon, as in 22:40", text=str(clock)
-            )
+            raise _unclear_clock_error(clock)
         clock = clock_time(clock)
     match = _CLOCK.fullmatch(clock)
     if len(day_parts) == 3 and source.joined == "." and all(day_parts):
@@ -330,6 +350,10 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
         return source.of(texts)
     clock = f"{match[1]}:{match[2]}{match[3] or ''}" if match else clock
     return f"{_MIDNIGHT.sub('', day)} {clock}" if clock else day
+
+
+def _unclear_clock_error(clock: str) -> UsageError:
+    return UsageError("{text} may not be hours and minutes; write the time with a colon, as in 22:40", text=str(clock))
 
 
 @cache

@@ -6,7 +6,7 @@ from hashlib import sha256
 from keys.errors import UsageError
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
-from node.app.forms.fields import amended_fields
+from node.app.forms.fields import amended_fields, removed_fields
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import read_form_correction
 from node.app.writing.path import write_changes
@@ -45,7 +45,7 @@ def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[
                 "{name}: {count} earlier values are replaced; to add a value instead: hamkor fix {id} '{name}+=...'"
             )
             note(message.format(name=name, count=count, id=id_))
-        changed |= dict.fromkeys(unset or [])
+        changed |= removed_fields(unset or [], {**target.values, **changed})
     if not changed:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
     assigned = assigned_names([*fields, *(unset or [])])

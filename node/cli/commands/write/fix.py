@@ -13,7 +13,7 @@ from ledger.search.language.gazetteer import substance_of
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
-from node.app.forms.fields import amended_fields, check_quotes
+from node.app.forms.fields import amended_fields, check_quotes, removed_fields
 from node.app.forms.normalize import fit
 from node.app.forms.plates import split_plate_and_words
 from node.app.forms.questions import questions_of
@@ -65,7 +65,8 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
         return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
     target = shown_target(session, id_=id_)
     if fields or unset:
-        changed = changes(target.type, fields, target.values) | dict.fromkeys(unset or [])
+        changed = changes(target.type, fields, target.values)
+        changed |= removed_fields(unset or [], {**target.values, **changed})
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)
     else:

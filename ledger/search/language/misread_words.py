@@ -1,0 +1,69 @@
+"""Finds the words in a query that ask for something that a search does not do: «больше 1 кг», «кроме Навои»."""
+
+import re
+from typing import Final
+
+from keys.errors import UsageError
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
+from ledger.search.language.query_words import split_tokens
+from ledger.search.language.unused_words import bounds_amount, is_negation
+
+# All patterns are for folded words.
+_EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa")
+_AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
+_AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
+_BOUND: Final = re.compile(
+    r"[<>≤≥]|gacha\b|[a-z]\+|\b(?:tyajelee|tyajeleye|krupneye|legche|ogir|between|minimum|maksimum)\b"
+)
+
+
+def refuse_misread_words(query: str) -> None:
+    """Raise UsageError if a query that has found nothing compares an amount or excludes a name.
+
+    Such words were only looked for as text, so the lack of matches says nothing. The error gives the filters.
+    """
+    tokens = split_tokens(query)
+    filters = [token for token in tokens if ":" in token]
+    text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
+    words = words_of(text)
+    wanted: dict[str, list[str]] = {"substance": [], "region": []}
+    excluded: dict[str, list[str]] = {"substance": [], "region": []}
+    is_excluding, last_end = False, -2
+    for start, end, concepts in named(words):
+        is_listed = is_excluding and words[last_end:start] in ([], ["i"], ["and"], ["va"])
+        is_excluding = is_listed or _is_excluded(words, start, end)
+        for name, codes in (("substance", substance_codes()), ("region", region_codes())):
+            (excluded if is_excluding else wanted)[name] += [code for code in concepts if code in codes]
+        last_end = end
+    if excluded["region"] and not wanted["region"]:
+        wanted["region"] = [code for code in (*region_codes(), UNKNOWN_REGION) if code not in excluded["region"]]
+    filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
+    advice = " ".join(filters) or "type:seizure"
+    if _compares_amount(text):
+        raise UsageError(
+            "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
+            text=query,
+            filters=advice,
+        )
+    if any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
+        raise UsageError(
+            "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
+            text=query,
+            filters=advice,
+        )
+
+
+def _is_excluded(words: list[str], start: int, end: int) -> bool:
+    before = [word for word in words[:start] if word not in ("v", "in", "of", "iz")][-1:]
+    is_denied = any(_EXCLUSION.fullmatch(word) or is_negation(word) for word in before if word not in _AFTER_NAME)
+    return is_denied or any(word in _AFTER_NAME for word in words[end : end + 1])
+
+
+def _compares_amount(text: str) -> bool:
+    amounts = [
+        amount for amount in _AMOUNT.finditer(text) if unit_of(amount["unit"]) or amount["unit"].startswith("ton")
+    ]
+    amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
+    has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
+    return any(has_bound or amount["range"] for amount in amounts)

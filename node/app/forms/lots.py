@@ -1,0 +1,77 @@
+"""Asks whether a drug that one line names twice is two lots, or one lot with its total or its other mass."""
+
+from collections.abc import Sequence
+from decimal import Decimal
+from itertools import product
+from typing import Final, NamedTuple
+
+from keys.errors import UsageError
+from ledger.records.seized_items import GRAMS
+from ledger.search.language.unused_words import meaningful_words
+from node.app.core.interaction import Choose
+from node.app.forms.amount_phrases import may_name_total, split_amount_qualifiers
+from node.app.forms.amounts import NUMBER, read_amount, read_unit, readings, split_words
+from node.app.forms.substances import read_drug
+from node.app.forms.unknown_words import confirm_or_raise
+from node.text.i18n import _
+
+_LINES_MAX: Final = 100  # of a seizure; its schema refuses more
+_CHARS_MAX: Final = 2000
+_DOUBLE_READINGS_MAX: Final = 6  # of amounts such as "2,410"
+
+
+class _Lot(NamedTuple):
+    line: str
+    amounts: Sequence[Decimal]  # each reading; a mass is in grams
+    unit: str  # as it was written
+
+
+def check_lots(lines: Sequence[str], choose: Choose) -> None:
+    """Raise UsageError if one of these items may repeat others, unless a person says that they are separate."""
+    lots_by_drug: dict[str, list[_Lot]] = {}
+    for line in lines if 1 < len(lines) <= _LINES_MAX else ():
+        if line and len(line) <= _CHARS_MAX:
+            rest = split_amount_qualifiers(line).text
+            lots_by_drug.setdefault(_name_drug(rest), []).append(_read_lot(line, rest))
+    for lot in lots_by_drug.pop("", ()):
+        if may_name_total(lot.line):
+            raise UsageError("{text} names no drug; give each lot once, and no total", text=lot.line)
+    for lots in (lots for lots in lots_by_drug.values() if len(lots) > 1):
+        if any(may_name_total(lot.line) for lot in lots) or _has_sum(lots):
+            text = "; ".join(lot.line for lot in lots)[:200]
+            error = UsageError(
+                "{text}: one of these amounts may repeat the others; give each lot once, and no total. For separate "
+                "lots, write items[0]=... items[1]=...",
+                text=text,
+            )
+            question = _("{text}: are these separate lots, which are to be added up?").format(text=text)
+            confirm_or_raise(error, question, _("yes, they are separate"), choose)
+
+
+def _name_drug(text: str) -> str:
+    """Return the code of the listed drug in a line, or else its other words, which may be none."""
+    words = split_words(NUMBER.sub(" ", text))
+    reading = read_drug(" ".join(word for word in words if not read_unit((word,)).value.code))
+    return reading.value.code or " ".join(meaningful_words(reading.unused, "drug")).casefold()
+
+
+def _read_lot(line: str, text: str) -> _Lot:
+    reading = read_amount(text)
+    if reading is None:
+        return _Lot(line, [], "")
+    digits, (unit, factor), is_plain = reading.value
+    numbers = [digits] if is_plain else readings(digits)
+    return _Lot(line, [Decimal(number) * factor * GRAMS.get(unit, 1) for number in numbers], unit)
+
+
+def _has_sum(lots: Sequence[_Lot]) -> bool:
+    """Return whether one amount is the sum of others. Two that are written alike are two parcels."""
+    for is_mass in (True, False):
+        alike = [lot for lot in lots if lot.amounts and (lot.unit in GRAMS) == is_mass]
+        if len(alike) < 2 or (len(alike) == 2 and (alike[0].unit == alike[1].unit)):
+            continue
+        has_few_readings = sum(len(lot.amounts) > 1 for lot in alike) <= _DOUBLE_READINGS_MAX
+        combinations = product(*(lot.amounts if has_few_readings else lot.amounts[:1] for lot in alike))
+        if any(2 * max(amounts) == sum(amounts) for amounts in combinations):
+            return True
+    return False

@@ -1,0 +1,225 @@
+"""Phrases are made of parts whose meaning is known. Each gives its right value or a question, and no number is idle."""
+
+import re
+from decimal import Decimal
+from random import Random
+
+import pytest
+
+from keys.errors import UsageError
+from ledger.records.qualifiers import with_qualifiers
+from ledger.search.language.misread_words import refuse_misread_words
+from node.app.forms.coordinates import read_coordinate, read_coordinates
+from node.app.forms.fields import removed_fields
+from node.app.forms.normalize import record_filler
+from protocol.schema import record_problems
+from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
+
+SEEDS = [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 30))]
+DRUGS = {"героин": "heroin", "geroin": "heroin", "гашиш": "hashish", "marixuana": "cannabis", "opium": "opium"}
+DRUG_PARTS = {
+    "{}": (), "{} белого цвета": (), "o‘ziga xos hidli {}": (), "{}?": ("suspected",), "{} (?)": ("suspected",),
+    "похожее на {}": ("suspected",), "{} hidli modda": ("suspected",), "вещество с резким запахом {}": ("suspected",),
+    "{} emas": None, "не {}": None, "{} ошибочно": None,
+}  # fmt: skip
+UNITS = {"г": 1, "gr": 1, "кг": 1000, "kg": 1000}
+AMOUNT_PARTS = {
+    "{}": (), "весом {}": (), "{} нетто": (), "{} без пакета": (), "около {}": ("approximate",),
+    "{} брутто": ("gross",), "{} с пакетом": ("gross",), "paketi bilan {}": ("gross",), "{} с половиной": None,
+}  # fmt: skip
+# "{n}" is a number of packages. The value says whether the amount is then known to be that in all of them.
+PACKAGE_PARTS = {
+    "{item}": True, "{n} пакета, всего {item}": True, "{n} ta paket, jami {item}": True, "{item} в {n} пакетах": True,
+    "{n} пакета {item}": False, "{item} {n} упаковки": False, "{item} ({n} свертка)": False, "{item} x {n}": False,
+    "{n} пакета по {item}": False, "двадцать пакетов {item}": False,
+}  # fmt: skip
+DAYS = {"14.03.2026": "2026-03-14", "14 марта": "2026-03-14", "2026-yil 5-may": "2026-05-05", "вчера": "2026-12-17"}
+CLOCKS = {
+    "в 22:40": "22:40", "13-45": "13:45", "soat 17.05 da": "17:05", "в 9 часов вечера": "21:00", "в 6 утра": "06:00",
+    "в 10 часов 5 минут": "10:05", "в 10-11 часов": None, "22-23": None, "в 12 часов ночи": None, "в 3 часа": None,
+    "в 22:40 мск": None, "с 10 до 11": None, "в 15 часов с половиной": None, "не в 22:40": None, "22:40 emas": None,
+}  # fmt: skip
+
+
+def read(field, text, choose=nobody, type_name="seizure"):
+    """Return what is signed for a text, or None for a question or a refusal."""
+    given = {"seized_at": "2026-03-14 22:40", "region": "UZ-SU", "items": [ITEM]}
+    given = given if type_name == "seizure" else {"names": "Olimov Aziz"}
+    try:
+        record = record_filler(type_name, OWNER, NOW, choose, typed=True, keep=lambda _text: None)(
+            given | {field: text}
+        )
+    except UsageError:
+        return None
+    return None if record_problems(type_name, record) else with_qualifiers(record)[field]
+
+
+def read_items(text, choose=nobody):
+    items = read("items", text, choose)
+    return items and [(item["substance"], Decimal(item["mass_g"]), {*item.get("qualifiers", ())}) for item in items]
+
+
+def agree(question, options):
+    """Answer as a person who accepts whatever is proposed."""
+    return len(options) - 1 if "Is that right?" in question else nobody(question, options)
+
+
+def make_item(random, name):
+    """Return a text, its value or None if it must be asked about, and its number of packages."""
+    drug, amount, packages = (random.choice([*parts]) for parts in (DRUG_PARTS, AMOUNT_PARTS, PACKAGE_PARTS))
+    number, unit, count = random.randrange(11, 400), random.choice([*UNITS]), random.randrange(2, 9)
+    halves = [drug.format(name), amount.format(f"{number} {unit}")]
+    text = packages.format(item=" ".join(halves if random.random() < 0.7 else halves[::-1]), n=count)
+    if None in (DRUG_PARTS[drug], AMOUNT_PARTS[amount]) or not PACKAGE_PARTS[packages]:
+        return text, None, count
+    return text, (DRUGS[name], number * UNITS[unit], {*DRUG_PARTS[drug], *AMOUNT_PARTS[amount]}), count
+
+
+def list_changed(text, declared=()):
+    """Yield the text with each of its numbers changed in turn, apart from the `declared` ones."""
+    for number in re.finditer(r"\d+", text):
+        if int(number[0]) not in declared:
+            yield f"{text[: number.start()]}{int(number[0]) - 1:0{len(number[0])}}{text[number.end() :]}"
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_joined_amounts_give_their_value_or_a_question(seed):
+    random, read_count = Random(seed), 0
+    for _ in range(400):
+        names = random.sample(["героин", "гашиш", "marixuana", "opium"], random.choice([1, 1, 1, 2, 3]))
+        texts, values, counts = zip(*(make_item(random, name) for name in names), strict=True)
+        text = random.choice(["; ", ", ", " и "]).join(texts)
+        assert read_items(text, agree) in (None, [*values]), text
+        if (items := read_items(text)) is not None:
+            read_count += 1
+            assert all(read_items(changed) != items for changed in list_changed(text, counts)), text
+    assert read_count > 30
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_total_or_second_mass_of_a_drug_is_never_one_more_lot(seed):
+    random = Random(seed)
+    for _ in range(40):
+        name, grams = random.choice([*DRUGS]), random.sample(range(11, 400), random.choice([2, 3]))
+        lots, separator = [f"{name} {mass} г" for mass in grams], random.choice(["; ", ", ", "\n"])
+        if 2 * max(grams) != sum(grams):
+            assert [mass for _code, mass, _qualifiers in read_items(separator.join(lots))] == grams
+        extra = random.choice(["{} {} г", "итого {} {} г", "jami {} {} gr", "{} общим весом {} г", "{} {} г брутто"])
+        lots.insert(random.choice([0, len(lots)]), extra.format(name, sum(grams) + 7 * ("брутто" in extra)))
+        assert read_items(separator.join(lots)) is None, lots
+
+
+def test_joined_times_give_their_value_or_a_question():
+    for day, clock, pattern in (
+        (d, c, p) for d in DAYS for c in CLOCKS for p in ("{0} {1}", "{1}, {0}", "{0} {1} у КПП")
+    ):
+        text, expected = pattern.format(day, clock), f"{DAYS[day]}T{CLOCKS[clock]}:00+05:00"
+        assert read("seized_at", text, agree) in (None, expected), text
+        if (time := read("seized_at", text)) is not None:
+            assert all(read("seized_at", changed) != time for changed in list_changed(text)), text
+        else:
+            assert pattern != "{0} {1}" or CLOCKS[clock] is None, text
+
+
+@pytest.mark.parametrize(
+    ("field", "text"),
+    [
+        ("items", "4 упаковки Лирика 300 мг"), ("items", "упаковка Лирика 300 мг"), ("items", "Лирика 300 мг таблетки"),
+        ("items", "в 30 флаконах тропикамид 10 мл"), ("items", "героин 2 кг; опий 1 кг; итого 3 кг"),
+        ("items", "героин 2 кг; героин 2000 г"), ("items", "non heroin 5 g"), ("items", "героин 5 г дважды"),
+        ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
+        ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
+        ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
+        ("vehicles", "не Nexia 01 A 123 BC"), ("region", "Таджикистан, г. Гулистан"), ("region", "РТ, г. Гулистан"),
+        ("region", "Tojikiston Respublikasi Guliston shahri"), ("region", "Гулистан (Таджикистан)"),
+    ],
+)  # fmt: skip
+def test_no_guess_is_signed_or_proposed(field, text):
+    assert read(field, text, agree) is None
+
+
+def test_person_can_say_what_a_number_means():
+    def choose_last(question, options):
+        return len(options) - 1 if "form" not in question else nobody(question, options)
+
+    assert read_items("3 пакета героина 15 г", choose_last) == [("heroin", 15, set())]
+    assert len(read_items("героин 2 кг; героин 1 кг; героин 3 кг", choose_last)) == 3
+    assert read("seized_at", "14.03.2026 10-11", choose_last) == "2026-03-14T10:00:00+05:00 [approximate]"
+    assert read("seized_at", "14.03.2026 10-11", lambda _question, _options: 0) == "2026-03-14T10:11:00+05:00"
+    assert read("seized_at", "вчера ночью", choose_last)[:10] == "2026-12-18"
+
+
+@pytest.mark.parametrize(
+    ("text", "region"),
+    [
+        ("Таш. обл.", "UZ-TO"),
+        ("Tosh.vil., Chirchiq", "UZ-TO"),
+        ("у границы с Таджикистаном, Сариасийский район", "UZ-SU"),
+    ],
+)
+def test_region_is_read(text, region):
+    assert read("region", text) == region
+
+
+@pytest.mark.parametrize(
+    ("text", "date"),
+    [("09.11.1982 г.р.", "1982-11-09"), ("1985 года рождения", "1985"), ("born 5 July 1975", "1975-07-05"),
+     ("39.11.1982 г.р.", None), ("1982 или 1983 г.р.", None)],
+)  # fmt: skip
+def test_date_of_birth_may_have_its_words(text, date):
+    assert read("date_of_birth", text, type_name="person") == date
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "37°13'30\"N 67°16'30\"E", "37°13′30″ с. ш., 67°16′30″ в. д.", "N 37 13.5 E 67 16.5", "E67.275 N37.225",
+        "37°13,5' 67°16,5'", "https://www.google.com/maps/@37.225,67.275,9z", "geo:37.225,67.275",
+        "https://yandex.uz/maps/?ll=67.275%2C37.225&z=9", "https://www.openstreetmap.org/#map=9/37.225/67.275",
+        "https://www.google.com/maps/place/X/@9.9,9.9,9z/data=!3d37.225!4d67.275",
+    ],
+)  # fmt: skip
+def test_position_is_read_with_every_number(text):
+    assert read_coordinates(text) == ("37.225", "67.275")
+    for changed in list_changed(text.replace("%2C", ","), declared=(9, 3, 4)):
+        assert read_coordinates(changed) != ("37.225", "67.275"), changed
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["37°61'N 67°16'E", "N37.2 N67.2", "37.22 67.27 15", "38,41", "https://maps.app.goo.gl/abc",
+     "https://www.google.com/maps/dir/37.1,67.1/37.2,67.2/@37.15,67.15,9z"],
+)  # fmt: skip
+def test_unclear_position_is_refused(text):
+    with pytest.raises(UsageError):
+        read_coordinates(text)
+
+
+def test_one_coordinate_must_have_its_own_hemisphere():
+    assert [read_coordinate("37°13'30\"N", name) for name in ("latitude", "longitude")] == ["37.225", None]
+
+
+@pytest.mark.parametrize(
+    ("query", "advice"),
+    [
+        ("героин больше 1 кг", "amounts, search for: substance:heroin"), ("geroin 1 kgdan ortiq", "substance:heroin"),
+        ("опий 1-5 кг since:2026", "since:2026 substance:opium"), ("опий кроме Сурхандарьи", "UZ-SI,UZ-TK"),
+        ("opiy Surxondaryodan tashqari", "UZ-SI,UZ-TK"), ("гашиш не в Навои", "UZ-NG,UZ-QA"),
+    ],
+)  # fmt: skip
+def test_search_gets_the_filter_for_words_that_it_does_not_understand(query, advice):
+    with pytest.raises(UsageError, match=advice):
+        refuse_misread_words(query)
+
+
+@pytest.mark.parametrize("query", ["героин под сиденьем", "героин 2 кг", "опий до 2025 г", '"опий кроме Навои"'])
+def test_other_words_are_only_text(query):
+    assert refuse_misread_words(query) is None
+
+
+def test_items_and_their_parts_can_be_removed():
+    fields = {"items": [{"a": 1, "b": 2}, {"a": 3}, {"a": 4}], "handling": {"tlp": "RED"}}
+    assert removed_fields(["items[1]", "items[2]", "items[0].b"], fields) == {"items": [{"a": 1}]}
+    assert removed_fields(["handling.tlp", "place"], fields) == {"handling": None, "place": None}
+    with pytest.raises(UsageError, match="no such item"):
+        removed_fields(["items[3]"], fields)
