@@ -36,7 +36,7 @@ from ledger.search.language.person_comparison import (
     describe_suspect,
     fits_initial,
 )
-from ledger.search.language.phone_numbers import NATIONAL_DIGITS
+from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
 from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
@@ -59,7 +59,12 @@ from protocol.field_meanings import FieldText, texts_holding
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
-_MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:[ ()-]{0,2}\d){6}|[A-Z]\d{6}")  # a phone, a passport or a VIN
+_MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
+_SOLID_NUMBER: Final = re.compile(r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{17})(?!\w)", re.ASCII)
+_NATIONAL_PHONE: Final = re.compile(  # wherever it begins in a run of digits, unless that is after a country's code
+    r"(?<![\d+])(?<!99\d[ .-])(?<!99\d \()(?<!\+\d\d[ .-])(?=(\d\d\)?[ .–-]?\d{3}[ .–-]?\d\d[ .–-]?\d\d)(?!\d))"
+)
+_NEIGHBOURS_CODES: Final = ("+992", "+996", "+93")  # their national numbers are as long as ours
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
@@ -326,13 +331,32 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
     for _field, text in texts_holding(fields, "prose"):
         known_plates = find_plates(text)
         yield from (Sought("plate", plate) for plate in known_plates)
-        others = (other for other in find_unknown_plates(text) if not any(plate in other for plate in known_plates))
+        unknown_plates = find_unknown_plates(text, with_parts=True)
+        others = (other for other in unknown_plates if not any(plate in other for plate in known_plates))
         yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
         if _MAY_HAVE_LONG_NUMBER.search(text):
-            numbers = (number for number in find_numbers(text) if number.kind != "plate")
-            yield from (Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value))
+            yield from _list_long_numbers(text)
     for _field, text in texts_holding(fields, "person", "own_name"):
         yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
+
+
+def _list_long_numbers(text: str) -> Iterator[Sought]:
+    """Yield the phones and numbers in a text. Where one ends is a guess, so each that may stand alone counts too."""
+    numbers = (number for number in find_numbers(text) if number.kind != "plate")
+    found = [Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value)]
+    yield from found
+    values = "; ".join(one.value for one in found if one.kind == "phone")
+    yield from (Sought("number", number.upper()) for number in _SOLID_NUMBER.findall(text) if number not in values)
+    for written in _NATIONAL_PHONE.findall(text):
+        phone = f"+{HOME_CODE}{re.sub('[^0-9]', '', written)}"
+        yield from _with_foreign_doubles(Sought("phone", phone, doubt="" if phone in values else "similar"))
+
+
+def _with_foreign_doubles(phone: Sought) -> list[Sought]:
+    """A number that was typed without its country's code is taken for an Uzbek one, which it may not be."""
+    national = phone.value.removeprefix(f"+{HOME_CODE}")
+    codes = _NEIGHBOURS_CODES if national != phone.value else ()
+    return [phone, *(Sought("phone", code + national, doubt="country") for code in codes)]
 
 
 def list_all_sought(fields: Mapping[str, object]) -> list[Sought]:
@@ -348,7 +372,7 @@ def read_sought(words: str) -> list[Sought]:
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
     if _BARE_DIGITS.fullmatch(words) and all(one.kind == "phone" for one in sought):  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
-    return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons)]
+    return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
 
 
 def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
@@ -357,7 +381,9 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "plate":
             return _read_plate_field(text, str(fields.get("country") or _HOME_COUNTRY))
         case "phone":
-            return [Sought("phone", phone)] if (phone := phone_written(text)) else read_sought(text)
+            return (
+                _with_foreign_doubles(Sought("phone", phone)) if (phone := phone_written(text)) else read_sought(text)
+            )
         case "number" if DECLARATION.search(text):
             return read_sought(text)
         case "number":

@@ -104,7 +104,8 @@ def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:
     words = _FILTER.sub("", query)
     has_alerts = any(row["type"] == "alert" for row in found)
     may_need_list = has_alerts or '"' in words or _MAY_BE_PLATE.search(words) is not None
-    return bool(_MAY_BE_NAME.search(words)) or (may_need_list and any(map(str.isdigit, words)))
+    may_be_name = _MAY_BE_NAME.search(words) or (has_alerts and " " in words.strip())  # as "Tursunov B." is
+    return bool(may_be_name) or (may_need_list and any(map(str.isdigit, words)))
 
 
 def list_latest(

@@ -3,7 +3,7 @@
 import pytest
 
 from ledger.search.language.targets import read_alert_target, read_target
-from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
+from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought, read_sought
 
 
 def verdict(alert, **fields):
@@ -175,3 +175,31 @@ def test_no_label_and_no_range_of_years_is_a_number():
 @pytest.mark.parametrize(("owner", "expected"), [("Каримов Олим Алиевич", ["part_of_name"]), ("Каримов Рустам", [])])
 def test_surname_with_initials_in_a_text_is_possibly_wanted(owner, expected):
     assert verdict(WantedAlert("a", [], ["Задержать Каримова О.А., везёт героин"]), owner=owner) == expected
+
+
+@pytest.mark.parametrize(
+    ("target", "text", "expected"),
+    [
+        ("IMEI 352099001761481", "IMEI1: 352099001761481 IMEI2: 352099001761499", "wanted"),
+        ("IMEI 352099001761481", "Samsung A51 352099001761481", "wanted"),
+        ("IMEI 352099001761481", "IMEI:352099001761481 SIM 901112233", "wanted"),
+        ("VIN XWB3L32EDCA123456", "кузов xwb3l32edca123456", "wanted"),
+        ("90 123 45 68", "тел 90 123 45 68 2 раза звонил", "similar"),
+        ("90 123 45 68", "тел 90.123.45.68", "similar"),
+        ("90 123 45 68", "тел 90–123–45–68", "wanted"),
+        ("AG 1234 BH", "тягач AG 1234 BH TM", "similar"),
+        ("+992 93 500 11 22", "tel 93 500 11 22", "country"),
+    ],
+)
+def test_number_in_a_description_is_found_beside_any_neighbour(target, text, expected):
+    assert verdict(WantedAlert("a", [target]), narrative=text) == [expected]
+
+
+def test_phone_that_was_signed_as_uzbek_may_be_the_wanted_foreign_one():
+    assert verdict(WantedAlert("a", ["+992 93 500 11 22"]), phones=["+998935001122"]) == ["country"]
+    assert verdict(WantedAlert("a", ["+998 93 500 11 22"]), narrative="tel +992 93 500 11 22") == []
+
+
+def test_surname_with_an_initial_is_possibly_wanted_in_a_look_up():
+    matches = WantedList([WantedAlert("a", ["Tursunov Bekzod 1985"])]).compare(read_sought("Турсунов Б.О."))
+    assert [match.kind for match in matches] == ["possibly_wanted"]
