@@ -133,7 +133,8 @@ def answer_origin(view: _View, _: Translate) -> list[ProofAnswer]:
         answers.append(ProofAnswer(_("What has a laboratory reported?"), _alarms(lines)))
     if made := view.get("made"):
         text = _("On {time}, at the node {node}. Later entries are not in it.")
-        line = text.format(time=when_of(made["time_ms"]), node=who(made, _))
+        text = text if "key" in made else _("On {time}, from a bundle or a copy. Entries that it lacks are not in it.")
+        line = text.format(time=when_of(made["time_ms"]), node=who(made, _) if "key" in made else "")
         answers.append(ProofAnswer(_("When and where was it made?"), [Sentence(line)]))
     return answers
 

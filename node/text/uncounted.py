@@ -44,6 +44,11 @@ def describe_uncounted(steps: Sequence["UncountedStep"] | None) -> list[str]:
     return [*map(describe_left_out, shown.rows), *shown.lines()]
 
 
+def warn_of_missing(steps: Sequence["MissingStep"] | None) -> str:
+    """Return the heading of `describe_missing` for a list that has no room for the steps; "" if none is missing."""
+    return "".join(describe_missing(steps)[:1]).rstrip(":")
+
+
 def describe_missing(steps: Sequence["MissingStep"] | None) -> list[str]:
     """Return the lines that begin a chain of custody which may lack steps; none if it is whole."""
     shown = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")

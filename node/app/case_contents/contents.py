@@ -78,6 +78,8 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
     exhibit_ids = find_exhibits_of(session, node, [row for row in unmasked if row["type"] == "seizure"])
     seized_ids = [id_ for own_ids in exhibit_ids.values() for id_ in own_ids]
     exhibits = load_exhibits(session, node, [*seized_ids, *_list_ids(standing, "evidence")])
+    shown_ids = {exhibit["id"] for exhibit in exhibits}
+    exhibit_ids = {seizure: [id_ for id_ in ids if id_ in shown_ids] for seizure, ids in exhibit_ids.items()}
     questions = _load_questions(session, node, _list_ids(standing, "rfi"))
     case_ids = [row["id"] for row in (case, *members.earlier_cases)]
     alerts, alert_gaps = find_case_alerts(session, node, case_ids, standing)

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from operator import itemgetter
 from typing import Final
 
+from keys.errors import NewOptionError
 from ledger.search.likeness import SAME_EVENT
 from node.api.calls.records import ShowAnswer
 from node.api.calls.search import FindRequest, SearchMatch
@@ -20,12 +21,13 @@ _BATCH_SEIZURES: Final = 200  # whose exhibits one search finds
 
 
 def find_exhibit_ids(session: Session, node: Node, seizure: ShowAnswer) -> list[str]:
-    """Return the ids of a seizure's exhibits that are not retracted, oldest first."""
+    """Return the ids of a seizure's exhibits, oldest first. `load_exhibits` decides on the retracted ones."""
     is_linked = any(link["relation"] == SAME_EVENT for link in (*seizure["links"], *seizure["linked_from"]))
     reports = load_linked(session, node, [seizure["id"]]) if is_linked else []
     if reports:
         return find_exhibits_of(session, node, reports)[seizure["id"]]
-    return [exhibit["id"] for exhibit in _find_naming(session, node, "evidence", [seizure["id"]])]
+    exhibits = _find_naming(session, node, "evidence", [seizure["id"]])
+    return [exhibit["id"] for exhibit in exhibits]
 
 
 def find_exhibits_of(session: Session, node: Node, seizures: Sequence[StateRow]) -> dict[str, list[str]]:
@@ -39,7 +41,7 @@ def find_exhibits_of(session: Session, node: Node, seizures: Sequence[StateRow])
 
 def find_own_exhibits(session: Session, node: Node, seizure_ids: Sequence[str]) -> list[SearchMatch]:
     """Return the exhibits that name these very reports, and not another report of the same seizure."""
-    return _find_naming(session, node, "evidence", seizure_ids)
+    return [row for row in _find_naming(session, node, "evidence", seizure_ids) if not row.get("retracted")]
 
 
 def _find_events(session: Session, node: Node, seizures: Sequence[StateRow]) -> dict[str, str]:
@@ -61,16 +63,21 @@ def _find_events(session: Session, node: Node, seizures: Sequence[StateRow]) -> 
 
 
 def _find_naming(session: Session, node: Node, type_name: str, seizure_ids: Sequence[str]) -> list[SearchMatch]:
-    """Return the exhibits of these seizures, or the seizures that link to them, oldest first and if not retracted."""
+    """Return the exhibits of these seizures, or the seizures that link to them, oldest first."""
     matches = {}
     for start in range(0, len(seizure_ids), _BATCH_SEIZURES):
         batch = seizure_ids[start : start + _BATCH_SEIZURES]
         request = FindRequest(words=f"type:{type_name}", of_records=[*map(bytes.fromhex, batch)], links=True)
         for row in find_all(node, request.with_purpose(session.purpose()))["hits"]:
             is_named = row["fields"].get("record") in batch if type_name == "evidence" else row.get("links")
-            if is_named and not row.get("retracted"):
+            if is_named and (type_name == "evidence" or not row.get("retracted")):
                 matches[row["id"]] = row
     return sorted(matches.values(), key=itemgetter("time_ms", "seq", "id"))
+
+
+def _is_still_shown(exhibit: ExhibitRow) -> bool:
+    """Return whether a seizure lists one of its exhibits. Retracting that withdraws no laboratory's result."""
+    return not exhibit.get("retracted") or any(not result["is_withdrawn"] for result in exhibit.get("results", ()))
 
 
 def load_exhibits(session: Session, node: Node, exhibit_ids: Iterable[str]) -> Sequence[ExhibitRow]:
@@ -79,7 +86,11 @@ def load_exhibits(session: Session, node: Node, exhibit_ids: Iterable[str]) -> S
     if not ids:
         return []
     request = CustodyRequest(
-        only=[*map(bytes.fromhex, ids)], by=public_key_of(officer_of(session)), **session.purpose()
+        only=[*map(bytes.fromhex, ids)], by=public_key_of(officer_of(session)), with_retracted=True, **session.purpose()
     )
-    rows = {row["id"]: row for row in send(node, request)["rows"]}
+    try:
+        answer = send(node, request)
+    except NewOptionError:  # the node was not restarted after its upgrade
+        answer = send(node, CustodyRequest(only=request.only, by=request.by, **session.purpose()))
+    rows = {row["id"]: row for row in answer["rows"] if _is_still_shown(row)}
     return [rows[exhibit_id] for exhibit_id in ids if exhibit_id in rows]

@@ -39,6 +39,7 @@ from node.text.i18n import _
 from node.text.labels import describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
+from node.text.uncounted import warn_of_missing
 
 _STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason"}  # and the field with their text
 
@@ -102,7 +103,7 @@ def describe_keeping(row: ExhibitRow) -> str:
     if row.get("masked"):
         return ""
     keeping = describe_holder(row) if "gone" in row else _("now at {unit}").format(unit=holder(row))
-    return " · ".join(filter(None, (last_condition(row).text, keeping)))
+    return " · ".join(filter(None, (last_condition(row).text, keeping, warn_of_missing(row.get("missing_steps")))))
 
 
 def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:

@@ -67,9 +67,11 @@ from node.app.forms.value_readers import (
     move_words_to_text,
     with_region_of_place,
 )
+from node.text.i18n import language, speaking
 from node.text.labels import code_label, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+from protocol.country import LANGUAGES
 from protocol.field_meanings import declared_kind
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
@@ -630,7 +632,10 @@ class _FitContext:
         if (code := self._code_for_words(schema.get("words"), text, path)) is not None:
             return code
         if allowed := schema.get("enum") or (type_names() if path == "record_type" else ()):
-            codes: dict[str, str] = {code_label(path, code).casefold(): code for code in allowed}
+            codes: dict[str, str] = {}
+            for language_code in () if text in allowed else (*LANGUAGES, language()):
+                with speaking(language_code):
+                    codes |= {code_label(path, code).casefold(): code for code in allowed}
             codes |= {code.casefold(): code for code in allowed}
             return codes.get(text.casefold(), text)
         is_number = reference in ("amount", "decimal")  # "-5" is not 5, and "5-10" is not 510

@@ -18,21 +18,22 @@ def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
     with open_reading(session) as node, node.coverage.unchanged():
         seizure = send(node, ShowRequest(prefix=seizure_id.hex(), **session.purpose()))
         for difference in find_contradictions(session, node, seizure) if seizure else ():
-            exhibit = send(node, ShowRequest(prefix=difference.exhibit["id"], **session.purpose()))
-            if seizure and exhibit and not _is_more_protected(exhibit, seizure):
+            quoted_ids = (difference.exhibit["id"], difference.seizure["id"])  # that may be another agency's report
+            quoted = [send(node, ShowRequest(prefix=record, **session.purpose())) for record in quoted_ids]
+            if seizure and all(record and not _is_more_protected(record, seizure) for record in quoted):
                 sentences.append(difference.text)
                 advice = _("The proof says so on its first page.")
             else:
-                advice = _("The proof does not say so, because the exhibit is more protected than the seizure.")
+                advice = _("The proof does not say so, because its source is more protected than the seizure.")
             notify(Notice(difference.text, advice, is_alarm=True, kind="differs"))
     return sentences
 
 
-def _is_more_protected(exhibit: ShowAnswer, seizure: ShowAnswer) -> bool:
-    if is_weaker(seizure.get("marked", ""), exhibit.get("marked", "")):
+def _is_more_protected(quoted: ShowAnswer, seizure: ShowAnswer) -> bool:
+    if is_weaker(seizure.get("marked", ""), quoted.get("marked", "")):
         return True
-    exhibit_readers, seizure_readers = _list_readers(exhibit), _list_readers(seizure)
-    return exhibit_readers is not None and (seizure_readers is None or not seizure_readers <= exhibit_readers)
+    quoted_readers, seizure_readers = _list_readers(quoted), _list_readers(seizure)
+    return quoted_readers is not None and (seizure_readers is None or not seizure_readers <= quoted_readers)
 
 
 def _list_readers(record: ShowAnswer) -> set[str] | None:

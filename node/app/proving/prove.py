@@ -113,7 +113,8 @@ def write_proof_file(
         consult(session, [proof.record], mark)  # anybody with the file can read the record
     contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []
     with open_reader(home) as ledger:
-        made = plain_map(author_view(ledger.authority, read_owner(home.key_path).public)) | {"time_ms": wall_ms()}
+        node_key = read_owner(home.key_path).public if home.key_path.exists() else None  # a bundle or a copy has none
+        made = (plain_map(author_view(ledger.authority, node_key)) if node_key else {}) | {"time_ms": wall_ms()}
         view = result.view | {"contradictions": contradictions, "made": made}
         raw = write_proof(_render_page(ledger, view, selection, output.name), proof)
         left_out = [_describe_left_out(ledger, step) for step in selection.omitted]

@@ -58,9 +58,7 @@ def add_result_arguments(parser: ArgumentParser) -> None:
 def add_account_arguments(parser: ArgumentParser) -> None:
     required, optional = _list_options()
     add_id_or_choice(parser)
-    parser.add_argument(
-        "--what", choices=HAPPENINGS, metavar="WHAT", required=not can_ask(), help=", ".join(HAPPENINGS)
-    )
+    parser.add_argument("--what", metavar="WHAT", required=not can_ask(), help=", ".join(HAPPENINGS))
     parser.add_argument("--seal", help=_("the seal number, as you see it"), **required)
     parser.add_argument("--mass", metavar="GRAMS", help=_("grams that are left, or that are gone for good"), **required)
     used_help = _("grams that were taken as a sample, or used up outside")

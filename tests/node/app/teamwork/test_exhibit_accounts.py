@@ -138,6 +138,7 @@ def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
     assert state in step
     assert "Karimov" in step.split("by order of")[1]
     assert "700 g" in stray
+    assert "MAY LACK STEPS" in town.ok("handover", "Karimov")
     first = bag.first_page().splitlines()[0]
     assert state in first
     assert "Karimov" in first.split("by order of")[1]
@@ -302,3 +303,37 @@ def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
     assert in_laboratory.row()["results"][0]["purity_pct"] == "45.5"
     options = "--substance none --left 995 --used 0 --report 2 --purity 40"
     assert "no purity" in in_laboratory.refuse("Tosheva", "result", options)
+
+
+def test_proof_of_a_plain_report_quotes_no_marked_report_of_the_same_seizure(town):
+    plain = town.json(SEIZURE, "Karimov")["ids"][0]
+    other = town.json(SEIZURE.replace("heroin", "fentanyl"), "Tosheva")["ids"][0]
+    for officer in ("Karimov", "Tosheva"):
+        town.ok(f"same {plain} {other}", officer)
+    report(Bag(town, "Tosheva", f"record={other}"), "tramadol")
+    town.ok(f"fix {other} handling.tlp=AMBER", "Tosheva")
+    assert "more protected" in " ".join(
+        town.ok(f"prove {plain} --partial -o proof.html --why court", "Karimov").split()
+    )
+    assert "fentanyl" not in Path("proof.html").read_text()
+
+
+def test_retracting_an_exhibit_hides_no_result(in_laboratory):
+    bag = in_laboratory
+    case = bag.write("Karimov", "add case title=Burgut status=open")
+    bag.town.ok(f"link {bag.seizure} {case} --relation part_of", "Karimov")
+    report(bag, "no drug")
+    bag.write("Karimov", f"retract {bag.id} mistake")
+    for text in (bag.town.page(bag.seizure), bag.town.page(case), bag.first_page(record=bag.seizure)):
+        assert "has found no drug" in " ".join(text.split())
+
+
+def test_proof_can_be_made_from_a_bundle(bag):
+    bag.town.ok("export all.bundle")
+    bag.town.ok(f"prove {bag.id} --partial -o proof.html --charter charter", at="all.bundle")
+    assert "from a bundle or a copy" in Path("proof.html").read_text()
+
+
+def test_what_happened_may_be_named_in_any_language(bag):
+    bag.do("Karimov", "record", "--what 'sudga topshirildi' --seal A1 --mass 1000")
+    assert bag.row()["gone"]["what"] == "given_to_court"
