@@ -17,6 +17,7 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
+from node.app.reading.purpose import looking_aside
 from node.app.subjects.identity import Likeness, Subject, is_only_a_name, is_unlikely_name, mentions_in
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead, find_linked_records, keep_best
 from node.app.subjects.other_names import FollowedNames, NameSource, SubjectQuery, describe_way, follow_name
@@ -88,7 +89,7 @@ def load_connections(
     `listed` are the matches that are shown, and `known` all matches of some query. Both only save requests.
     """
     subject = query.subject
-    with open_discreet_search(session, node) as search:
+    with open_discreet_search(session, node) as search, looking_aside(session):
         matches, group = _load_subject(search, query, listed, known)
         followed = follow_name(search, query, group)
         naming = [*_list_own_records(search, query, matches), *_list_followed_records(search, followed)]

@@ -34,3 +34,18 @@ def test_marked_plain_alert_of_a_sealed_case_is_logged_with_the_true_purpose(tow
     town.ok(f"link {case} {vehicle} --relation includes", "Tosheva")
     assert "Stop" in town.ok(f"show {case} --why 'Termiz channel'", "Karimov")
     assert "Termiz channel" in list_public_purposes(town)
+
+
+@pytest.mark.parametrize("is_running", [False, pytest.param(True, marks=SLOW)])
+def test_marked_plain_record_that_is_only_counted_or_followed_gets_no_secret_purpose(town, monkeypatch, is_running):
+    tip = "add intel report_no=9 source_grade=B info_grade=2 narrative=Bridge vehicles=60M600MM handling.tlp=AMBER"
+    tip_id = town.json(tip, "Tosheva")["ids"][0]
+    seizure = "add seizure seized_at=now region=UZ-SU items='opium 3 kg' vehicles=60M600MM handling.tlp=AMBER"
+    with running("mia-hq") if is_running else nullcontext(), unlocked("Karimov"), monkeypatch.context() as patch:
+        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        assert "also known" in town.ok(f"{seizure} --to mia-hq --yes", "Karimov")
+        assert "opium" in town.ok("find 60M600MM type:seizure", "Karimov")
+    readings = town.ok(f"consultations {tip_id}")
+    assert "Karimov" in readings
+    assert "the purpose is sealed" in readings
+    assert "Lochin" not in readings
