@@ -1,13 +1,14 @@
 """Finds the words in a query that ask for something that a search does not do: «больше 1 кг», «кроме Навои»."""
 
 import re
+from itertools import pairwise
 from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
-from ledger.search.language.unused_words import bounds_amount, is_negation
+from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number
 
 # All patterns are for folded words.
 _EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa")
@@ -40,7 +41,7 @@ def refuse_misread_words(query: str) -> None:
         wanted["region"] = [code for code in (*region_codes(), UNKNOWN_REGION) if code not in excluded["region"]]
     filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
     advice = " ".join(filters) or "type:seizure"
-    if _compares_amount(text):
+    if _compares_amount(text) or (wanted["substance"] and _compares_in_words(words)):
         raise UsageError(
             "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
             text=query,
@@ -67,3 +68,14 @@ def _compares_amount(text: str) -> bool:
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
     return any(has_bound or amount["range"] for amount in amounts)
+
+
+def _compares_in_words(words: list[str]) -> bool:
+    """Return whether words are like «больше килограмма» or «больше 1000». «до 2025» is not."""
+    for word, following in pairwise(words):
+        is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
+        if bounds_amount(word) and word not in ("do", "ot", "up", "gacha") and is_amount:
+            return True
+        if following in ("ortiq", "kop", "kam", "ziyod") and word.endswith("dan"):
+            return True
+    return False

@@ -205,5 +205,10 @@ def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_V
     return WordReading(value)
 
 
+def fold_beside_amount(word: str) -> str:
+    """Fold a word, but keep the Russian «нет» apart from the English "net"."""
+    return "ne" if word.casefold().strip(_PUNCTUATION) == "нет" else fold(word)
+
+
 def _bare(word: str) -> str:
-    return fold(word).strip(_PUNCTUATION)
+    return fold_beside_amount(word).strip(_PUNCTUATION)

@@ -211,7 +211,7 @@ OTHER_TIME_WORD: Final = "|".join((  # those that `date_words.py` does not list
     _one_of(
         "утр вечер ноч полноч полуноч полудн обед рассвет закат сумерк час минут недел месяц сутк накануне назад "
         "спустя следующ позапрошл московск мск tong sahar kech oqshom kunduz tush peshin soat daqiqa hafta keyingi "
-        "ertasi moskva morning evening night tonight midnight dawn dusk lunch hour minute week month moscow",
+        "ertasi moskv morning evening night tonight midnight dawn dusk lunch hour minute week month moscow",
         "[a-z]*",
     ),
     _kind(uzbek="tun oy", fixed="tungi am pm utc gmt ago next past to"),

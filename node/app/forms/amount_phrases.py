@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from keys.translatable import translatable
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
-from ledger.search.language.unused_words import multiplier_of
+from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
 from node.app.forms.amounts import read_unit
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
@@ -41,6 +41,10 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "adjective ending": "lik",  # "980 grammlik"
 }
 _EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
+_LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
+_NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
+    r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы))", re.IGNORECASE
+)
 _CHARS_MAX: Final = 300
 
 
@@ -110,7 +114,9 @@ def _refuse_strength(text: str, amount: str) -> None:
     """Raise StrayNumberError for milligrams beside a package or a tablet, unless a word says that they are a mass."""
     words = _split_tokens(text)[1]
     is_dose = _find("container", text) or (_find("tablet", text) and not STRENGTHS.isdisjoint(words))
-    if is_dose and "mg" in _list_units(words) and not _find("mass label", text):
+    named = {first or second for first, second in _NAMED_STRENGTH.findall(text)} & STRENGTHS
+    is_named = amount.partition(" ")[0] in named and bool(_find("tablet", text))  # «трамадол-225 таблетки»
+    if is_named or (is_dose and "mg" in _list_units(words) and not _labels_amount("mass label", text)):
         raise StrayNumberError(
             "{text}: {amount} may be the strength; an accepted form is: {example}",
             text=text,
@@ -143,7 +149,8 @@ def _split_gross_from_net(text: str) -> tuple[str, tuple[str, ...]]:
     if not net_labels or len(gross_labels) != 1:
         return text, ()
     first_label = min(net_labels[0], gross_labels[0])
-    masses = _find("mass, then gross" if _follows_amount(first_label) else "gross, then its mass", text)
+    after_mass, before_mass = _find("mass, then gross", text), _find("gross, then its mass", text)
+    masses = (after_mass or before_mass) if _follows_amount(first_label) else (before_mass or after_mass)
     rest = _cut(text, masses)
     if not any(map(str.isdigit, rest)) or not _find("net label", rest):
         return text, ()
@@ -179,12 +186,28 @@ def _doubts_amount(phrase: _Phrase) -> bool:
 
 def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> bool:
     """Return whether the words say that the amount beside a number of packages is that in them all."""
-    if _find("total", text):
+    if _labels_amount("total", text):
         return True
     count = text[packages.start : packages.end].split()[0]
     is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
+
+
+def _labels_amount(kind: str, text: str) -> bool:
+    """Return whether a word of this kind belongs to the amount. In «всего 4 упаковки» it belongs to the packages."""
+    for label in _find(kind, text):
+        following = [index for index, word in enumerate(label.after) if word[0].isdigit() or word in kinds.COUNT_WORDS]
+        if following and _unit_of_amount(label.after[following[0] :]) and not _counts_packages(text, label):
+            return True
+        if not following and _list_units(label.before[max(0, len(label.before) - _LABEL_DISTANCE) :]):  # "5 g in total"
+            return True
+    return False
+
+
+def _counts_packages(text: str, label: _Phrase) -> bool:
+    later = [packages for packages in _find("packages", text) if packages.start >= label.end]
+    return any(not any(map(str.isdigit, text[label.end : packages.start])) for packages in later)
 
 
 def _list_units(tokens: Sequence[str]) -> set[str]:
@@ -212,7 +235,7 @@ def _compile(kind: str) -> re.Pattern[str]:
 @lru_cache(1 << 4)
 def _split_tokens(text: str) -> tuple[list[re.Match[str]], list[str]]:
     tokens = [*_TOKEN.finditer(text)]
-    return tokens, [fold(token[0]).replace(" ", "") or "_" for token in tokens]
+    return tokens, [fold_beside_amount(token[0]).replace(" ", "") or "_" for token in tokens]
 
 
 def _find(kind: str, text: str) -> list[_Phrase]:

@@ -29,15 +29,20 @@ _SIGNS: Final = str.maketrans(
 )
 _DECIMAL: Final = r"-?[0-9]{1,3}\.[0-9]{1,20}"
 _LAT, _LON = rf"(?P<a>{_DECIMAL})", rf"(?P<b>{_DECIMAL})"
-# In order: a marker comes before the middle of the view. Yandex and 2GIS put the longitude first.
-_LINKS: Final = (
-    ("yandex|2gis", rf"(?:[?&](?:pt|whatshere\[point\]|poi\[point\])=|/geo/(?:[0-9]+/)?){_LON},{_LAT}"),
-    ("yandex|2gis", rf"[?&](?:ll|m)={_LON},{_LAT}"),
-    ("google", rf"!3d{_LAT}!4d{_LON}"),
-    ("google|apple|^geo:", rf"(?:[?&](?:q|query|coordinate)=(?:loc:)?|/(?:place|search)/){_LAT}, ?\+?{_LON}"),
-    ("google|apple|^geo:", rf"(?:/@|[?&]ll=|^geo:){_LAT},{_LON}"),
-    ("openstreetmap|osm", rf"[?&]mlat={_LAT}&mlon={_LON}"),
-    ("openstreetmap|osm", rf"#map=[0-9]+/{_LAT}/{_LON}"),
+# By host, the patterns of a marker and that of the middle of the view. Yandex and 2GIS put the longitude first.
+_LINKS: Final = {
+    "yandex|2gis": (
+        [rf"(?:[?&](?:pt|whatshere\[point\]|poi\[point\])=|/(?:geo|firm)/(?:[0-9]+/)?){_LON},{_LAT}"],
+        rf"[?&](?:ll|m)={_LON},{_LAT}",
+    ),
+    "google|apple|^geo:": (
+        [rf"!3d{_LAT}!4d{_LON}", rf"(?:[?&](?:q|query|coordinate)=(?:loc:)?|/(?:place|search)/){_LAT}, ?\+?{_LON}"],
+        rf"(?:/@|[?&]ll=|^geo:){_LAT},{_LON}",
+    ),
+    "openstreetmap|osm": ([rf"[?&]mlat={_LAT}&mlon={_LON}"], rf"#map=[0-9]+/{_LAT}/{_LON}"),
+}
+_NAMED_PLACE: Final = re.compile(  # it need not lie in the middle of the view
+    r"/(?:place|search|firm|org|geo|house|node|way|relation)/|[?&](?:q|query|text|oid|pt|poi\[[a-z]+\])="
 )
 _LINK: Final = re.compile(r"geo:|(?:https?://)?(?P<host>[a-z0-9.-]+\.[a-z]{2,})/", re.IGNORECASE)
 _ROUTE: Final = re.compile(r"/dir(?:ections)?[/?]|[?&](?:rtext|daddr|route)=|[?&]pt=[^&]*~")
@@ -106,11 +111,14 @@ def _to_degrees(angle: str, side: str) -> str | None:
 
 def _read_link(link: str, host: str) -> tuple[str, str]:
     """Return the point in a link. Its other numbers, such as the zoom, belong to the map."""
-    patterns = () if _ROUTE.search(link) else (pattern for hosts, pattern in _LINKS if re.search(hosts, host))
-    point = next(filter(None, (re.search(pattern, link) for pattern in patterns)), None)
-    if point is None:
+    markers, view = next((patterns for hosts, patterns in _LINKS.items() if re.search(hosts, host)), ([], "(?!)"))
+    found = [match for pattern in markers for match in re.finditer(pattern, link)]
+    if not found and not _NAMED_PLACE.search(link):
+        found = [*re.finditer(view, link)]
+    points = {(Decimal(match["a"]), Decimal(match["b"])) for match in found}
+    if len(points) != 1 or _ROUTE.search(link):
         raise UsageError("this link has no coordinates of one point; open it, and copy those that the map shows")
-    return str(_to_degrees(point["a"], "")), str(_to_degrees(point["b"], ""))
+    return str(_to_degrees(found[0]["a"], "")), str(_to_degrees(found[0]["b"], ""))
 
 
 def _unreadable_error(text: str) -> UsageError:

@@ -9,7 +9,9 @@ from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
     concepts,
     is_kind,
+    means_region,
     named,
+    places_spelt_like,
     region_codes,
     region_name,
     region_of,
@@ -51,9 +53,15 @@ def find_regions(place: str) -> list[str]:
 
 def _names_other_country(place: str) -> bool:
     """Return whether a text says that it lies abroad, as «Таджикистан, г. Гулистан» does. A border does not."""
+    stated = [name for name in read_place_names(place) if name.is_stated]
+    has_own_region = any(name.is_region and _regions_of(name) for name in stated)  # it may border on the other
+    if not has_own_region and any(all(map(_is_foreign, name.concepts)) for name in stated):
+        return True
     for part in re.split("[,;()/]", place):
         words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
         if "," in place and part.strip(" .") in _SHORT_COUNTRIES:
+            return True
+        if len(words) == 2 and means_region(words[1]) and _is_other_province(part):
             return True
         spans = [*named(words)]
         if not spans or spans[0][0] > 0:
@@ -68,6 +76,13 @@ def _names_other_country(place: str) -> bool:
         if countries and (is_only_names or (countries[0] == 0 and has_kind_next)):
             return True
     return False
+
+
+def _is_other_province(part: str) -> bool:
+    """Return whether a name with «область» is not that of any place in this country, in any spelling."""
+    first_word = words_of(fold(part))[0]
+    is_known = region_of(part) or places_spelt_like(first_word) or any(map(_regions_of, read_place_names(part)))
+    return not is_known and not region_of(first_word)
 
 
 def _may_be_street(last_part: str, first_parts: str) -> bool:

@@ -20,7 +20,7 @@ DRUGS = {"героин": "heroin", "geroin": "heroin", "гашиш": "hashish", 
 DRUG_PARTS = {
     "{}": (), "{} белого цвета": (), "o‘ziga xos hidli {}": (), "{}?": ("suspected",), "{} (?)": ("suspected",),
     "похожее на {}": ("suspected",), "{} hidli modda": ("suspected",), "вещество с резким запахом {}": ("suspected",),
-    "{} emas": None, "не {}": None, "{} ошибочно": None,
+    "{} emas": None, "не {}": None, "{} ошибочно": None, "{} нет": None,
 }  # fmt: skip
 UNITS = {"г": 1, "gr": 1, "кг": 1000, "kg": 1000}
 AMOUNT_PARTS = {
@@ -31,7 +31,8 @@ AMOUNT_PARTS = {
 PACKAGE_PARTS = {
     "{item}": True, "{n} пакета, всего {item}": True, "{n} ta paket, jami {item}": True, "{item} в {n} пакетах": True,
     "{n} пакета {item}": False, "{item} {n} упаковки": False, "{item} ({n} свертка)": False, "{item} x {n}": False,
-    "{n} пакета по {item}": False, "двадцать пакетов {item}": False,
+    "{n} пакета по {item}": False, "всего {n} пакета {item}": False, "{item}, jami {n} ta paket": False,
+    "двадцать пакетов {item}": False,
 }  # fmt: skip
 DAYS = {"14.03.2026": "2026-03-14", "14 марта": "2026-03-14", "2026-yil 5-may": "2026-05-05", "вчера": "2026-12-17"}
 CLOCKS = {
@@ -127,6 +128,10 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "4 упаковки Лирика 300 мг"), ("items", "упаковка Лирика 300 мг"), ("items", "Лирика 300 мг таблетки"),
         ("items", "в 30 флаконах тропикамид 10 мл"), ("items", "героин 2 кг; опий 1 кг; итого 3 кг"),
         ("items", "героин 2 кг; героин 2000 г"), ("items", "non heroin 5 g"), ("items", "героин 5 г дважды"),
+        ("items", "всего 4 упаковки Лирика 300 мг"), ("items", "трамадол-225 таблетки"),
+        ("items", "Лирика 300, капсулы"), ("items", "героин 5 г, нет"),
+        ("region", "Согдийская область, Зафарабад"),
+        ("region", "Туркестанская область, Гулистан"), ("seized_at", "вчера в 10:00 по Москве"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
@@ -188,6 +193,7 @@ def test_position_is_read_with_every_number(text):
 @pytest.mark.parametrize(
     "text",
     ["37°61'N 67°16'E", "N37.2 N67.2", "37.22 67.27 15", "38,41", "https://maps.app.goo.gl/abc",
+     "https://www.google.com/maps/place/Termez/@37.2,67.2,9z", "https://google.com/maps/!3d37.1!4d67.1!3d37.2!4d67.2",
      "https://www.google.com/maps/dir/37.1,67.1/37.2,67.2/@37.15,67.15,9z"],
 )  # fmt: skip
 def test_unclear_position_is_refused(text):
@@ -205,6 +211,7 @@ def test_one_coordinate_must_have_its_own_hemisphere():
         ("героин больше 1 кг", "amounts, search for: substance:heroin"), ("geroin 1 kgdan ortiq", "substance:heroin"),
         ("опий 1-5 кг since:2026", "since:2026 substance:opium"), ("опий кроме Сурхандарьи", "UZ-SI,UZ-TK"),
         ("opiy Surxondaryodan tashqari", "UZ-SI,UZ-TK"), ("гашиш не в Навои", "UZ-NG,UZ-QA"),
+        ("героин больше килограмма", "substance:heroin"), ("героин более двух кг", "substance:heroin"),
     ],
 )  # fmt: skip
 def test_search_gets_the_filter_for_words_that_it_does_not_understand(query, advice):
