@@ -94,6 +94,9 @@ _NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
     r"v noch (?:so? \d\d?(?: [a-z]+)? )?na |(?:\d\d?[ -]?[a-z]*dan )?(?P<day>\d\d?[ -][a-z]+?)ga otar (?:kechasi|tunda)"
 )
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
+_UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
+    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi) (?=\d\d? ?(?:lar)?da\b)"
+)
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
 _NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
 _CLOCKS: Final = (  # the first that matches counts. Few commands read a time in words, so they are compiled late
@@ -223,7 +226,8 @@ def date_parts(text: str) -> list[DateParts]:
     """
     if len(text) > _CHARS_MAX or not _may_be_date(fold(text)):
         return []
-    words, is_about = re.subn(_ABOUT, " at ", _LOCAL_TIME.sub(" ", fold(text)))
+    words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
+    words, is_about = re.subn(_ABOUT, " at ", words)
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)

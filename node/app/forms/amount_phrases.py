@@ -1,20 +1,27 @@
 """Takes the phrases out of a text that qualify a drug or an amount, or that only say how it was packed."""
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from decimal import Decimal
 from functools import cache, lru_cache
 from typing import Final, NamedTuple
 
 from keys.translatable import translatable
+from ledger.records.field_values import decimal
+from ledger.records.seized_items import GRAMS
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
-from node.app.forms.amounts import read_unit
+from node.app.forms.amounts import NUMBER, merge_two_units, read_unit
+from node.app.forms.drug_forms import counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
 from node.app.forms.unknown_words import confirm_or_raise
 from node.text.i18n import _
+from node.text.labels import amount_text
+from protocol.codec import Value
 
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
@@ -45,6 +52,8 @@ _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label afte
 _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы))", re.IGNORECASE
 )
+_TWO_MASSES: Final = re.compile(r"\d ?[^\W\d]+\.?, ?\d")
+_STRONGEST_TABLET_G: Final = Decimal("0.5")
 _CHARS_MAX: Final = 300
 
 
@@ -82,6 +91,18 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     if len(text) > _CHARS_MAX:
         return QualifiedText(text)
     text, gross_masses = _split_gross_from_net(_UZBEK_SUFFIX.sub(_detach_suffix, _with_digits(text)))
+    qualified = _split_phrases(text, gross_masses)
+    return QualifiedText(text, (), gross_masses) if _has_joined_amounts(text, qualified.text) else qualified
+
+
+def _has_joined_amounts(text: str, rest: str) -> bool:
+    """Return whether two amounts would be read as one, as in «1 кг, без упаковки 950 г» without its words."""
+    if not {*NUMBER.findall(rest)} <= {*NUMBER.findall(text)}:
+        return True
+    return merge_two_units(rest)[1] and not merge_two_units(text)[1]
+
+
+def _split_phrases(text: str, gross_masses: tuple[str, ...]) -> QualifiedText:
     text, qualifiers, _declared = _split_qualifiers(text, ("suspected", "approximate", "gross"))
     text = _cut(text, _find("material", text))
     packages = _find("packages", text)
@@ -94,35 +115,66 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     return QualifiedText(_cut(text, packages), qualifiers, (*gross_masses, *counts))
 
 
-def check_amount_numbers(text: str, amount: str, choose: Choose) -> None:
-    """Ask whether the `amount` that was read from a text is the whole one, if the text has another number too.
+def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -> None:
+    """Ask whether the item that was read from a text has the whole amount, if it may not.
 
-    Raises UsageError if nobody can be asked, or if it is not.
+    Raises UsageError if nobody can be asked, or if it has not.
     """
+    if len(text) > _CHARS_MAX:  # nothing was taken out of it
+        return
     rest, _qualifiers, declared = split_amount_qualifiers(text)
+    amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
         check_numbers(text, (rest, *declared), _EXAMPLE)
-        _refuse_strength(text, amount)
+        _refuse_size(text, drug, amount)
     except StrayNumberError as error:
         question = _("{text}: is {amount} all that was seized, in all packages together?")
-        confirm_or_raise(
-            error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose
-        )
+        yes = _("yes, and keep the text as written")
+        confirm_or_raise(error, question.format(text=text, amount=amount), yes, choose)
 
 
-def _refuse_strength(text: str, amount: str) -> None:
-    """Raise StrayNumberError for milligrams beside a package or a tablet, unless a word says that they are a mass."""
-    words = _split_tokens(text)[1]
-    is_dose = _find("container", text) or (_find("tablet", text) and not STRENGTHS.isdisjoint(words))
-    named = {first or second for first, second in _NAMED_STRENGTH.findall(text)} & STRENGTHS
-    is_named = amount.partition(" ")[0] in named and bool(_find("tablet", text))  # «трамадол-225 таблетки»
-    if is_named or (is_dose and "mg" in _list_units(words) and not _labels_amount("mass label", text)):
+def _refuse_size(text: str, drug: Mapping[str, Value], amount: str) -> None:
+    """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
+    unit, is_in_tablets = str(drug.get("unit")), bool(_find("tablet", text))
+    if unit == "tablet":  # «трамадол-225 таблетки»
+        may_be_size = drug.get("amount") in {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
+    elif _TWO_MASSES.search(text) and merge_two_units(text)[1]:  # «1 кг, 950 г нетто»
+        may_be_size = bool(_find("gross", text) or _find("net label", text))
+    elif unit == "package" or _labels_amount("mass label", text):
+        may_be_size = False
+    else:
+        is_packed = bool(_find("container", text))
+        is_medicine = is_in_tablets or (is_packed and counted_form(str(drug.get("substance")), "") == "tablet")
+        is_small = unit in GRAMS and (decimal(drug.get("amount")) or 0) * GRAMS[unit] <= _STRONGEST_TABLET_G
+        may_be_size = (is_medicine and is_small) or (is_packed and unit == "mg") or _has_uncounted_packages(text)
+    if may_be_size:
         raise StrayNumberError(
-            "{text}: {amount} may be the strength; an accepted form is: {example}",
+            "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
             text=text,
             amount=amount,
             example=_EXAMPLE,
         )
+
+
+def _has_uncounted_packages(text: str) -> bool:
+    """Return whether a text has packages in the plural without their number, as "5 grammlik paketlar" does."""
+    containers = _find("container", split_amount_qualifiers(text).text)
+    plurals = (phrase for phrase in containers if phrase.last_word.endswith(("lar", "lari", "i", "s")))
+    return any(phrase.before[-1:] != ["in"] and not phrase.last_word.endswith(("gi", "quti")) for phrase in plurals)
+
+
+def list_outer_qualifiers(first: str, last: str) -> set[str]:
+    """Return the qualifiers that stand before all else in a line's first item, or after all else in its last."""
+
+    def has_value(words: Sequence[str]) -> bool:
+        return any(word[0].isdigit() for word in words) or bool(concepts(words))
+
+    def is_outer(kind: str) -> bool:
+        closing = (phrase for phrase in _find(kind, last) if phrase.last_word != "?")
+        is_opening = any(not has_value(phrase.before) for phrase in _find(kind, first))
+        return is_opening or any(not has_value(phrase.after) for phrase in closing)
+
+    return {*filter(is_outer, ("suspected", "gross"))} if max(len(first), len(last)) <= _CHARS_MAX else set()
 
 
 def may_name_total(text: str) -> bool:

@@ -1,4 +1,4 @@
-"""Asks whether a drug that one line names twice is two lots, or one lot with its total or its other mass."""
+"""Asks what the items of one line have to do with each other: one may be a total, or have a word for them all."""
 
 from collections.abc import Sequence
 from decimal import Decimal
@@ -9,7 +9,7 @@ from keys.errors import UsageError
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
-from node.app.forms.amount_phrases import may_name_total, split_amount_qualifiers
+from node.app.forms.amount_phrases import list_outer_qualifiers, may_name_total, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, read_unit, readings, split_words
 from node.app.forms.substances import read_drug
 from node.app.forms.unknown_words import confirm_or_raise
@@ -46,6 +46,22 @@ def check_lots(lines: Sequence[str], choose: Choose) -> None:
             )
             question = _("{text}: are these separate lots, which are to be added up?").format(text=text)
             confirm_or_raise(error, question, _("yes, they are separate"), choose)
+
+
+def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
+    """Raise UsageError if a word at either end of a line may qualify all its items, unless a person denies that."""
+    if not 1 < len(lines) <= _LINES_MAX:
+        return
+    outer = list_outer_qualifiers(lines[0], lines[-1])
+    if not all(outer.issubset(split_amount_qualifiers(line).qualifiers) for line in lines):
+        text, words = ", ".join(lines)[:200], ", ".join(map(_, sorted(outer)))
+        error = UsageError(
+            "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
+            text=text,
+            words=words,
+        )
+        question = _("{text}: does «{words}» apply only to the drug beside it?").format(text=text, words=words)
+        confirm_or_raise(error, question, _("yes, and keep the text as written"), choose)
 
 
 def _name_drug(text: str) -> str:

@@ -84,6 +84,8 @@ _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # dig
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
+_NUMBERED_LOT: Final = re.compile(r"\s*[№#] ?\d+")  # its number is no part of the amount after it
+_AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 
 
@@ -146,6 +148,8 @@ def read_qualified(
 ) -> dict[str, Value]:
     """Return the item that `read` makes of a text without its qualifiers, with those. Raises UsageError."""
     rest, qualifiers, _declared = split_amount_qualifiers(text)
+    if lot := _NUMBERED_LOT.match(rest):
+        check_numbers(text, [rest[lot.end() :]], _AMOUNT_EXAMPLE)
     try:
         drug = add_qualifiers(read(rest), qualifiers)
     except UnusedWordsError as error:
@@ -156,7 +160,7 @@ def read_qualified(
         drug = confirm_reading(
             error, rest, lambda words: add_qualifiers(read(words), qualifiers), describe_item, choose
         )
-    check_amount_numbers(text, amount_text(str(drug.get("amount")), str(drug.get("unit") or "")), choose)
+    check_amount_numbers(text, drug, choose)
     return drug
 
 

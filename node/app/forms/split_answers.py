@@ -10,7 +10,7 @@ from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
-from node.app.forms.lots import check_lots
+from node.app.forms.lots import check_lots, check_shared_qualifiers
 from node.app.forms.parse_values import is_one_item, names_a_drug
 from node.text.i18n import _
 from protocol.field_meanings import fields_holding
@@ -20,6 +20,7 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
     r"((?:,(?!\d)|(?<!\d),)(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+]) )", re.IGNORECASE
 )
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
+_HEADING: Final = re.compile(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
 _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
     r"grajdan(?:in|ka|stvo)|urojen(?:es|ka)|jitel(?:nisa)?|projiva[a-z]+|respublik[a-z]*|federa[sc]i[a-z]*|oblast[a-z]*"
@@ -36,8 +37,11 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
         return [person for part in parts for person in split_people(part, choose)]
     if name != "items":
         return parts
-    lines = [drug for part in parts for drug in split_items(part)]
+    groups = [*map(split_items, parts)]
+    lines = [drug for group in groups for drug in group]
     check_lots(lines, choose)
+    for group in [lines] if _HEADING.match(text) else groups:
+        check_shared_qualifiers(group, choose)
     return lines
 
 

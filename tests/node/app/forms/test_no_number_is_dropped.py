@@ -132,6 +132,11 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "Лирика 300, капсулы"), ("items", "героин 5 г, нет"),
         ("region", "Согдийская область, Зафарабад"),
         ("region", "Туркестанская область, Гулистан"), ("seized_at", "вчера в 10:00 по Москве"),
+        ("items", "героин 1 кг, без упаковки 950 г"), ("items", "героин 1 кг брутто 950 г"),
+        ("items", "героин 1 кг, 950 г нетто"), ("items", "№2 250 г героина"), ("items", "geroin 5 grammlik paketlar"),
+        ("items", "тропикамид 10 мл флаконы"), ("items", "прегабалин капсулы 0,3 г"),
+        ("items", "Лирика 0,3 г 1 упаковка"), ("items", "вещества, похожие на героин 5 г и опий 3 г"),
+        ("items", "брутто: героин 5 г; опий 3 г"), ("items", "героин 5 г, опий 3 г, вес брутто"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
@@ -141,6 +146,10 @@ def test_joined_times_give_their_value_or_a_question():
 )  # fmt: skip
 def test_no_guess_is_signed_or_proposed(field, text):
     assert read(field, text, agree) is None
+
+
+def test_uzbek_hour_needs_no_word_for_hour():
+    assert {read("seized_at", text)[:16] for text in ("kecha kechqurun 8 da", "kecha 20 da")} == {"2026-12-17T20:00"}
 
 
 def test_person_can_say_what_a_number_means():

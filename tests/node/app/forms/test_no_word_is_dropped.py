@@ -111,7 +111,7 @@ def test_every_listed_unit_is_the_same_by_every_way_in(tmp_path: Path) -> None:
     ways = {
         "cell": [row["items"][0] for row in in_cell],
         "column": [row["items"][0] for row in in_column],
-        "line": [typed_line(f"трамадол таблетки 24 {name}") for name in units],
+        "line": [typed_line(f"трамадол таблетки в количестве 24 {name}") for name in units],
         "field": [typed_fields(form="tablet", amount="24", unit=name) for name in units],
     }
     for way, items in ways.items():
