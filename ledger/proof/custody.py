@@ -162,14 +162,19 @@ class _Chain:
 
     def _describe_answer(self, handover: Handover, answer: Operation) -> Row:
         give = handover.give
-        effective = (handover.take, self._state.possession.reclaimed.get(give.id), *handover.called_off)
+        effective = (
+            handover.take,
+            *handover.repeated_takes,
+            self._state.possession.reclaimed.get(give.id),
+            *handover.called_off,
+        )
         row = self._make_row(answer) | {
             "give": give.id.hex(),
             "gap": self._signers.find_gap(answer, give),
             "is_return": give.id in self._returns,
             "has_no_effect": not any(step is answer for step in effective),
         }
-        if answer is not handover.take:
+        if not any(answer is take for take in (handover.take, *handover.repeated_takes)):
             return row
         grams, seal_differs = compare_handover(give.fields, answer.fields)
         differences: list[Value] = [
@@ -177,7 +182,7 @@ class _Chain:
             for name, differs in (("seal_no", seal_differs), ("net_mass_g", grams))
             if differs
         ]
-        return row | {"differences": differences, "overrides": bool(handover.called_off)}
+        return row | {"differences": differences, "overrides": bool(handover.called_off) and answer is handover.take}
 
     def _describe_difference(self, name: str, earlier: Sequence[Statement], later: Mapping[str, object]) -> Row:
         """Describe how a step differs from each statement that may be the last before it. "grams" is set if certain."""

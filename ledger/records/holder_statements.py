@@ -50,7 +50,7 @@ class HolderStatement:
 
     @property
     def says_gone(self) -> bool:
-        return self.step.step == ACCOUNT and self.step.fields.get("what") in GONE
+        return _says_gone(self.step)
 
     @property
     def contradicts_handover(self) -> bool:
@@ -97,20 +97,24 @@ def place_statements(steps: Sequence[Operation], chain: CustodyChain) -> list[Ho
     return placed
 
 
+def _says_gone(step: Operation) -> bool:
+    return step.step == ACCOUNT and step.fields.get("what") in GONE
+
+
 def _read_used(step: Operation) -> Decimal:
     used_g = decimal(step.fields.get("used_g")) if may_use_up(step.step, step.fields) else None
     return max(used_g or _NOTHING, _NOTHING)
 
 
 def _put_in_order(statements: Sequence[Operation], logs: CustodyLogs) -> Iterator[Operation]:
-    """Yield each after those that it follows. Where that leaves a choice, the exhibit is taken to get lighter."""
+    """Yield each after those that it follows. Given a choice, the exhibit gets lighter, and is gone last."""
     queues: dict[bytes, list[Operation]] = {}
     for step in sorted(statements, key=lambda step: (step.seq, step.id), reverse=True):
         queues.setdefault(step.author, []).append(step)
 
-    def weigh(step: Operation) -> tuple[Decimal, Decimal, EntryId]:
+    def weigh(step: Operation) -> tuple[bool, Decimal, Decimal, EntryId]:
         left_g = decimal(step.fields.get("net_mass_g")) or _NOTHING
-        return -left_g - _read_used(step), -left_g, step.id
+        return _says_gone(step), -left_g - _read_used(step), -left_g, step.id
 
     while heads := [queue[-1] for queue in queues.values() if queue]:
         ready = (head for head in heads if not any(logs.is_before(other, head) for other in heads))
@@ -128,7 +132,8 @@ def _find_receipt_and_give(
         counts = (take is not None or handover.is_pending) and give.id not in chain.reclaimed
         if first_give is None and counts and chain.place_of(give) == place:
             first_give = give
-        if take is not None and chain.place_of(take) == place and logs.is_before(take, step):
+        begin = give if handover.repeated_takes else take  # the signer may have known only a colleague's `take`
+        if take is not None and begin is not None and chain.place_of(take) == place and logs.is_before(begin, step):
             receipt, first_give = take, None
     return receipt, first_give
 

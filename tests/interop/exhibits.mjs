@@ -166,10 +166,15 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
   const shownGives = (orders[0] ?? gives).filter(({ step }) => step === "give");
   const inOrder = shownGives.map((one) => handovers.find(({ give }) => give === one));
 
+  const isRepeated = (give, take) => takes.some((other) =>
+    other !== take && other.fields.give === give.id && mayTake(give, other.author) && placeOf(other.author) === placeOf(take.author));
+  const saysGone = ({ step, fields }) => step === "account" && GONE.includes(fields.what);
+
   /** A statement's receipt, and the `give` by which its place then handed the exhibit on. */
   function stayOf(statement) {
     const place = placeOf(statement.author);
-    const received = inOrder.findLastIndex(({ take }) => take && placeOf(take.author) === place && comesAfter(statement, take));
+    const received = inOrder.findLastIndex(({ give, take }) =>
+      take && placeOf(take.author) === place && comesAfter(statement, isRepeated(give, take) ? give : take));
     const next = inOrder.slice(received + 1).find((one) => giverOf(one.give) === place && counts(one.give));
     return { receipt: inOrder[received]?.take ?? (place === placeOf(registrar) ? registration : null), next: next?.give };
   }
@@ -185,7 +190,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
     const rest = statements.filter((one) => !ordered.includes(one));
     const left = (one) => massOf(one.fields) ?? 0;
     ordered.push(rest.filter((one) => !rest.some((other) => comesAfter(one, other)))
-      .sort((a, b) => left(b) + statedUse(b) - left(a) - statedUse(a) || left(b) - left(a) || (a.id < b.id ? -1 : 1))[0]);
+      .sort((a, b) => saysGone(a) - saysGone(b) || left(b) + statedUse(b) - left(a) - statedUse(a) || left(b) - left(a) || (a.id < b.id ? -1 : 1))[0]);
   }
   const isRepeated = (one) => ordered.slice(0, ordered.indexOf(one)).some((other) => stands(other) &&
     stayOf(other).receipt === stayOf(one).receipt && massOf(other.fields) === massOf(one.fields) && statedUse(other) === statedUse(one));
@@ -229,7 +234,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
 
   const results = statements.filter(({ step }) => step === "result");
   const holders = [...reached].filter((place) => received(place) > completedBy(place).length).sort();
-  const end = ordered.find((one) => one.step === "account" && GONE.includes(one.fields.what) && stands(one) && !stayOf(one).next);
+  const end = ordered.find((one) => saysGone(one) && stands(one) && !stayOf(one).next);
   const idsOf = (chosen) => chosen.map(({ give }) => give.id).sort();
   return {
     handovers: Object.fromEntries(handovers.map(({ give, take }) => [give.id, take?.id ?? null])),

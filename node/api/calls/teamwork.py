@@ -193,6 +193,7 @@ class CustodyMove(TypedDict):
     calls: NotRequired[list[str]]  # while it is pending on a board: "to", and the full names of the officers it means
     obstacle: NotRequired[str]  # with that: as in `RfiUnit`
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
+    repeated: NotRequired[list[CustodyStep]]  # those of them that are by the receiver's own unit
     doubt: NotRequired[str]  # "given_twice", "not_held", "reclaimed" or "": see `StepCaveat`
     last_recorded: NotRequired[Fields]  # the seal and mass that the giver's unit had recorded; {} if "give" agrees
     maybe_recorded: NotRequired[dict[str, list[str]]]  # by field, its values if it is unknown which came before "give"

@@ -317,8 +317,15 @@ def _list_answer_doubts(move: CustodyMove) -> list[str]:
     doubts += describe_calling_off(move)
     if move["take"] is not None and move.get("called_off"):
         doubts.append(caveat_text("taken_anyway"))
+    repeated = {step["short"]: step for step in move.get("repeated", ())}
+    doubts += [
+        f"{short}  {_('taken')}  {who_of(step)}: {line}"
+        for short, step in repeated.items()
+        for line in (*describe_handover_differences(move["give"], step), *quote_remarks(step))
+    ]
     doubts += [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"
         for step in move.get("others", ())
+        if step["short"] not in repeated
     ]
     return doubts + describe_uncounted(move.get("uncounted"))

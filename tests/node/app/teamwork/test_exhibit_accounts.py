@@ -337,3 +337,43 @@ def test_proof_can_be_made_from_a_bundle(bag):
 def test_what_happened_may_be_named_in_any_language(bag):
     bag.do("Karimov", "record", "--what 'sudga topshirildi' --seal A1 --mass 1000")
     assert bag.row()["gone"]["what"] == "given_to_court"
+
+
+def take_apart(town, condition="--seal A1 --mass 1000"):
+    """Two officers of one unit sign for an exhibit at two nodes. Return it, and what writes at the second."""
+    bag = Bag(town, "Tosheva")
+    bag.do("Tosheva", "give", "--to mia-hq --seal A1 --mass 1000")
+    town.carry("mia-hq", "scc-hq")
+    bag.do("Karimov", "take", "--seal A1 --mass 1000")
+
+    def write_apart(command, options):
+        town.ok(f"evidence {command} {bag.id} {options}", "Saidov", at="scc-hq")
+
+    write_apart("take", condition)
+    return bag, write_apart
+
+
+@pytest.mark.parametrize(("left", "alarms"), [(995, []), (700, ["THE MASS IS 295 g LESS"])])
+def test_statement_after_a_colleagues_second_take_is_in_the_sequence(town, left, alarms):
+    bag, write_apart = take_apart(town)
+    write_apart("result", f"--substance heroin --left {left} --used 5 --report 1")
+    write_apart("record", f"--what destroyed --seal A1 --mass {left}")
+    town.carry("scc-hq", "mia-hq")
+    assert [alarm[:22] for alarm in bag.proof_alarms()] == [alarm[:22] for alarm in bag.list_alarms()[:1]] == alarms
+    assert bag.row()["gone"]
+
+
+def test_second_take_is_compared_with_the_handover(town):
+    bag, _write_apart = take_apart(town, "--seal A1 --mass 700")
+    town.carry("scc-hq", "mia-hq")
+    assert "300 g" in bag.proof_alarms()[0]
+    assert "300 g" in bag.list_alarms()[0]
+
+
+def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town):
+    bag = Bag(town)
+    town.carry("mia-hq", "scc-hq")
+    bag.do("Karimov", "record", "--what sampled --seal A1 --mass 995 --used 5")
+    town.ok(f"evidence record {bag.id} --what destroyed --seal A1 --mass 1000", "Saidov", at="scc-hq")
+    town.carry("scc-hq", "mia-hq")
+    assert bag.proof_alarms()[0].startswith("THE MASS IS 5 g MORE")
