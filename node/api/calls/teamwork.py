@@ -166,6 +166,7 @@ class CustodyStep(TypedDict):
     to: NotRequired[FieldValue]
     reason: NotRequired[FieldValue]
     give: NotRequired[FieldValue]
+    after: NotRequired[FieldValue]  # of a `give`: the receipt that it follows
     remark: NotRequired[FieldValue]
     step: NotRequired[str]  # in "called_off", "recall" by the giver or "reject" by the receiver; in "stray_answers"
 

@@ -13,7 +13,7 @@ from ledger.search.language.periods import find_calendar_period, month_start
 from ledger.search.language.word_kinds import COUNT_WORDS
 from node.app.core.interaction import Choose
 from node.app.forms.parse_values import time_written
-from protocol.zone import local, written
+from protocol.zone import ZONE_SUFFIX, local, written
 
 _UNITS: Final = {
     fold(word): unit
@@ -27,8 +27,9 @@ _UNITS: Final = {
     }.items()
     for word in words.split()
 }
-_LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|po|na|cherez|v techeniy?e)(?: the)? ")
+_LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
 _UNTIL_HOUR: Final = re.compile(r"do (\d\d? chas[a-z]*)")  # «до 18 часов» is no length of time
+_UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?(?::\d\d| chas))")  # «завтра до 17:00»
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
@@ -37,6 +38,8 @@ _PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
     for declined, day in {
         "понедельника": "monday", "вторника": "tuesday", "среды": "wednesday", "четверга": "thursday",
         "пятницы": "friday", "субботы": "saturday", "воскресенья": "sunday", "erta": "tomorrow", "indin": "indinga",
+        "понедельнику": "monday", "вторнику": "tuesday", "среде": "wednesday", "четвергу": "thursday",
+        "пятнице": "friday", "субботе": "saturday", "воскресенью": "sunday",
     }.items()
 }  # fmt: skip
 _MONTHS: Final = {"month": 1, "year": 12}
@@ -53,9 +56,14 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     end = time_written(text, choose, now_ms, "future", old_day)
     if end is None and (hour := _UNTIL_HOUR.fullmatch(fold(text))):
         end = time_written(f"at {hour[1]}", choose, now_ms, "future", old_day)
+    plain_words = (_PLAIN_FORMS.get(word, word) for word in _UNTIL_CLOCK.sub(" at ", words).split())
     end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
-    end = end or time_written(_PLAIN_FORMS.get(words, words), choose, now_ms, "future", old_day)
-    return end if end is None or "T" in end else f"{end}T23:59:00{local(now_ms).isoformat()[-6:]}"
+    end = end or time_written(" ".join(plain_words), choose, now_ms, "future", old_day)
+    return end if end is None or "T" in end else end_of_day(end)
+
+
+def end_of_day(day: str) -> str:
+    return f"{day}T23:59:00{ZONE_SUFFIX}"
 
 
 def _read_length(words: str, now_ms: int) -> str | None:

@@ -13,6 +13,7 @@ from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
 from keys.translatable import translatable
+from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item
 from node.system.encodings import encoding_of
 from protocol.codec import Value
 
@@ -206,8 +207,28 @@ def removed_fields(names: Sequence[str], now: Mapping[str, Value]) -> dict[str, 
     fields: dict[str, Value] = {}
     for path in sorted(paths, key=lambda path: [f"{part:>9}" for part in path], reverse=True):
         top_name = str(path[0])
-        fields[top_name] = _copy_without(fields.get(top_name, now.get(top_name)), path[1:], paths[path])
+        elements, words_name = fields.get(top_name, now.get(top_name)), top_name + AS_WRITTEN
+        fields[top_name] = _copy_without(elements, path[1:], paths[path])
+        if len(path) == 2 and isinstance(elements, list) and words_name in now:
+            _refuse_twin(elements, now, int(path[1]), paths[path])
     return fields
+
+
+def _refuse_twin(elements: Sequence[Value], now: Mapping[str, Value], index: int, name: str) -> None:
+    """A correction tells items apart by their values, so it cannot remove one of two that differ only in qualifiers."""
+    twins = (position for position, element in enumerate(elements) if element == elements[index])
+    if len({tuple(qualifiers_of_item(now, position)) for position in twins}) > 1:
+        raise UsageError("{name}: another item differs only in its qualifiers; give the whole list again", name=name)
+
+
+def check_removal_alone(words: Sequence[str], removed: Sequence[str]) -> None:
+    """Raise UsageError if one command removes an item from a list and changes another, whose index would be unclear."""
+    names = [word.partition("=")[0] for word in words]
+    shortened = {name.removesuffix("-") for name in names if name.endswith("-")}
+    shortened.update(name.partition("[")[0] for name in removed if name.endswith("]"))
+    for name in (*names, *(name for name in removed if not name.endswith("]"))):
+        if "[" in name and name.partition("[")[0] in shortened:
+            raise UsageError("{name}: remove one item and correct another in two commands", name=name)
 
 
 def _copy_without(container: Value, parts: tuple[str | int, ...], name: str) -> Value:

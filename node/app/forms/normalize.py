@@ -40,7 +40,7 @@ from node.app.forms.amounts import (
 )
 from node.app.forms.coordinates import read_coordinate
 from node.app.forms.drug_forms import counted_form
-from node.app.forms.end_times import parse_end
+from node.app.forms.end_times import end_of_day, parse_end
 from node.app.forms.parse_values import (
     date_written,
     day_if_midnight,
@@ -589,6 +589,8 @@ class _FitContext:
                 time = read_time_among_words(text, now_ms, read, choose if self.typed else None) or text
             else:
                 refuse_words_beside_time(text, now_ms)
+        if path in _ENDS and _WHOLE_DAY.fullmatch(time):  # from a file
+            time = end_of_day(time)
         return possible_date(path, time, text, self.now_ms)
 
     def _date(self, text: str, path: str) -> str:

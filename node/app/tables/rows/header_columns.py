@@ -6,10 +6,11 @@ from functools import cached_property
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.seized_items import GRAMS
 from node.app.forms.amounts import split_words
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
-from node.app.tables.headers.header_names import counts_pieces, factor_in, is_birth_column
+from node.app.tables.headers.header_names import counts_pieces, factor_in, is_birth_column, split_unit, unit_named
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
 from protocol.schema import type_schema
 
@@ -23,6 +24,14 @@ _MARKING: Final = re.compile(
     r"(?i)tlp\W?(?:red|amber|green|clear|white)|(?-i:AMBER)|(?:дсп|для служебного пользования|(?:сов\w*\W+)?секретно"
     r"|конфиденциально|xdfu|хдфу|maxfiy|махфий|restricted|confidential|secret)\W*$"
 )
+
+
+def _find_grams_in_unit(column: str) -> int:
+    """Return the grams in the unit that a column's name has. Raises UsageError unless that is g or kg."""
+    unit = unit_named(column) or split_unit(column)[1] or "g"
+    if unit not in ("g", "kg"):
+        raise UsageError("{column}: this field needs grams or kilograms", column=column)
+    return int(GRAMS[unit])
 
 
 class HeaderColumns:
@@ -40,6 +49,8 @@ class HeaderColumns:
         for plan in self.all_plans:  # whoever wrote the map, it cannot say this
             if plan.indexes and plan.source.field.endswith((".amount", "mass_g")):
                 plan.factor = factor_in(cell_at(names, plan.indexes[0]))
+            if plan.indexes and plan.source.field.endswith("_g"):
+                plan.factor *= _find_grams_in_unit(cell_at(names, plan.indexes[0]))
             if plan.source.field == "suspects" and len(plan.indexes) > 1:
                 plan.ends_with_birth = is_birth_column(cell_at(names, plan.indexes[-1]))
         self.key, self.group, self.country = (

@@ -6,7 +6,7 @@ from hashlib import sha256
 from keys.errors import UsageError
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
-from node.app.forms.fields import amended_fields, removed_fields
+from node.app.forms.fields import amended_fields, check_removal_alone, removed_fields
 from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import read_form_correction
 from node.app.writing.path import write_changes
@@ -39,6 +39,7 @@ def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[
                 raise UsageError("nothing was changed; nothing was written")
             return write_changes(session, [read_form_correction(session, target, changed)])
     else:
+        check_removal_alone(fields, unset or [])
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
             message = _(

@@ -8,12 +8,13 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.records.document import FIELD, FILE
+from ledger.records.seized_items import without_calculated_mass
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
-from node.app.forms.fields import amended_fields, check_quotes, removed_fields
+from node.app.forms.fields import amended_fields, check_quotes, check_removal_alone, removed_fields
 from node.app.forms.normalize import fit
 from node.app.forms.plates import split_plate_and_words
 from node.app.forms.questions import questions_of
@@ -65,6 +66,7 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
         return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
     target = shown_target(session, id_=id_)
     if fields or unset:
+        check_removal_alone(fields, unset or [])
         changed = changes(target.type, fields, target.values)
         changed |= removed_fields(unset or [], {**target.values, **changed})
     elif can_ask() and target.type in type_names():
@@ -172,10 +174,16 @@ def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text
     """
     plate = split_plate_and_words(text).value if kind_of(type_name, name) == "plate" else text
     stored_form = _to_stored_form(type_name, name, plate)
-    remaining = [element for element in elements if element != stored_form and fold(value_text(element)) != fold(text)]
-    if len(remaining) < len(elements):
+
+    def is_meant(element: Value) -> bool:
+        stated = without_calculated_mass(element) if isinstance(element, dict) else element
+        return stored_form in (element, stated) or fold(value_text(element)) == fold(text)
+
+    remaining = [element for element in elements if not is_meant(element)]
+    if len(remaining) < len(elements) and name != "items":  # two parcels may be alike
         return remaining
-    remaining = [element for element in elements if not (isinstance(element, dict) and _has_part(element, text))]
+    if len(remaining) == len(elements):
+        remaining = [element for element in elements if not (isinstance(element, dict) and _has_part(element, text))]
     listing = "; ".join(map(value_text, elements)) or "-"
     if len(remaining) == len(elements):
         raise UsageError("{name} has no {text}; it has: {values}", name=name, text=repr(text), values=listing)

@@ -4,7 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from node.app.forms.end_times import parse_end
 from tests.support.sealed_town import town as town
+from tests.support.typed_seizure import NOW, nobody
 
 SEIZURE = "add seizure seized_at='2026-03-14 22:40' region=UZ-SU --yes"
 
@@ -46,3 +48,38 @@ def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
 def test_misread_search_is_not_answered_with_nothing(town, command, words):
     town.ok(f"{SEIZURE} items='героин 2 кг'", "Karimov")
     assert "substance:heroin" in town.refused(f"{command} {words}")
+
+
+@pytest.mark.parametrize("words", ["--unset items[0] items[2].amount=8", "items-=опий items[1].amount=8"])
+def test_item_is_not_removed_and_another_corrected_at_once(town, words):
+    record = town.json(f"{SEIZURE} items='опий 5 г порошок; гашиш 2 г; героин? 7 г'", "Karimov")["ids"][0]
+    assert "two commands" in town.refused(f"fix {record} {words}", "Karimov")
+    town.ok(f"fix {record} 'items-=опий 5 г порошок'", "Karimov")
+    assert {row["key"] for row in town.json("stats")["rows"]} == {"hashish", "heroin"}
+
+
+def test_item_is_not_mistaken_for_one_that_differs_only_in_a_qualifier(town):
+    record = town.json(f"{SEIZURE} items='героин 5 г; героин? 5 г'", "Karimov")["ids"][0]
+    assert "whole list" in town.refused(f"fix {record} --unset items[0]", "Karimov")
+
+
+def test_header_gives_the_unit_of_a_field_in_grams(town):
+    Path("e.csv").write_text("n;o;Масса, кг\nB1;пакет;1,25\n", "utf-8")
+    Path("m.toml").write_text('[fields]\nexhibit_no="n"\nobject="o"\nnet_mass_g="Масса, кг"\n', "utf-8")
+    town.ok("import e.csv --type evidence --map m.toml --yes", "Karimov")
+    assert town.json("evidence list --all")["rows"][0]["net_mass_g"] == "1250"
+
+
+def test_deadline_in_a_cell_lasts_to_the_end_of_its_day(town):
+    Path("c.csv").write_text("title;deadline\nBurgut;15.02.2031\n", "utf-8")
+    town.ok("import c.csv --type case --yes", "Karimov")
+    assert town.json("find type:case")["hits"][0]["fields"]["deadline"] == "2031-02-15T23:59:00+05:00"
+
+
+@pytest.mark.parametrize(
+    ("text", "end"),
+    [("завтра до 17:00", "2026-12-19T17:00"), ("5 января до 17 часов", "2027-01-05T17:00"),
+     ("до понедельника 10:00", "2026-12-21T10:00"), ("к 5 января", "2027-01-05T23:59")],
+)  # fmt: skip
+def test_ordinary_deadline_is_read(text, end):
+    assert parse_end(text, NOW, nobody)[:16] == end
