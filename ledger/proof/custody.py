@@ -28,6 +28,7 @@ _OWN_FIELDS: Final = {
 _FINDINGS: Final = (  # other steps decide them
     "differences", "alternatives", "may_differ", "doubt", "is_order_open", "has_no_effect",
     "lacks_receipt", "is_withdrawn", "timing", "accounted_g", "contradicts_handover", "is_return",
+    "differs_from_handover", "precedes_receipt",
 )  # fmt: skip
 _MINUTE_MS: Final = 60_000  # the precision of shown times
 
@@ -125,8 +126,13 @@ class _Chain:
             "timing": {"give": give.id.hex(), "signed": statement.timing} if give else None,
             "accounted_g": f"{statement.used_g:f}" if statement.is_in_sequence and statement.used_g else None,
             "contradicts_handover": statement.contradicts_handover,
+            "differs_from_handover": statement.differs_from_handover and self._is_sure(statement),
+            "precedes_receipt": statement.has_held and statement.receipt is None,
         }
         return self._make_row(step) | stated | findings | self._describe_comparison(step)
+
+    def _is_sure(self, statement: HolderStatement) -> bool:
+        return statement.receipt is not None and self._signers.is_surely_holder(statement.step, statement.receipt)
 
     def _describe_give(self, handover: Handover) -> Row:
         give, state = handover.give, self._state

@@ -13,7 +13,7 @@ from typing import Final
 from ledger.records.custody_order import CustodyLogs
 from ledger.records.document import Operation, fold_steps
 from ledger.records.exhibit_accounts import ACCOUNT, GONE, RESULT, may_use_up
-from ledger.records.exhibits import ANSWER_STEPS, Handover
+from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_with_last
 from ledger.records.field_values import decimal
 from ledger.records.withdrawals import is_withdrawn
 from protocol.entry import EntryId
@@ -51,6 +51,13 @@ class HolderStatement:
     @property
     def says_gone(self) -> bool:
         return _says_gone(self.step)
+
+    @property
+    def differs_from_handover(self) -> bool:
+        """Whether it is late, and leaves another mass than its unit has handed on."""
+        if self.give is None or not self.is_late or self.is_withdrawn:
+            return False
+        return bool(compare_with_last({"net_mass_g": self.give.fields.get("net_mass_g")}, self.step.fields)[0])
 
     @property
     def contradicts_handover(self) -> bool:

@@ -15,7 +15,13 @@ from ledger.records.field_values import decimal
 from node.reports.html import when_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import caveat_text, describe_condition_correction, describe_uncertain_condition
-from node.text.holder_statements import describe_difference, describe_timing, only_names_return
+from node.text.holder_statements import (
+    DIFFERS_FROM_HANDOVER,
+    PRECEDES_RECEIPT,
+    describe_difference,
+    describe_timing,
+    only_names_return,
+)
 from node.text.i18n import noted
 from node.text.labels import (
     code_label,
@@ -130,6 +136,8 @@ def summarise_differences(view: _Row, _: Translate) -> list[str]:
             found = [f"{line} {_('That handover was then withdrawn or declined.')}" for line in found]
         if row.get("is_withdrawn"):
             found = [f"{line} {_('That statement was then withdrawn.')}" for line in found]
+        if row.get("differs_from_handover"):
+            found.append(_name_step(row, _(DIFFERS_FROM_HANDOVER), _))
         if "corrected" in row:
             changes = "; ".join(describe_condition_correction(row["replaced"], row["corrected"]))
             text = _("CORRECTED by {who} on {time}: {changes}")
@@ -165,6 +173,7 @@ def summarise_uncertain(view: _Row, _: Translate) -> list[str]:
     """Return a sentence for each seal or mass that may have changed, depending on what the proof does not know."""
     rows = view["custody"]
     lines = [_name_step(row, line, _) for row in rows for line in _describe_alternatives(row)]
+    lines += (_name_step(row, _(PRECEDES_RECEIPT), _) for row in rows if row.get("precedes_receipt"))
     text = _("this differs from an earlier statement, and the proof cannot tell whether both are by a holder")
     return _flatten([*lines, *(_name_step(row, text, _) for row in rows if row.get("may_differ"))])
 

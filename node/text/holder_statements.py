@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from node.api.calls.rows import Author
     from node.api.calls.teamwork import ExhibitRow, StatementRow
 
+DIFFERS_FROM_HANDOVER: Final = noted("THE MASS THAT IT LEAVES DIFFERS from the one that its unit has handed on")
+PRECEDES_RECEIPT: Final = noted("signed before its unit had signed for the exhibit, so its mass is NOT COMPARED")
 _TIMINGS: Final = {
     "before": noted("signed before its unit's handover {id}"),
     "later": noted("SIGNED LATER than its unit's handover {id}"),
@@ -53,14 +55,16 @@ def describe_use_and_timing(statement: "StatementRow") -> str:
     if statement["timing"] and (is_result or statement["timing"] != "before"):
         parts.append(describe_timing(statement["timing"], statement["give"]))
     elif statement["has_held"] and statement.get("receipt") == "":
-        parts.append(_("signed before its unit had signed for the exhibit, so it accounts for no loss"))
+        parts.append(_(PRECEDES_RECEIPT))
     elif is_result and statement["has_held"]:
         parts.append(_("its unit has not handed the exhibit on since"))
     return "; ".join(parts)
 
 
 def is_timing_doubtful(statement: Mapping[str, Any]) -> bool:
-    """Return whether a statement may have been written to explain a loss afterwards."""
+    """Return whether a statement may have been written to explain a loss afterwards, or escapes all comparison."""
+    if statement.get("has_held") and statement.get("receipt") == "":
+        return True
     return statement.get("timing") in ("later", "unknown") and bool(Decimal(statement.get("new_used_g", "1")))
 
 
@@ -124,6 +128,8 @@ def list_statement_alarms(statement: "StatementRow") -> list[str]:
     for name, line in describe_differences(statement.get("last_recorded", {}), statement.get("compared", {})).items():
         alarms += [line, name_signers(statement["recorded_by"][name], statement["author"])]
     alarms += describe_uncertain_condition(statement.get("maybe_recorded"), statement.get("compared", {}))
+    if statement.get("differs_from_handover"):
+        alarms.append(_(DIFFERS_FROM_HANDOVER))
     if not statement["has_held"]:
         alarms.append(describe_outsider(statement))
     if dict(statement).get("what") in GONE and statement["give"] and not statement["is_withdrawn"]:

@@ -221,6 +221,7 @@ class StatementRow(TypedDict):
     net_mass_g: FieldValue  # what is left
     used_g: FieldValue
     has_held: bool  # the unit has held the exhibit at some time
+    differs_from_handover: NotRequired[bool]  # it is late, and leaves another mass than the unit has handed on
     is_withdrawn: bool
     give: str  # the id of the step by which the unit handed the exhibit on; "" if it has not
     timing: str  # with that: the statement was signed "before" that step or "later", or it is "unknown"

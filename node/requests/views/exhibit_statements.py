@@ -71,6 +71,7 @@ def _make_row(
         "is_withdrawn": statement.is_withdrawn,
         "give": _hex_id(statement.give),
         "timing": statement.timing,
+        "differs_from_handover": statement.differs_from_handover,
         "position": position,
         "receipt": _hex_id(statement.receipt),
         "precedes": _hex_id(statement.precedes),

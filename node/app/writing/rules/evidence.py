@@ -66,10 +66,18 @@ class ExhibitRules(Rules):
             yield from self._statement_rules.check(change, change.target)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
+        if change.target is not None and change.before.get("record") and change.alters("record"):
+            yield from self._warn_of_untied_results(change.target)
         is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
         is_compared = is_single and change.alters("net_mass_g", "record")
         if is_compared and (warning := _describe_mismatch(self.session, change.after)):
             yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
+
+    def _warn_of_untied_results(self, exhibit: Target) -> Iterator[RuleFinding]:
+        results = () if exhibit.cause else load_exhibit(self.session, exhibit).get("results", ())
+        if any(not result["is_withdrawn"] for result in results):
+            text = _("The laboratory's results on this exhibit will no longer be shown with its earlier seizure.")
+            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"))
 
     def _check_handover(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         give_id = str(step.fields.get("give"))

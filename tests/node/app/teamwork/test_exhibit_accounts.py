@@ -377,3 +377,26 @@ def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town
     town.ok(f"evidence record {bag.id} --what destroyed --seal A1 --mass 1000", "Saidov", at="scc-hq")
     town.carry("scc-hq", "mia-hq")
     assert bag.proof_alarms()[0].startswith("THE MASS IS 5 g MORE")
+
+
+def test_result_before_the_receipt_is_never_called_no_difference(bag):
+    bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
+    report(bag, figures="--left 700 --used 5")
+    bag.do("Tosheva", "take", "--seal A1 --mass 1000")
+    assert "NOT COMPARED" in bag.listed()
+    assert "NOT COMPARED" in bag.first_page()
+    assert "No difference" not in bag.first_page()
+
+
+def test_late_result_that_leaves_another_mass_than_the_handover_is_an_alarm(in_laboratory):
+    bag = in_laboratory
+    bag.move("Tosheva", "mia-hq", "Karimov")
+    report(bag, figures="--left 700 --used 300")
+    for alarms in (bag.proof_alarms(), bag.list_alarms()):
+        assert any("THAT IT LEAVES DIFFERS" in alarm for alarm in alarms)
+
+
+def test_untying_an_exhibit_warns_of_its_results(in_laboratory):
+    report(in_laboratory, "no drug")
+    said = in_laboratory.town.ok(f"fix {in_laboratory.id} --unset record", "Karimov")
+    assert "no longer be shown" in " ".join(said.split())

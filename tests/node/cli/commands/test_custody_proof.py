@@ -103,7 +103,7 @@ def test_void_signature_is_named_wherever_it_is_left_out(town: Town, readers: st
     town.ok(f"revoke Tosheva --last {honest} --reason left --yes", "scc")
 
     listed = " ".join(town.ok("evidence list").split())
-    in_order = ["now 70 g both stated by mia/mia-hq Karimov", "no signature that counts", take[:7], "Tosheva: VOID"]
+    in_order = [take[:7], "Tosheva: VOID", "now 70 g both stated by mia/mia-hq Karimov", "no signature that counts"]
     assert (sorted(in_order, key=listed.index), "not taken yet" in listed) == (in_order, False)
     assert [ack[:7] in line for line in town.ok("alert list").splitlines() if "Tosheva: VOID" in line] == [True]
     assert town.json("log --key Tosheva")["incomplete"] == ["revoked"]
@@ -111,8 +111,10 @@ def test_void_signature_is_named_wherever_it_is_left_out(town: Town, readers: st
 
     (left_out,) = town.json(f"prove {exhibit} --partial -o proof.html", "Karimov")["left_out"]
     assert (take.startswith(left_out["short"]), left_out["step"], left_out["status"]) == (True, "take", "void")
-    checked, _heading, unchecked = Path("proof.html").read_text().partition("Stated by the maker of this page")
-    assert ("Tosheva" in checked, "30 g LESS" in checked, take[:12] in unchecked) == (False, True, True)
+    _title, _heading, rest = Path("proof.html").read_text().partition("Stated by the maker of this page")
+    unchecked, _heading, rest = rest.partition("Confirmed by")  # what is missing comes first
+    checked = rest.partition("Stated by the maker of this page")[0]
+    assert ("Tosheva" in checked, "30 g LESS" in checked, take[:7] in unchecked) == (False, True, True)
     assert "Tosheva" not in town.run("verify proof.html --charter charter")[1]
 
 
