@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from keys.errors import LocalError
+from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from ledger.records.handling import handling_level
 from ledger.records.sharing_limits import forbids_sharing
@@ -15,7 +16,7 @@ from node.app.reading.sealed import decrypt_thread
 from node.client.connection import borrow_node
 from node.client.sealed_access import DecryptedView
 from protocol.body import parse_record
-from protocol.compartment import Definition
+from protocol.compartment import Definition, Grantee
 from protocol.entry import EntryId
 
 
@@ -104,9 +105,15 @@ def _read_inherited_mark(view: DecryptedView, record: EntryId, source: EntryId) 
 
 
 def adds_readers(view: DecryptedView, record: EntryId, audience: Definition) -> bool:
-    """Return whether an audience has somebody who does not read a record. Any other list may get somebody later."""
+    """Return whether an audience has somebody who does not read a record, or may get such a one later.
+
+    Any other list may. So may an agency or a unit that is not a reader as a whole.
+    """
     present, catalogue = view.opened.list_compartments(record), view.sealed.held
     if audience in present:
         return False
+    named = {grantee for where in present for grantee in members_of(catalogue, where)}
+    if any(named.isdisjoint((circle, Grantee(circle.agency))) for circle in audience.readers if not circle.name):
+        return True
     readers = {key for where in present for key in compartment(catalogue, where).people}
     return audience.owner is not None or not readers.issuperset(compartment(catalogue, audience).people)

@@ -227,3 +227,10 @@ def list_reclaimable(session: Session, target: Target, give_id: str | None = Non
 
 def _unit_or_agency(author: Author) -> str:
     return author["unit"] or author["agency"]
+
+
+def without_marked_values(session: Session, exhibit: Target, differences: list[str]) -> list[str]:
+    """Return the lines on a changed seal or mass. Those of a marked exhibit need a purpose."""
+    if differences and exhibit.marked and not session.purpose():
+        return [_("The seal or the mass differs from the last one recorded. To see that, give --why.")]
+    return differences

@@ -33,7 +33,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
         alert = "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=30B123CA"
         for line in (alert, "add rfi to=scc-hq urgency=routine question=Whose"):
             town.ok(f"{line} --to Karimov --yes", "Tosheva")
-        town.ok(f"show {ours} --why 'case 7'", "Karimov")
+        town.ok(f"history {ours} --why 'case 7'", "Karimov")  # `show` would search the plain exhibits too
     return folder
 
 

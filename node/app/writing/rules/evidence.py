@@ -30,6 +30,7 @@ from node.app.writing.custody import (
     summarize_giving,
     warn_before_giving,
     warn_before_taking,
+    without_marked_values,
 )
 from node.app.writing.exhibit_condition import find_receipt, last_condition
 from node.app.writing.read import read_steps
@@ -103,6 +104,7 @@ class ExhibitRules(Rules):
             yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
         last = last_condition(load_exhibit(self.session, exhibit), self.session.officer.unit)
         changes = describe_condition_changes({**last.fields}, {**give.fields})
+        changes = without_marked_values(self.session, exhibit, changes)
         yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
         if changes and can_ask():
             text = _("A sample, a result or a new seal counts only if it is recorded before the handover.")

@@ -21,7 +21,7 @@ from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
-from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit
+from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit, without_marked_values
 from node.app.writing.exhibit_condition import condition_since, find_receipt
 from node.app.writing.read import read_step, with_filled_fields
 from node.app.writing.receivers import ReceiverCheck
@@ -116,6 +116,7 @@ class StatementRules:
             used_g = Decimal(0)
         compared = to_compared_fields(step.step, step.fields, used_g)
         lines = [*describe_differences(condition_since(row, receipt).fields, compared).values()]
+        lines = without_marked_values(self._session, exhibit, lines)
         for line in lines:
             question = _("Sign it with this difference?") if line == lines[-1] else ""
             yield RuleFinding(Notice(line, is_alarm=True, kind="differs"), question=question)

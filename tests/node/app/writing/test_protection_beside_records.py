@@ -164,3 +164,10 @@ def test_marked_record_that_is_shared_is_named_only_for_a_purpose(town, monkeypa
     assert "Burgut" not in town.ok(f"tell {case} --to imt-4 --yes", "Karimov")
     monkeypatch.setenv("HAMKOR_WHY", "a joint inquiry")
     assert "Burgut" in town.ok(f"tell {case} --to scc-hq --yes", "Karimov")
+
+
+def test_whole_agency_is_more_than_its_only_unit(town):
+    fields = "seized_at=now region=UZ-SU items='opium 9 kg' handling.codes=H1"
+    seizure = town.json(f"add seizure {fields} --to scc-hq --yes", "Karimov")["ids"][0]
+    exhibit = town.json(f"add evidence exhibit_no=1 object=sack record={seizure} --yes", "Tosheva")["ids"][0]
+    assert "must share" in town.refused(f"tell {exhibit} --to scc --yes", "Tosheva")
