@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from shlex import quote
 
+from keys.errors import UsageError
 from ledger.records.field_values import decimal
 from ledger.search.language.findings import read_finding
 from ledger.search.language.gazetteer import substance_name
@@ -15,6 +16,7 @@ from node.app.core.session import Session
 from node.app.forms.substances import read_drug
 from node.app.reading.linked import RecordLookup, load_linked
 from node.client import Node
+from node.client.running_program import warn_if_not_restarted
 from node.text.holder_statements import describe_outsider
 from node.text.i18n import _, language
 from node.text.labels import value_text
@@ -126,5 +128,10 @@ def find_contradictions(session: Session, node: Node, seizure: ShowAnswer) -> li
     """Return `load_drug_differences` for the exhibits of one seizure."""
     if seizure["type"] != "seizure" or seizure.get("masked") or "links" not in seizure:
         return []
-    exhibits = load_exhibits(session, node, find_exhibit_ids(session, node, seizure))
-    return load_drug_differences(session, node, exhibits)
+    try:
+        exhibit_ids = find_exhibit_ids(session, node, seizure)
+    except UsageError:  # the first releases refuse this search, and every command says to restart such a node
+        if not warn_if_not_restarted(session.home):
+            raise
+        return []
+    return load_drug_differences(session, node, load_exhibits(session, node, exhibit_ids))
