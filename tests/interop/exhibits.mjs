@@ -166,7 +166,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
   const shownGives = (orders[0] ?? gives).filter(({ step }) => step === "give");
   const inOrder = shownGives.map((one) => handovers.find(({ give }) => give === one));
 
-  const isRepeated = (give, take) => takes.some((other) =>
+  const isTakenTwice = (give, take) => takes.some((other) =>
     other !== take && other.fields.give === give.id && mayTake(give, other.author) && placeOf(other.author) === placeOf(take.author));
   const saysGone = ({ step, fields }) => step === "account" && GONE.includes(fields.what);
 
@@ -174,7 +174,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
   function stayOf(statement) {
     const place = placeOf(statement.author);
     const received = inOrder.findLastIndex(({ give, take }) =>
-      take && placeOf(take.author) === place && comesAfter(statement, isRepeated(give, take) ? give : take));
+      take && placeOf(take.author) === place && comesAfter(statement, isTakenTwice(give, take) ? give : take));
     const next = inOrder.slice(received + 1).find((one) => giverOf(one.give) === place && counts(one.give));
     return { receipt: inOrder[received]?.take ?? (place === placeOf(registrar) ? registration : null), next: next?.give };
   }
