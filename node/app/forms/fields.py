@@ -13,7 +13,7 @@ from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
 from keys.translatable import translatable
-from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item
+from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item, with_qualifiers
 from node.system.encodings import encoding_of
 from protocol.codec import Value
 
@@ -221,10 +221,11 @@ def _refuse_twin(elements: Sequence[Value], now: Mapping[str, Value], index: int
         raise UsageError("{name}: another item differs only in its qualifiers; give the whole list again", name=name)
 
 
-def check_removal_alone(words: Sequence[str], removed: Sequence[str]) -> None:
+def check_removal_alone(words: Sequence[str], removed: Sequence[str], now: Mapping[str, Value]) -> None:
     """Raise UsageError if one command removes an item from a list and changes another, whose index would be unclear."""
     names = [word.partition("=")[0] for word in words]
-    shortened = {name.removesuffix("-") for name in names if name.endswith("-")}
+    has_qualifiers = with_qualifiers(now).get("items") != now.get("items")  # only they could go to the wrong item
+    shortened = {"items"} if has_qualifiers and "items-" in names else set()
     shortened.update(name.partition("[")[0] for name in removed if name.endswith("]"))
     for name in (*names, *(name for name in removed if not name.endswith("]"))):
         if "[" in name and name.partition("[")[0] in shortened:

@@ -39,7 +39,7 @@ def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[
                 raise UsageError("nothing was changed; nothing was written")
             return write_changes(session, [read_form_correction(session, target, changed)])
     else:
-        check_removal_alone(fields, unset or [])
+        check_removal_alone(fields, unset or [], target.values)
         changed = amended_fields(fields, target.values)
         for name, count in dropped(target.values, changed).items():
             message = _(

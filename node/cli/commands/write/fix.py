@@ -66,7 +66,7 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
         return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
     target = shown_target(session, id_=id_)
     if fields or unset:
-        check_removal_alone(fields, unset or [])
+        check_removal_alone(fields, unset or [], target.values)
         changed = changes(target.type, fields, target.values)
         changed |= removed_fields(unset or [], {**target.values, **changed})
     elif can_ask() and target.type in type_names():
