@@ -503,6 +503,19 @@ def _make_account_cases() -> Iterator[Case]:
     yield story.expect("of two accounts without an order, the heavier is first", "mia-hq") | {"gone": "destroyed"}
 
     story = _CustodyStory()
+    story.account(story.add_officer("Colleague", "mia", "mia-hq"), "weighed", net_mass_g="100")
+    heavier = story.account(_POLICE, "destroyed", net_mass_g="110")
+    name = "of two accounts without an order, the exhibit's end is last"
+    yield story.expect(name, "mia-hq", changed=[heavier]) | {"gone": "destroyed"}
+
+    story = _CustodyStory()
+    colleague, give = story.add_officer("Colleague", "scc", "scc-hq"), story.give(_POLICE, "scc-hq")
+    story.take(_CUSTOMS, give)
+    story.take(colleague, give, completes=False)
+    lighter = story.account(colleague, "weighed", net_mass_g="70")
+    yield story.expect("an account after a colleague's second take has its receipt", "scc-hq", changed=[lighter])
+
+    story = _CustodyStory()
     trip = story.give(_POLICE, "Forensic centre")
     recall = story.call_off(_POLICE, trip, "recall")
     story.account(_POLICE, "came_back", give=trip.hex(), seal_no="F 1", net_mass_g="50", used_g="50")
