@@ -60,7 +60,7 @@ def test_seizure_survives_a_look_up_a_reload_and_the_lock(units: Units, officer:
     officer.search("Saidov Rustam")
     officer.go("history.back()")
     officer.fill("[name=narrative]", "Two packages")
-    officer.go("location.reload()")
+    officer.reload()
     officer.follow("[action='/lock'] button")
     officer.sign_in()
     officer.follow("#unfinished a")
@@ -92,7 +92,7 @@ def test_new_alert_rings_and_shows_its_text_over_a_form(units: Units, officer: O
     officer.fill("[name=valid_until]", "ertaga")
     officer.see(".reading", "23:59")
     officer.fill("[name=instruction]", "A second car fled")
-    officer.go("location.reload()")  # a browser lets a screen ring more readily once it was clicked on
+    officer.reload()  # a browser lets a screen ring more readily once it was clicked on
     units.write("karimov", "alert", "send", "--to=imt-4", "Close the road to Denov.")
     officer.see("#alarms", "Close the road to Denov.")
     officer.see("html[data-rang=allowed]")

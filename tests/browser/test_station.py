@@ -171,6 +171,13 @@ def test_search_out_of_range_leaves_the_screen_in_place(station: Station, office
     assert officer.value("[name=narrative]") == "Typed out of range"
 
 
+def test_browser_asks_before_a_reload_that_would_overtake_the_choice_of_readers(officer: Officer) -> None:
+    asks = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))"
+    choose = "document.querySelector('#only-for').dispatchEvent(new Event('input', { bubbles: true }))"
+    assert officer.do("run", f"{choose}, {asks}")
+    until(lambda: not officer.do("run", asks), HANGS_S, "the station has the choice")
+
+
 def test_card_is_above_a_dialog_and_only_the_open_one_is_read(units: Units, officer: Officer) -> None:
     def is_read(alert: str) -> bool:
         return bool(

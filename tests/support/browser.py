@@ -35,7 +35,9 @@ class Officer:
 
     def do(self, action: str, *arguments: object) -> Any:
         print(json.dumps([action, *arguments]), file=self._driver.stdin, flush=True)
-        result, errors = json.loads(self._driver.stdout.readline())
+        reply = self._driver.stdout.readline()
+        assert reply, f"the driver of {self._name} has ended; the captured stderr says why"
+        result, errors = json.loads(reply)
         if errors and action != "shoot":
             self.shoot("failed")
         assert not errors, "\n".join(errors)
@@ -72,6 +74,12 @@ class Officer:
     def go(self, script: str) -> None:
         """Do what a button of the browser does, such as history.back(), and wait for the screen."""
         self._leave_by("run", f"void setTimeout(() => {script})")
+
+    def reload(self) -> None:
+        """Reload once the last letter was reported. That takes milliseconds, so only a test can be faster."""
+        module = "new URL('typed.js', document.querySelector('script').src)"
+        self.do("run", f"import({module}).then(typed => typed.reportAll()).then(() => null)")
+        self.go("location.reload()")
 
     def search(self, words: str) -> None:
         self.do("press", "F2")

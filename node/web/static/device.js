@@ -7,6 +7,7 @@ const ANSWER_MS = 5000;
 const unreached = document.querySelector("#unreached");
 const probe = document.querySelector("[rel=icon]").href;
 let isLetThrough = false;
+let choicesUnderWay = 0;
 
 // The browser would replace this screen with its own error page, and all that the tab keeps would be lost.
 async function leaveIfReached(leave) {
@@ -33,8 +34,17 @@ addEventListener("click", event => {
   leaveIfReached(() => location.assign(link.getAttribute("href"))); // on a map, `href` is no text
 });
 
+// On a slow link a reload overtakes the last report, and the form would come back with its text but its earlier readers.
+addEventListener("input", async ({ target }) => {
+  if (!target.matches("[type=checkbox], [type=radio], select, [name=':readers']")) return;
+  choicesUnderWay++;
+  await reportAll();
+  choicesUnderWay--;
+});
+
 addEventListener("beforeunload", event => {
-  if (!isHolding() && !unconfirmed(files).length && (unreached.hidden || !unconfirmed(forms).length)) return;
+  const wouldLoseInput = unconfirmed(forms).length && (choicesUnderWay || !unreached.hidden);
+  if (!isHolding() && !unconfirmed(files).length && !wouldLoseInput) return;
   event.preventDefault();
   event.returnValue = true; // before Chrome 119, only this makes the browser ask
 });
