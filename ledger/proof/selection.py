@@ -11,6 +11,7 @@ from ledger.proof.sealed_entries import decrypt_entry
 from ledger.records.document import RETRACTED, Document, Operation, fold
 from ledger.records.exhibits import ANSWER_STEPS
 from ledger.records.missing_steps import may_be_custody
+from ledger.records.workflow import list_replaced_answers
 from ledger.search.operations import find_cause_of_absence, operation
 from ledger.search.remains import list_removers
 from protocol.body import parse_record
@@ -109,7 +110,14 @@ def _find_needed_withdrawals(steps: Sequence[Operation], chosen_ids: Collection[
     steps = [step for step in steps if not step.apart]
     chosen = [step for step in steps if step.id in chosen_ids]
     ids, files = {step.id.hex() for step in chosen}, {str(step.fields.get("chunks")) for step in chosen}
+    replacing = []
+    for _step in steps:  # a refusal that replaces a chosen answer may be replaced or withdrawn in turn
+        replacing = [step for step in steps if not ids.isdisjoint(list_replaced_answers(step))]
+        if ids >= (replacing_ids := {step.id.hex() for step in replacing}):
+            break
+        ids |= replacing_ids
     needed = [step for step in steps if step.step == "withdraw" and str(step.fields.get("comment")) in ids]
+    needed += replacing
     needed += (step for step in steps if step.step == "attach" and str(step.fields.get("chunks")) in files)
 
     def get_handover(step: Operation) -> str:

@@ -17,7 +17,10 @@ from protocol.entry import EntryId
 TransferState: TypeAlias = Literal["waiting", "taken", "lapsed", "rejected", "recalled", "needless"]
 # Returns why the case that an agency has named in a takeover does not stand, such as "retracted"; "" if it stands.
 CauseFinder: TypeAlias = Callable[[EntryId, str], str]
+# Returns the standing cases to which a case was handed on, directly or through others that do not stand.
+SuccessorFinder: TypeAlias = Callable[[EntryId], Sequence[EntryId]]
 _NO_ID: Final = EntryId(b"")
+PASSING_CAUSES: Final = ("retracted", "closed", "erased")  # they undo no handover that the case has made
 
 
 class TransferAnswer(NamedTuple):
@@ -27,6 +30,7 @@ class TransferAnswer(NamedTuple):
     case: EntryId | None = None  # of a takeover: the case that continues this one
     cause: str = ""  # why that case does not stand, or why the takeover does not count
     counts: bool = True  # a void takeover is listed too, so that both sides can be told of it
+    passed_to: Sequence[EntryId] = ()  # the cases that stand in the place of one that does not
 
 
 class CaseTransfer(NamedTuple):
@@ -48,6 +52,7 @@ def compute_handover(
     voices: Voices,
     find_cause: CauseFinder,
     uncounted: Iterable[tuple[Operation, str]] = (),
+    find_successors: SuccessorFinder = lambda _case: (),
 ) -> CaseHandover:
     """Return the handover of a case. `uncounted` has the steps that do not count, each with the reason."""
     counting = [step for step in steps if not step.apart]
@@ -61,7 +66,8 @@ def compute_handover(
             answers[transfer.id].append(TransferAnswer(step))
         elif (own_case := parse_id(step.fields.get("case"))) and own_case != case.record:
             cause = reason or find_cause(own_case, step.agency)
-            answers[transfer.id].append(TransferAnswer(step, own_case, cause, counts=not reason))
+            passed_to = find_successors(own_case) if cause in PASSING_CAUSES and not reason else ()
+            answers[transfer.id].append(TransferAnswer(step, own_case, cause, not reason, passed_to))
 
     continued_by = _list_standing_cases(answer for listed in answers.values() for answer in listed)
     is_needless = bool(continued_by) or case.retracted is not None
@@ -115,7 +121,8 @@ def _may_answer(answer: Operation, transfer: Operation, voices: Voices) -> bool:
 
 
 def _list_standing_cases(answers: Iterable[TransferAnswer]) -> tuple[EntryId, ...]:
-    return tuple(sorted({answer.case for answer in answers if answer.case is not None and not answer.cause}))
+    cases = (case for answer in answers for case in (answer.passed_to if answer.cause else [answer.case]))
+    return tuple(sorted({case for case in cases if case is not None}))
 
 
 def _to_transfer(step: Operation, answers: Sequence[TransferAnswer], *, is_needless: bool) -> CaseTransfer:

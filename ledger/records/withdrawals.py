@@ -1,21 +1,17 @@
-"""Decides which comments, results, accounts and files of a record have been withdrawn (SPEC.md 10.1)."""
+"""Decides which statements and files of a record have been withdrawn (SPEC.md 10.1)."""
 
 from collections.abc import Sequence
-from typing import Final
 
 from ledger.records.document import FILE, WITHDRAWN, Document, Operation, changes
 from protocol.entry import EntryId
-
-# Only their writer's agency takes them back, by a step `withdraw`.
-STATEMENT_STEPS: Final = ("comment", "result", "account")
-WITHDRAWABLE_STEPS: Final = (*STATEMENT_STEPS, "attach")
+from protocol.schema import statement_steps
 
 
 def list_withdrawing_agencies(step: str, writer: str, originator: str) -> set[str]:
     """Return who may withdraw a step: its writer's agency, and for a file also that of the record."""
     if step == "attach":
         return {writer, originator}
-    return {writer} if step in STATEMENT_STEPS else set()
+    return {writer} if step in statement_steps() else set()
 
 
 def is_withdrawn(document: Document, step_id: EntryId, agency: str) -> bool:
@@ -29,7 +25,7 @@ def find_withdrawn(document: Document, steps: Sequence[Operation]) -> list[Entry
 
 
 def _is_withdrawn_step(document: Document, step: Operation) -> bool:
-    if step.step in STATEMENT_STEPS:
+    if step.step in statement_steps():
         return is_withdrawn(document, step.id, step.agency)
     files = (slot for slot, value in changes(step) if slot.startswith(FILE) and value is not None)
     return not step.apart and any(slot not in document.slots for slot in files)

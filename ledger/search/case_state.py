@@ -6,8 +6,8 @@ from typing import Final
 
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
-from ledger.records.case_handover import CaseHandover, compute_handover
-from ledger.records.case_words import HANDED_OVER, HANDOVER_STEPS
+from ledger.records.case_handover import PASSING_CAUSES, CaseHandover, compute_handover, find_continued_case
+from ledger.records.case_words import CONTINUES, HANDED_OVER, HANDOVER_STEPS
 from ledger.records.document import Document
 from ledger.search.index import Index
 from ledger.search.operations import entry_at, find_cause_of_absence, list_uncounted, step_operations
@@ -25,7 +25,43 @@ def load_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
     steps = step_operations(ledger, step_ids)
     counted_ids = {step.id for step in steps}
     uncounted = list_uncounted(ledger, (step_id for step_id in step_ids if step_id not in counted_ids))
-    return compute_handover(case, steps, index.voices(ledger), partial(_find_cause, ledger, index), uncounted)
+    find_cause, find_successors = (
+        partial(_find_cause, ledger, index),
+        partial(_find_successors, ledger, index, case.record),
+    )
+    return compute_handover(case, steps, index.voices(ledger), find_cause, uncounted, find_successors)
+
+
+def _find_successors(ledger: Ledger, index: Index, first_id: EntryId, middle_id: EntryId) -> list[EntryId]:
+    """Return the first standing cases after one in the middle of a chain that does not stand."""
+    standing, seen_ids, passed_ids = [], {first_id, middle_id}, [middle_id]
+    for passed_id in passed_ids:  # the list grows
+        for later_id, cause in _list_next_cases(ledger, index, passed_id):
+            if later_id not in seen_ids and not cause:
+                standing.append(later_id)
+            elif later_id not in seen_ids and cause in PASSING_CAUSES:
+                passed_ids.append(later_id)
+            seen_ids.add(later_id)
+    return standing
+
+
+def _list_next_cases(ledger: Ledger, index: Index, case_id: EntryId) -> list[tuple[EntryId, str]]:
+    """Return the cases that continue a case, each with the reason why it does not stand, or ""."""
+    find_cause = partial(_find_cause, ledger, index)
+    if find_absence(ledger, case_id):  # its takeovers are gone with it, so only the later cases' own links tell
+        linked = index.documents(
+            ledger, [source for source, relation in index.links_to(case_id) if relation == CONTINUES]
+        )
+        cases = [case for _type, _entry, case in linked if find_continued_case(case) == case_id]
+        return [(case.record, find_cause(case.record, case.agency)) for case in cases]
+    steps = step_operations(ledger, index.steps_named(case_id, HANDOVER_STEPS))
+    cases = [case for _type, _entry, case in index.documents(ledger, [case_id])]
+    transfers = (
+        transfer
+        for case in cases
+        for transfer in compute_handover(case, steps, index.voices(ledger), find_cause).transfers
+    )
+    return [(answer.case, answer.cause) for transfer in transfers for answer in transfer.answers if answer.case]
 
 
 def find_absence(ledger: Ledger, record: EntryId) -> str:

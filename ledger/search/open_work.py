@@ -155,6 +155,12 @@ class OpenWorkIndex(Protocol):
     def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
         """Return the latest answers to the requests by a reader or their unit that are or were urgent."""
 
+    def latest_withdrawals(self, reader: CardReader, most: int) -> list[EntryId]:
+        """Return the latest steps `withdraw` on a reader's alerts and requests, and on records that are not here."""
+
+    def stops_on(self, records: Collection[bytes]) -> list[EntryId]:
+        """Return the sightings on these alerts that may report a stop, and are not withdrawn."""
+
     def lone_signals(self, most: int) -> list[EntryId]:
         """Return the latest sightings, comments and answers whose records are not in this index."""
 

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, FILE, LINK, RETRACTED, TAG, WITHDRAWN, Document, fold
+from ledger.records.workflow import compute_request_progress
 from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_outline import AlertOutline
 from ledger.search.ending_alerts import EndingAlert, find_ending_alerts
@@ -62,7 +63,12 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry], now_ms: i
     for record in records:
         for type_name, creation, before in list(index.documents(ledger, [record])):
             after = None if record in gone_ids else fold_without(ledger, index, creation, gone_ids)
-            if after is not None and (values := list(_compare(before, after))):
+            values = [] if after is None else [*_compare(before, after)]
+            if after is not None and type_name == "rfi":
+                values += (
+                    (WITHDRAWN + id_.hex(), None) for id_ in _find_returning_answers(ledger, index, before, gone_ids)
+                )
+            if values:
                 returns.records.append(ReturningValues(type_name, before, values))
             if type_name == "alert":
                 alerts_before.append(before)
@@ -88,6 +94,17 @@ def fold_without(ledger: Ledger, index: Index, creation: Entry, gone_ids: Collec
     """Return the document that a record would have without the steps in `gone_ids`."""
     step_ids = [step_id for step_id in index.steps_of(creation.id) if step_id not in gone_ids]
     return fold(operation(ledger, creation), step_operations(ledger, step_ids))
+
+
+def _find_returning_answers(
+    ledger: Ledger, index: Index, request: Document, gone_ids: Collection[EntryId]
+) -> list[EntryId]:
+    """Return the answers that only the steps in `gone_ids` replace."""
+    steps, voices = step_operations(ledger, index.workflow_steps_of(request.record)), index.voices(ledger)
+    staying = [step for step in steps if step.id not in gone_ids]
+    before = compute_request_progress(request.fields(), steps, voices, request.agency)
+    after = compute_request_progress(request.fields(), staying, voices, request.agency)
+    return sorted({id_ for unit in before for id_ in unit.replaced} & {id_ for unit in after for id_ in unit.answers})
 
 
 def _compare(before: Document, after: Document) -> Iterator[tuple[str, Value]]:

@@ -41,6 +41,8 @@ _REVEALING_KEYS: Final = (
     "only_in",
     "changed",
     "rivals",
+    "statement",
+    "stops",
     "unattended",
 )  # by being there
 _LINK_KEYS: Final = ("linked_from", "followed_by", "follows")  # lists in a row that hold rows of other records

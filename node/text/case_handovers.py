@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from ledger.records.case_words import REJECT, TAKEOVER
-from node.api.case_rows import list_takeovers, list_transfers
+from node.api.case_rows import continued_case_id, list_takeovers, list_transfers
 from node.text.formatting import obstacle_text, who_of
 from node.text.i18n import _, noted
 
@@ -17,6 +17,7 @@ _LAPSES: Final = {
     "erased": noted("Case {id}, in which {agency} continued this one, was erased."),
 }
 _LOST_SOURCES: Final = {
+    "retracted": noted("Case {id}, which this one continues, was retracted by its agency. This case stays."),
     "closed": noted("Case {id}, which this one continues, is closed and will be erased. This case stays."),
     "erased": noted("Case {id}, which this one continues, was erased. This case stays."),
 }
@@ -59,6 +60,16 @@ def describe_handed_over(case: "Validity") -> list[str]:
     return [_("HANDED OVER to {unit}, and continued as {id}").format(unit=units, id=ids)]
 
 
+def describe_loss_of_continuation(case: "Validity") -> str:
+    """Say what becomes of the earlier case if the one that continues it is retracted or erased."""
+    earlier_id = continued_case_id(case)[:7]
+    if later_ids := ", ".join(case_id[:7] for case_id in case["handover"]["continued_by"]):
+        return _("Case {id} stays handed over, because this one is continued as {later}.").format(
+            id=earlier_id, later=later_ids
+        )
+    return _("Without this case, case {id} goes back to its own agency, which will be told.").format(id=earlier_id)
+
+
 def describe_wait(transfer: "TransferRow") -> str:
     text = _("The case has not been taken over by {unit} yet").format(unit=transfer["to"])
     obstacle = obstacle_text(transfer)
@@ -72,6 +83,8 @@ def describe_offer(transfer: "TransferRow", reasons: Mapping[str, str]) -> str:
 
 def _describe_source(source: "ContinuedCase") -> HandoverFact:
     short, cause = source["id"][:7], source["cause"]
+    if not cause and source.get("is_retracted"):
+        cause = "retracted"
     if not cause:
         return HandoverFact(_("This case continues case {id}.").format(id=short))
     void_text = _("Case {id}, which this one continues, no longer counts. This case stays.")

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),
     "withdrawn": noted("WITHDRAWN"),
+    "replaced": noted("REPLACED by a later answer"),
     "completes_nothing": noted("does not complete the handover"),
     "given_twice": noted("GIVEN TWICE: this unit handed it over more often than it received it"),
     "not_held": noted("GIVEN BY A UNIT THAT NEVER HELD IT"),

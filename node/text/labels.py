@@ -82,6 +82,7 @@ LABELS: Final[Mapping[str, str]] = {
     "unit": noted("unit"), "urgency": noted("urgency"), "valid_until": noted("valid until"),
     "vehicles": noted("vehicles"), "version": noted("version"), "vin": noted("VIN"), "window": noted("time window"),
     "add": noted("added"), "after": noted("after the step"), "cause": noted("reason"), "comment": noted("comment"),
+    "instead_of": noted("instead of"),
     "chunks": noted("digest of the parts"), "detach": noted("withdrawal"), "for_unit": noted("on behalf of"),
     "give": noted("handover"), "hide": noted("hidden from other agencies"), "key": noted("key"),
     "media": noted("media type"), "readers": noted("readers"), "remove": noted("removed"), "set": noted("correction"),
@@ -195,6 +196,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "returned_to_owner": noted("returned to its owner"), "given_to_court": noted("given to a court"),
     "account": noted("holder's record"),
 }  # fmt: skip
+_DONE_WORDS: Final = ("Done", "Bajarildi", "Выполнено")  # as they have been signed, so they never change
 _ID_DIGITS: Final = 7  # shown of a linked record's id
 GIST: Final = (  # the fields that say what a record is about, in the order in which they are shown
     "items",
@@ -354,14 +356,27 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
 
 def _list_step_fields(step: str, fields: Mapping[str, Value]) -> str:
     """Return `step_sentence` for a step that has no wording of its own."""
-    if step == "retract":
-        fields = {name: value for name, value in fields.items() if name != "hide"}
+    if step in ("retract", "refuse", "delay"):  # what these two do is said on the record, and on the replaced answer
+        fields = {name: value for name, value in fields.items() if name not in ("hide", "instead_of")}
+    if step == "reply" and isinstance(answer := fields.get("answer"), str):
+        fields = {**fields, "answer": answer_text(answer)}
     id_fields = [] if shows_codes() else ["after", "transfer"]  # the ids of earlier steps tell a person nothing
     if step in ("take", "reclaim", "recall", "reject"):
         id_fields.append("give")
     describe = code_label if len(fields) == 1 else _labelled_value
     texts = [describe(name, value) for name, value in fields.items() if name not in id_fields]
     return f"{step_label(step)}: {', '.join(texts)}" if texts else step_label(step)
+
+
+def says_done(answer: str) -> bool:
+    """Return whether a reply begins with the word that the button "Done" writes, in any language."""
+    return answer.partition(": ")[0] in _DONE_WORDS
+
+
+def answer_text(answer: str) -> str:
+    """Return a reply with that word in the reader's language. The officer's remark stays as it is."""
+    _word, colon, remark = answer.partition(": ")
+    return _("Done") + colon + remark if says_done(answer) else answer
 
 
 def describe_finding(result: Mapping[str, Any]) -> str:
@@ -438,7 +453,7 @@ def _describe_ending(step: str, fields: Mapping[str, Value]) -> str:
         return _("a file is withdrawn: {reason}").format(reason=or_not_stated(fields.get("reason")))
     if fields.get("kind") == "result":
         text = _("result {id} is restored") if fields.get("undo") else _("result {id} is withdrawn: {reason}")
-    elif fields.get("kind") == "account":
+    elif fields.get("kind"):
         text = _("statement {id} is restored") if fields.get("undo") else _("statement {id} is withdrawn: {reason}")
     else:
         text = _("comment {id} is restored") if fields.get("undo") else _("comment {id} is withdrawn: {reason}")
@@ -567,6 +582,8 @@ def value_text(value: Value) -> str:
     if isinstance(value, dict):
         if _is_item(value):
             return describe_item(value)
+        if value.keys() - {"accuracy_m"} == {"latitude", "longitude"} and not shows_codes():
+            return _describe_point(value)
         return ", ".join(
             text
             if name in ("text", "name")
@@ -574,6 +591,13 @@ def value_text(value: Value) -> str:
             for name, text in sorted(lines_of(value, ""), key=lambda line: line[0] != "name")
         )
     return str(value)
+
+
+def _describe_point(point: Mapping[str, Value]) -> str:
+    degrees = f"{point['latitude']}, {point['longitude']}"
+    if "accuracy_m" not in point:
+        return degrees
+    return _("{degrees} (±{metres} m)").format(degrees=degrees, metres=point["accuracy_m"])
 
 
 def _part_text(name: str, text: Value) -> str:

@@ -48,8 +48,12 @@ function isOutdated(response, document) {
 }
 
 /** For each unit that a request asks: its state, when its clock started, when its answer is due. */
-export const requestStates = (request, agencies, teams) => wordsOf(request, agencies, teams).map((steps) => {
-  const started = earliest(steps, "receipt", "read", "ack", "delay", "reply", "refuse");
+export const requestStates = (request, agencies, teams) => wordsOf(request, agencies, teams).map((all) => {
+  const isWithdrawn = ({ id, step, author }) => step !== "ack" && request.values("withdrawn", id).some(({ op }) => op.author.agency === author.agency);
+  const replacing = all.filter(({ step }) => ["refuse", "delay"].includes(step));
+  const isReplaced = ({ id, step }) => ["reply", "refuse"].includes(step) && replacing.some(({ fields }) => listOf(fields.instead_of).includes(id));
+  const steps = all.filter((one) => !isWithdrawn(one) && !isReplaced(one));
+  const started = earliest(all, "receipt", "read", "ack", "delay", "reply", "refuse");
   const named = timeOf(request.field("due_at"));
   if (started === null) return ["undelivered", null, named];
   const isReopened = steps.some((one) => one.step !== "ack" && isOutdated(one, request));

@@ -2,7 +2,7 @@
 
 The table `words` has what each entry said, forever. Once a step changes a record's fields or tags, the record gets a
 row in `current_words`, and that row alone decides what its fields match. `rewritten` lists those records, each with
-the arrival of the last such step. `withdrawn` lists the comments and attachments that were taken back.
+the arrival of the last such step. `withdrawn` lists the statements and attachments that were taken back.
 """
 
 import sqlite3
@@ -56,10 +56,12 @@ def delete_current_words(db: sqlite3.Connection, doc: int) -> None:
 
 
 def rewrite_withdrawn(db: sqlite3.Connection, ledger: Ledger, doc: int, document: Document) -> None:
-    """List a record's withdrawn comments and files again."""
+    """List a record's withdrawn statements and files again."""
     record, document = document.record, with_additions(db, doc, document, FILE, WITHDRAWN)
-    sql = "SELECT id FROM steps WHERE record = ? AND type IN ('comment', 'attach')"
-    steps = step_operations(ledger, [step_id for (step_id,) in db.execute(sql, (record,))])
+    # A camera writes thousands of statements, so only those are read that a withdrawal names.
+    all_steps = db.execute("SELECT id, type FROM steps WHERE record = ?", (record,))
+    step_ids = [id_ for id_, name in all_steps if name == "attach" or WITHDRAWN + id_.hex() in document.slots]
+    steps = step_operations(ledger, step_ids)
     db.execute("DELETE FROM withdrawn WHERE record = ?", (record,))
     rows = [(step_id, record) for step_id in find_withdrawn(document, steps)]
     db.executemany("INSERT OR IGNORE INTO withdrawn VALUES (?, ?)", rows)

@@ -52,6 +52,15 @@ _ANSWERS_SQL: Final = (
     "SELECT s.id FROM work w CROSS JOIN steps s INDEXED BY steps_record ON s.record = w.record"  # noqa: S608
     f" WHERE {_URGENT_REQUESTS} AND {_IS_SENT} AND s.type IN {_ANSWERS} ORDER BY s.arrival DESC LIMIT :most"
 )
+_WITHDRAWALS_SQL: Final = (  # also on an alert that has ended, perhaps because of the stop that is withdrawn
+    "SELECT s.id FROM steps s INDEXED BY steps_withdrawals LEFT JOIN work w ON w.doc = s.doc"  # noqa: S608
+    f" WHERE s.type = 'withdraw' AND (s.doc IS NULL OR w.type IN ('alert', 'rfi') AND ({_IS_SENT} OR {_IS_RECEIVED}))"
+    " ORDER BY s.arrival DESC LIMIT :most"
+)
+_STOPS_SQL: Final = (
+    "SELECT s.id FROM steps s INDEXED BY steps_record WHERE s.record = :record AND s.type = 'sighting'"  # noqa: S608
+    f" AND +s.arrival IN {_PRESSING} AND s.id NOT IN (SELECT id FROM withdrawn)"
+)
 _LONE_STEPS_SQL: Final = (
     f"SELECT id FROM steps WHERE doc IS NULL AND (type IN ('sighting', 'comment') OR type IN {_ANSWERS})"  # noqa: S608
     " ORDER BY arrival DESC LIMIT :most"
@@ -83,6 +92,13 @@ class SignalTables(NewsTables):
 
     def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
         return self._select_ids(_ANSWERS_SQL, {**_bind(reader), "most": most})
+
+    def latest_withdrawals(self, reader: CardReader, most: int) -> list[EntryId]:
+        return self._select_ids(_WITHDRAWALS_SQL, {**_bind(reader), "most": most})
+
+    def stops_on(self, records: Collection[bytes]) -> list[EntryId]:
+        with self.connection() as db:
+            return [EntryId(step) for record in records for (step,) in db.execute(_STOPS_SQL, {"record": record})]
 
     def lone_signals(self, most: int) -> list[EntryId]:
         return self._select_ids(_LONE_STEPS_SQL, {"most": most})

@@ -83,6 +83,7 @@ CREATE INDEX docs_retracted ON docs (arrival) WHERE retracted;
 CREATE INDEX steps_news ON steps (arrival) WHERE type NOT IN ('receipt', 'read');
 CREATE INDEX steps_results ON steps (doc) WHERE type = 'result';
 CREATE INDEX steps_sightings ON steps (arrival) WHERE type = 'sighting';
+CREATE INDEX steps_withdrawals ON steps (arrival) WHERE type = 'withdraw';
 CREATE TRIGGER count_retraction AFTER UPDATE OF retracted ON docs WHEN old.counts AND new.retracted != old.retracted
 BEGIN
   UPDATE type_counts SET retracted = retracted + new.retracted - old.retracted WHERE type = old.type;

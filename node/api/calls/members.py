@@ -73,6 +73,7 @@ class UnitRow(TypedDict):
     unit: str
     title: str
     agencies: list[str]  # whose people serve there
+    programs: NotRequired[list[str]]  # that its nodes run, except the node that answers
 
 
 class UnitsRequest(NodeRequest[list[UnitRow]]):
@@ -80,6 +81,7 @@ class UnitsRequest(NodeRequest[list[UnitRow]]):
 
     op = "units"
     former: Truthy = False  # also those at which nobody serves any more
+    with_programs: bool = False
 
 
 class OutdatedNode(Author):

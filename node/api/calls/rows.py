@@ -104,6 +104,7 @@ class TransferRow(TypedDict):
 class ContinuedCase(TypedDict):
     id: str
     cause: str  # "erased", "closed" or "void", if it is
+    is_retracted: NotRequired[bool]
 
 
 class HandoverRow(TypedDict):
@@ -112,6 +113,16 @@ class HandoverRow(TypedDict):
     transfers: list[TransferRow]  # the oldest first
     continued_by: list[str]  # the ids of the continuing cases that stand. With any, this case is handed over
     continues: NotRequired[ContinuedCase]  # the earlier case
+
+
+class StopRow(TypedDict):
+    """A sighting that reports a stop, and is not withdrawn."""
+
+    id: str
+    author: Author
+    time_ms: int  # of the stop
+    target: str
+    place: str
 
 
 class Validity(TypedDict, total=False):
@@ -126,6 +137,7 @@ class Validity(TypedDict, total=False):
     rivals: list[str]  # other updates of the same alert, which are in force too
     unattended: bool  # an alert is in force or has lapsed, and its agency was removed or can no longer read it
     handover: HandoverRow  # of a case that was ever transferred, or that continues another
+    stops: list[StopRow]  # only in a search and on the board of alerts: the latest stop of each target of its chain
 
 
 class ReaderRow(TypedDict):
@@ -200,7 +212,8 @@ class StepCaveat(TypedDict):
 
     id: str
     # "changed_since": it acknowledges or answers other content than the record has now.
-    # "withdrawn": it is a comment or a file that was taken back.
+    # "withdrawn": it is a statement or a file that was taken back.
+    # "replaced": it is an answer that its unit has replaced by a refusal or a delay.
     # "completes_nothing": it takes an exhibit, but is not the addressee's first take.
     # "given_twice", "not_held": it gives an exhibit that its unit has also given to another, or has never held.
     # "reclaimed": it gave an exhibit for another unit, which has undone that.
@@ -226,6 +239,7 @@ class EntryView(RecordRow, StepCaveat):
     record: NotRequired[str]  # for a step: the record that it is on
     note: NotRequired[str]  # for an entry without fields: an English sentence about it
     told: NotRequired[SentenceParts | None]  # the same sentence, for translation
+    sighting_count: NotRequired[int]  # added by a story: this sighting is the last of so many from one post
 
 
 class FieldVersion(TypedDict):

@@ -15,6 +15,7 @@ class SignalRow(EntryView):
     """A step that counts and is not withdrawn."""
 
     first_alert: str  # of the chain that its record is in; otherwise the record itself
+    statement: NotRequired[EntryView]  # of a step `withdraw` that has its effect: what it withdraws or restores
 
 
 class SignalsAnswer(SealedCoverage):
@@ -58,7 +59,7 @@ class SightingsAnswer(SealedCoverage):
 
 
 class SightingsRequest(NodeRequest[SightingsAnswer]):
-    """List the steps `sighting` that count."""
+    """List the steps `sighting` that count and are not withdrawn."""
 
     op = "sightings"
-    records: Sequence[bytes] = ()  # all those on these alerts; if none are given, the latest on any
+    records: Sequence[bytes] = ()  # all those on these alerts' chains; if none are given, the latest on any

@@ -1,7 +1,7 @@
-"""Finds the alerts in force of a case: those in it, those sent from its records, and those that want what they name."""
+"""Finds the alerts of a case: those in it, those sent from its records, and those that want what they name."""
 
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from ledger.search.wanted_list import list_all_sought
 from node.api.calls.search import FindRequest, SearchMatch
@@ -18,25 +18,27 @@ CaseAlert: TypeAlias = StateRow | SearchMatch
 _BATCH_SIZE: Final = 200  # the ids of one search
 
 
-def find_case_alerts(
-    session: Session, node: Node, case_ids: Sequence[str], records: Sequence[StateRow]
-) -> tuple[list[CaseAlert], list[str]]:
-    """Return the alerts in force, the oldest first, and a clause for each kind of records that was not searched.
+class CaseAlerts(NamedTuple):
+    in_force: list[CaseAlert]  # the oldest first
+    tied: list[CaseAlert]  # those that are in the case or were sent from it, and their updates; ended ones too
+    gaps: list[str]  # a clause for each kind of records that was not searched
 
-    `case_ids` has the case and those that it continues. `records` are its members that stand.
-    """
+
+def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], records: Sequence[StateRow]) -> CaseAlerts:
+    """`case_ids` has the case and those that it continues. `records` are its members that stand."""
     alerts: list[CaseAlert] = [row for row in records if row["type"] == "alert"]
     alerts += _find_sent_from(session, node, [*case_ids, *(row["id"] for row in records)])
     # An update need not repeat the link to the record from which the first alert was sent.
     later_ids = [later["id"] for alert in alerts for later in alert.get("followed_by", ()) if later["binding"]]
     alerts += load_linked(session, node, later_ids)
+    tied = [alert for alert in alerts if not alert.get("masked")]
     with open_discreet_search(session, node) as search:
         for is_secret in (False, True):
             own_records = [row for row in records if row["type"] != "alert" and search.is_secret(row) == is_secret]
             alerts[:0] = _find_wanting(search, own_records, is_secret=is_secret)  # a tied alert's own row replaces it
         gaps = search.list_gaps()
     in_force = {alert["id"]: alert for alert in alerts if is_in_force(alert) and not alert.get("masked")}
-    return sorted(in_force.values(), key=lambda alert: (alert["time_ms"], alert["id"])), gaps
+    return CaseAlerts(sorted(in_force.values(), key=lambda alert: (alert["time_ms"], alert["id"])), tied, gaps)
 
 
 def _find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> Iterator[SearchMatch]:

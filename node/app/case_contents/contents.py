@@ -33,6 +33,7 @@ class CaseContents:
     drug_differences: Sequence[DrugDifference]
     questions: Sequence[RfiRow]
     alerts: Sequence[CaseAlert]  # in force
+    tied_alerts: Sequence[CaseAlert]  # as in `CaseAlerts`
     alert_gaps: Sequence[str]  # clauses on where no alerts were looked for
     full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved or examined exhibits, by id
 
@@ -82,7 +83,7 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
     exhibit_ids = {seizure: [id_ for id_ in ids if id_ in shown_ids] for seizure, ids in exhibit_ids.items()}
     questions = _load_questions(session, node, _list_ids(standing, "rfi"))
     case_ids = [row["id"] for row in (case, *members.earlier_cases)]
-    alerts, alert_gaps = find_case_alerts(session, node, case_ids, standing)
+    alerts, tied_alerts, alert_gaps = find_case_alerts(session, node, case_ids, standing)
     return CaseContents(
         case=case,
         members=members,
@@ -94,6 +95,7 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
         drug_differences=load_drug_differences(session, node, exhibits),
         questions=questions,
         alerts=alerts,
+        tied_alerts=tied_alerts,
         alert_gaps=alert_gaps,
         full_views=_load_full_views(session, node, questions, exhibits),
     )
@@ -113,6 +115,6 @@ def _load_full_views(
     session: Session, node: Node, questions: Sequence[RfiRow], exhibits: Sequence[ExhibitRow]
 ) -> dict[str, ShowAnswer]:
     """Only these records' steps belong to the story, so only they are read in full."""
-    ids = [row["id"] for row in questions if any(unit["answer"] for unit in row["units"])]
+    ids = [row["id"] for row in questions if any(unit["answer"] or unit["state"] == "delayed" for unit in row["units"])]
     ids += [row["id"] for row in exhibits if row["moves"] or row.get("results") or row.get("accounts")]
     return {id_: view for id_ in ids if (view := send(node, ShowRequest(prefix=id_, **session.purpose())))}

@@ -5,11 +5,11 @@ The terminal, the page and the printed file all show this. Nothing of it is stor
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, cast
 
 from ledger.records.case_words import HANDOVER_STEPS
 from node.api.calls.records import ShowAnswer
-from node.api.calls.rows import TransferRow
+from node.api.calls.rows import EntryView, TransferRow
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.api.case_rows import continued_case_id, list_transfers
@@ -18,6 +18,8 @@ from node.api.row_state import is_withdrawn
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.open_items import CaseTask, list_open_items
+from node.app.cases.pursuit import Pursuit, load_pursuit
+from node.app.cases.removed_members import find_removed_ids
 from node.app.core.session import Session
 from node.app.records.drug_totals import add_up_drugs
 from node.app.subjects.associates import Associate, count_associates
@@ -26,7 +28,7 @@ from node.app.teamwork.exhibits import describe_holder, move_doubts
 from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.case_handovers import HandoverFact, list_handover_facts
-from node.text.changes import describe_handover_differences
+from node.text.changes import describe_handover_differences, with_caveat
 from node.text.holder_statements import (
     describe_use_and_timing,
     is_timing_doubtful,
@@ -36,12 +38,13 @@ from node.text.holder_statements import (
     quote_statement,
 )
 from node.text.i18n import _
-from node.text.labels import describe_item, qualifiers_text, step_label, value_text
+from node.text.labels import answer_text, describe_item, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 from node.text.uncounted import warn_of_missing
 
-_STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason"}  # and the field with their text
+# Each with the field that has its text.
+_STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason", "delay": "reason"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +64,13 @@ class CaseFile:
     earlier_cases: Sequence[ShowAnswer]  # that it continues, the nearest first
     handover: Sequence[HandoverFact]  # of the case that it continues, and then its own
     staying_exhibits: Sequence[ExhibitRow]  # that have not followed the case to its receiver
+    pursuit: Pursuit
+    has_results: bool  # something was seized, stopped or answered
+
+    @property
+    def story_rows(self) -> list[EntryView]:
+        """The records and the sightings of its story."""
+        return [*self.records, *self.pursuit.alerts, *self.pursuit.sightings]
 
     def caveat_of(self, event: RecordEvent) -> str:
         return _("name only") if event.row["id"] in self.by_name_ids else ""
@@ -72,10 +82,15 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     counted, by_name_ids = contents.count_seizures_once(), contents.members.by_name_ids
     certain_ids = {row.get("counted_as", row["id"]) for row in contents.seizures if row["id"] not in by_name_ids}
     transfer = _find_latest_transfer(contents)
+    pursuit = load_pursuit(session, node, contents)
+    has_stop = any(row["fields"].get("outcome") == "stopped" for row in pursuit.sightings)
+    has_answer = any(unit["answer"] for row in contents.questions for unit in row["units"])
     return CaseFile(
+        pursuit=pursuit,
+        has_results=has_stop or has_answer or bool(contents.seizures or contents.exhibits),
         case=case,
         records=contents.records,
-        events=sorted(_list_events(contents), key=lambda event: (event.at_ms, event.row["id"])),
+        events=sorted(_list_events(contents, pursuit), key=lambda event: (event.at_ms, event.row["id"])),
         seized=_describe_totals(counted),
         by_name_ids=by_name_ids,
         seized_by_name=_describe_totals(
@@ -88,7 +103,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         gaps=[*_describe_gaps(contents)],
         alerts=contents.alerts,
         earlier_cases=contents.members.earlier_cases,
-        handover=_describe_handover(contents),
+        handover=[*_describe_handover(contents), *_describe_second_thoughts(session, node, contents)],
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
 
@@ -106,16 +121,20 @@ def describe_keeping(row: ExhibitRow) -> str:
     return " · ".join(filter(None, (last_condition(row).text, keeping, warn_of_missing(row.get("missing_steps")))))
 
 
-def _list_events(contents: CaseContents) -> Iterator[RecordEvent]:
-    yield from map(describe_event, contents.records)
+def _list_events(contents: CaseContents, pursuit: Pursuit) -> Iterator[RecordEvent]:
+    for record in (*contents.records, *pursuit.alerts, *pursuit.sightings):
+        row = record.copy()
+        for key in ("remarks", "stops"):  # the sightings have lines of their own
+            cast("dict[str, object]", row).pop(key, None)
+        yield describe_event(row)
     for view in (contents.case, *contents.members.earlier_cases, *contents.full_views.values()):
         yield from _step_events(view)
     for earlier in contents.members.earlier_cases:
         yield from _file_events(earlier)
-    for row in contents.exhibits:
-        if row["id"] in contents.full_views:
-            yield from _handover_events(row, contents.full_views[row["id"]])
-            yield from _statement_events(row, contents.full_views[row["id"]])
+    for exhibit in contents.exhibits:
+        if exhibit["id"] in contents.full_views:
+            yield from _handover_events(exhibit, contents.full_views[exhibit["id"]])
+            yield from _statement_events(exhibit, contents.full_views[exhibit["id"]])
 
 
 def _file_events(earlier_case: ShowAnswer) -> Iterator[RecordEvent]:
@@ -135,6 +154,7 @@ def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
     for step in record["steps"]:
         if step["type"] in _STORY_STEPS and step["status"] == "ok" and step["fields"] and not is_withdrawn(step):
             text = value_text(step["fields"].get(_STORY_STEPS[step["type"]], ""))
+            text = with_caveat(step, answer_text(text) if step["type"] == "reply" else text)
             about = "" if record["type"] == "case" else row_text(record)
             details = " · ".join(filter(None, (sender_name(step), step["author"]["name"], about)))
             row = record.copy()
@@ -217,6 +237,24 @@ def _describe_handover(contents: CaseContents) -> list[HandoverFact]:
     if case.get("sealed"):  # the key of that step may not have come yet
         return [source, HandoverFact(_("No takeover that you can read names this case.")), *own_facts]
     return [source, HandoverFact(_("No takeover of that case names this one."), is_alarm=True), *own_facts]
+
+
+def _describe_second_thoughts(session: Session, node: Node, contents: CaseContents) -> Iterator[HandoverFact]:
+    """Say why an earlier case was retracted, and which records were taken out of one."""
+    for earlier in contents.members.earlier_cases:
+        if earlier["retracted"]:
+            text = _("Case {id} was retracted: {reason}")
+            yield HandoverFact(
+                text.format(id=earlier["short"], reason=" ".join(earlier["retracted"].split())), is_alarm=True
+            )
+        for id_ in find_removed_ids(session, node, earlier):
+            text = _("{id} was removed from the earlier case {case}.").format(id=id_[:7], case=earlier["short"])
+            if id_ in contents.members.ids:
+                yield HandoverFact(
+                    f"{text} {_('It is still in this one: check whether it belongs here.')}", is_alarm=True
+                )
+            else:
+                yield HandoverFact(text)
 
 
 def _concerns_later_case(fact: HandoverFact, bringing: Sequence[TransferRow]) -> bool:

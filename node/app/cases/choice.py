@@ -42,9 +42,13 @@ def choose_case(session: Session, question: str) -> str | None:
 def _label_cases(cases: Sequence[SearchMatch]) -> list[str]:
     """Return the title and unit of each case, and its id if these do not tell it from another."""
     labels = [f"{fit(case_title(case), _OPTION_CHARS_MAX)} ({sender_name(case)})" for case in cases]
+    return _tell_apart(labels, [case["short"] for case in cases])
+
+
+def _tell_apart(labels: Sequence[str], short_ids: Sequence[str]) -> list[str]:
+    """Add its id to each label that is there more than once."""
     return [
-        f"{label} {case['short']}" if labels.count(label) > 1 else label
-        for label, case in zip(labels, cases, strict=True)
+        f"{label} {short}" if labels.count(label) > 1 else label for label, short in zip(labels, short_ids, strict=True)
     ]
 
 
@@ -58,8 +62,8 @@ def choose_record(session: Session, words: str, *, with_cases: bool = False) -> 
     events = [*map(describe_event, offer_first([match for match in standing if with_cases or match["type"] != "case"]))]
     if not events:
         raise UsageError("{what}: not known here", what=quoted_line(words))
-    texts = (f"{event.row['short']} {event.day} {event.title}: {event.text}" for event in events)
-    labels = Unranked(fit(text, _OPTION_CHARS_MAX) for text in texts)
+    texts = [fit(f"{event.day} {event.title}: {event.text}", _OPTION_CHARS_MAX) for event in events]
+    labels = Unranked(_tell_apart(texts, [event.row["short"] for event in events]))
     return events[choose(_("{what}: which record?").format(what=words), labels)].row["id"]
 
 

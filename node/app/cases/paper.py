@@ -9,7 +9,7 @@ from node.app.records.show import displayed_fields
 from node.reports.html import escaped, marked_words, section, table, whole_page
 from node.text.formatting import when, who_of
 from node.text.i18n import _, language
-from node.text.labels import code_label, label, page_lines, type_label, value_text
+from node.text.labels import code_label, label, page_lines, step_label, type_label, value_text
 from node.text.record_state import state_sentences
 
 
@@ -21,7 +21,7 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     case = case_file.case
     rows: dict[str, RecordRow] = {
         row["id"]: row
-        for row in (case, *case_file.earlier_cases, *case_file.records, *case_file.exhibits, *case_file.alerts)
+        for row in (case, *case_file.earlier_cases, *case_file.story_rows, *case_file.exhibits, *case_file.alerts)
     }
     unmasked_rows = [
         row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
@@ -31,7 +31,7 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     fields = displayed_fields(case) | {"status": code_label("status", case_status(case))}
     title = value_text(fields.pop("title", case["short"]))
     signatures = [
-        (f"<code>{row['id'][:20]}</code>", *map(escaped, (type_label(row["type"]), who_of(row), when(row["time_ms"]))))
+        (f"<code>{row['id'][:20]}</code>", *map(escaped, (_name_type(row), who_of(row), when(row["time_ms"]))))
         for row in rows.values()
     ]
     printed = _("Printed on {time} by {name}").format(time=when(now_ms), name=printed_by)
@@ -48,6 +48,10 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     return whole_page(
         type_label("case"), language(), parts, mark, network, ".lines td:last-child { text-align: right; }"
     )
+
+
+def _name_type(row: RecordRow) -> str:
+    return step_label(row["type"]) if row["type"] == "sighting" else type_label(row["type"])
 
 
 def _render_section(part: CaseSection) -> str:

@@ -6,7 +6,7 @@ from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.app.case_contents.alerts import CaseAlert
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
 from node.app.subjects.associates import Associate
-from node.app.subjects.events import RecordEvent
+from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
@@ -56,6 +56,13 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         *(CaseSection(title, cut_list(lines, rows_max, more)) for title, lines in lists),
     ]
     return [section for section in sections if section.lines.total]
+
+
+def list_offers(case_file: CaseFile, rows_max: int | None, more: str) -> list[CaseSection]:
+    """Return the seizures that may belong to a case, if there are any. They are no part of its printed file."""
+    lines = [_event_line(describe_event(row), "") for row in case_file.pursuit.seizures]
+    title = _("Seizures that name its targets, and are not in the case")
+    return [CaseSection(title, cut_list(lines, rows_max, more))] if lines else []
 
 
 def _exhibit_line(row: ExhibitRow) -> CaseLine:

@@ -3,9 +3,11 @@
 They are not in the home, which may belong to another account and be shared by several officers.
 """
 
+import fcntl
 import json
-from collections.abc import Mapping
-from contextlib import suppress
+import os
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
@@ -58,9 +60,37 @@ def write_own(path: Path, content: Mapping[str, Value]) -> None:
         notify(Notice(_("{path} cannot be written: {why}").format(path=path, why=error.strerror)))
 
 
+@contextmanager
+def locked_own(path: Path) -> Iterator[None]:
+    """Keep other threads and processes from changing such a file. The block must be short, and take no other lock."""
+    with ExitStack() as at_end:
+        with suppress(OSError):  # `write_own` reports a folder that cannot be used
+            descriptor = os.open(path.parent, os.O_RDONLY)  # the file itself is replaced by each change
+            at_end.callback(os.close, descriptor)
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+
+
+def read_seen(session: Session) -> dict[str, Value]:
+    """Return what the officer has been shown, and what they last looked up."""
+    return read_own(own_file(session, "seen"))
+
+
+@contextmanager
+def changing_seen(session: Session) -> Iterator[dict[str, Value]]:
+    """Provide `read_seen` to a block that sets or removes keys, and save the result. Nothing else writes that file."""
+    path = own_file(session, "seen")
+    with locked_own(path):
+        before = read_own(path)
+        seen = dict(before)
+        yield seen
+        if seen != before:
+            write_own(path, seen)
+
+
 def last_look(session: Session, node: str) -> tuple[int, int | None]:
     """Return (arrival number, time in ms) up to which the officer has seen a node's news, or (-1, None) if never."""
-    match read_own(own_file(session, "seen")).get(node):
+    match read_seen(session).get(node):
         case [int() as arrival, int() as time_ms]:
             return arrival, time_ms
         case _:
@@ -69,21 +99,21 @@ def last_look(session: Session, node: str) -> tuple[int, int | None]:
 
 def looked(session: Session, node: str, arrival: int, time_ms: int) -> None:
     """Remember up to which arrival and time the officer has seen the news of the node with the key `node`."""
-    path = own_file(session, "seen")
-    write_own(path, read_own(path) | {node: [arrival, time_ms]})
+    with changing_seen(session) as seen:
+        seen[node] = [arrival, time_ms]
 
 
 def unopened_at_last_look(session: Session, node: str) -> set[int]:
     """Return the arrival numbers of the sealed entries that the news could not decrypt last time."""
-    arrivals = read_own(own_file(session, "seen")).get(f"{node} unopened")
+    arrivals = read_seen(session).get(f"{node} unopened")
     return {arrival for arrival in arrivals if type(arrival) is int} if isinstance(arrivals, list) else set()
 
 
 def keep_unopened(session: Session, node: str, arrivals: set[int]) -> None:
     """Remember the arrival numbers of sealed entries that the news could not decrypt, for the next time."""
     if arrivals != unopened_at_last_look(session, node):
-        path = own_file(session, "seen")
-        write_own(path, read_own(path) | {f"{node} unopened": [*sorted(arrivals)]})
+        with changing_seen(session) as seen:
+            seen[f"{node} unopened"] = [*sorted(arrivals)]
 
 
 def saved_searches(home: Home) -> dict[str, str]:

@@ -9,7 +9,7 @@ from node.api.calls.members import UnitsRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
-from node.app.core.officer_files import own_file, read_own
+from node.app.core.officer_files import read_seen
 from node.app.core.session import Session
 from node.app.forms.normalize import fill_record
 from node.app.forms.questions import Answers, Question
@@ -40,7 +40,7 @@ def suggested_answers(session: Session, answers: Answers) -> dict[str, str]:
         fields = matches[0]["fields"]
         suggestions["place"] = place_text(fields)
         suggestions["vehicles"] = next(iter(fields.get("vehicles") or ()), "")
-    plate = read_own(own_file(session, "seen")).get("plate")
+    plate = read_seen(session).get("plate")
     return suggestions | ({"vehicles": plate} if isinstance(plate, str) else {})
 
 

@@ -12,10 +12,10 @@ from keys.keyfile import KeyOwner
 from node.api.calls.members import UnitsRequest
 from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
-from node.api.case_rows import case_status, continued_case_id, list_transfers
+from node.api.case_rows import case_status, continued_case_id
 from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives, units_owing
-from node.app.case_contents.members import member_ids
+from node.app.cases.case_file import CaseFile
 from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
 from node.app.subjects.identity import mentions_in
@@ -36,6 +36,7 @@ class RecordSituation:
     exhibits: Sequence[ExhibitRow] = ()  # those of a seizure, or an exhibit's own row
     requests: Sequence[RfiRow] = ()  # a request's own row, unless it is retracted
     is_joint_team: bool = False  # the unit is one; it is looked up only for a case
+    case_file: CaseFile | None = None
 
     @property
     def is_ours(self) -> bool:
@@ -47,7 +48,7 @@ class OfferedActions:
     main: str
     steps: Sequence[str]  # the likeliest first
     others: Sequence[str]  # the actions that are no steps. `main` is in one of the two lists
-    beside: Sequence[str] = ()  # those of the steps that are in sight beside `main`
+    beside: Sequence[str] = ()  # those of either list that are in sight beside `main`
 
 
 def _always(_situation: RecordSituation) -> bool:
@@ -86,12 +87,18 @@ def _lacks_own_exhibit(situation: RecordSituation) -> bool:
 
 def _is_for_an_investigator(situation: RecordSituation) -> bool:
     """A joint team coordinates, and gives what it has gathered to an agency. A case that it took over stays."""
-    record = situation.record
-    return situation.is_joint_team and bool(member_ids(record)) and not continued_case_id(record)
+    has_results = situation.case_file is not None and situation.case_file.has_results
+    return situation.is_joint_team and has_results and not continued_case_id(situation.record)
 
 
 def _is_ours_to_finish(situation: RecordSituation) -> bool:
-    return situation.is_ours and not list_transfers(situation.record, "waiting")
+    case_file = situation.case_file
+    return situation.is_ours and case_file is not None and case_file.has_results and not case_file.tasks
+
+
+def _is_being_worked(situation: RecordSituation) -> bool:
+    record = situation.record
+    return record["type"] == "case" and case_status(record) == "open" and not record["retracted"]
 
 
 def _is_from_other_unit(situation: RecordSituation) -> bool:
@@ -114,6 +121,7 @@ _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
         ("takeover", _always),
         ("transfer", _is_for_an_investigator),
         ("conclude", _is_ours_to_finish),
+        ("task", _is_being_worked),
     ),
     "seizure": (("new-evidence", _lacks_own_exhibit), ("to-case", _is_in_no_case)),
     "asset": (("move", _always),),
@@ -146,7 +154,10 @@ def offer_actions(session: Session, situation: RecordSituation) -> OfferedAction
     own_rows = () if record["retracted"] else _MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES)
     rows = [row for row in (*_REPAIRS, *own_rows, *_LAST_RESORTS) if row[0] in (*steps, *others)]
     beside = ["result"] if "result" in steps and _has_just_received(situation) else []
-    return OfferedActions(next(name for name, is_due in rows if is_due(situation)), steps, others, beside)
+    main = next(name for name, is_due in rows if is_due(situation))
+    if _is_being_worked(situation) and main != "takeover":
+        beside = [name for name in ("task", "new-alert") if name != main]
+    return OfferedActions(main, steps, others, beside)
 
 
 def _judge_custody_steps(session: Session, exhibit: ExhibitRow) -> dict[str, bool]:
@@ -172,7 +183,7 @@ def _list_own_actions(situation: RecordSituation) -> list[str]:
 
 def _list_following_records(record: ShowAnswer) -> list[str]:
     if record["type"] == "case":
-        return ["new-seizure", "new-evidence", "new-rfi"]
+        return ["new-alert", "new-seizure", "new-evidence", "new-rfi"]
     if record["retracted"] or record["type"] == "alert":
         return []
     if record["type"] == "seizure":

@@ -12,7 +12,7 @@ from node.api.calls.search import SearchMatch
 from node.api.errors import UnknownRequestError
 from node.api.request import send
 from node.app.core.interaction import notify
-from node.app.core.officer_files import officer_of, own_file, read_own, write_own
+from node.app.core.officer_files import changing_seen, officer_of, own_file, read_own, read_seen, write_own
 from node.app.core.session import Session
 from node.client import Node
 from node.client.unsent_texts import forget_unsent
@@ -30,9 +30,9 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
     """Note which matches have the name, plate or phone in a query, if it is a saved search or the last plate."""
     if session.is_view:
         return
-    home, seen_path = session.home, own_file(session, "seen")
+    home = session.home
     saved = [name for name, words in read_own(home.searches_path).items() if words == query]
-    seen = read_own(seen_path)
+    seen = read_seen(session)
     if not saved and "plate" not in seen:
         return
     from ledger.search.language.selectors import plate_key
@@ -45,7 +45,8 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
         path = home.of_account(_SUBJECTS)
         write_own(path, read_own(path) | dict.fromkeys(saved, ids))
     if ids and "plate" in seen and plate_key(query) == seen["plate"]:
-        write_own(seen_path, seen | {_PLATE_SUBJECTS: ids})
+        with changing_seen(session) as seen:
+            seen[_PLATE_SUBJECTS] = ids
 
 
 def clean_mark(session: Session, node: Node) -> None:
@@ -83,10 +84,12 @@ def forget_erased_locally(session: Session, node: Node) -> None:
     """Remove what was erased from the key's mark file, unsent texts, the saved searches, and the last plate."""
     clean_mark(session, node)
     _clean_unsent(session, node)
-    home, seen_path = session.home, own_file(session, "seen")
-    seen, subjects = read_own(seen_path), read_own(home.of_account(_SUBJECTS))
+    home = session.home
+    seen, subjects = read_seen(session), read_own(home.of_account(_SUBJECTS))
     if _are_erased(node, seen.get(_PLATE_SUBJECTS)):
-        write_own(seen_path, {name: value for name, value in seen.items() if name not in ("plate", _PLATE_SUBJECTS)})
+        with changing_seen(session) as seen:
+            seen.pop("plate", None)
+            seen.pop(_PLATE_SUBJECTS, None)
     erased_searches = {name for name, ids in subjects.items() if _are_erased(node, ids)}
     if erased_searches:
         write_own(

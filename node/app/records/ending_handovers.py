@@ -10,6 +10,7 @@ from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.purpose import reader
 from node.app.reading.reader import ReadingNode
+from node.text.case_handovers import describe_loss_of_continuation
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 
@@ -43,10 +44,8 @@ def _describe_case(case: ShowAnswer) -> Iterator[str]:
         yield text.format(id=takeover["case"][:7], agency=takeover["author"]["agency"])
     for transfer in list_transfers(case, "waiting"):
         yield _("{unit} will no longer be able to take this case over.").format(unit=transfer["to"])
-    if (earlier_id := continued_case_id(case)) and not case["handover"]["continues"]["cause"]:
-        yield _("Without this case, case {id} goes back to its own agency, which will be told.").format(
-            id=earlier_id[:7]
-        )
+    if continued_case_id(case) and not case["handover"]["continues"]["cause"]:
+        yield describe_loss_of_continuation(case)
 
 
 def _describe_step(step: ShowAnswer, case: ShowAnswer) -> Iterator[str]:

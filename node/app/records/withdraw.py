@@ -1,16 +1,16 @@
-"""Withdraws one comment, result or file from a record, or puts it back. The record itself stays as it is."""
+"""Withdraws one statement or file from a record, or puts it back. The record itself stays as it is."""
 
 from dataclasses import replace
 
 from keys.errors import UsageError
 from ledger.records.document import FILE, WITHDRAWN, fold_steps
-from ledger.records.withdrawals import STATEMENT_STEPS, WITHDRAWABLE_STEPS
 from ledger.search.operations import step_operations
 from node.api.calls.records import RecordRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.records.twin_statements import describe_twin_sightings, find_twin_replies
 from node.app.writing.path import write_step
 from node.app.writing.rules.steps import check_withdrawal
 from node.app.writing.target import Target, target_of
@@ -21,14 +21,15 @@ from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.compartment import Space
 from protocol.entry import EntryId
+from protocol.schema import statement_steps
 
 
 def find_retraction_target(session: Session, id_: str) -> Target:
-    """Return the record that an id names, or that its comment or file is on. Raises UsageError for any other step."""
+    """Return the record that an id names, or that its statement or file is on. Raises UsageError for another step."""
     try:
-        target = target_of(session, id_, steps=WITHDRAWABLE_STEPS)
+        target = target_of(session, id_, steps={*statement_steps(), "attach"})
     except UsageError:
-        if (aside := _find_sealed_comment(session, id_)) is None:
+        if (aside := _find_sealed_statement(session, id_)) is None:
             raise
         return aside
     if target.names_step and target.marked and target.mine is None:
@@ -43,15 +44,26 @@ def check_may_withdraw(session: Session, target: Target) -> None:
 
 
 def withdraw(session: Session, target: Target, reason: str | None) -> WriteResult:
-    """Withdraw the comment or file that `target` names. Without a `reason`, put it back."""
+    """Withdraw the statement or file that `target` names. Without a `reason`, put it back."""
+    twin_ids = find_twin_replies(session, target)
+    twin_notices = describe_twin_sightings(session, target) if reason else []
+    written = _withdraw_step(session, target, reason)
+    for twin_id in twin_ids:
+        twin = find_retraction_target(session, twin_id)
+        is_reason_secret = reason is not None and twin.mine is None
+        written += _withdraw_step(session, twin, _("the reason is sealed") if is_reason_secret else reason)
+    return written.with_notices(*twin_notices)
+
+
+def _withdraw_step(session: Session, target: Target, reason: str | None) -> WriteResult:
     step, short = target.step, target.named[:7]
-    assert step is not None, "the target names a comment or a file"
+    assert step is not None, "the target names a statement or a file"
     names = {"step": step_label(step["type"]), "id": short, "record": target.record.hex()[:7]}
     if step["is_withdrawn"] == (reason is not None):
         text = _("{step} {id} is withdrawn already") if reason else _("{step} {id} is not withdrawn")
         return WriteResult(notices=(Notice(text.format(**names)),))
     fields: dict[str, Value]
-    if step["type"] in STATEMENT_STEPS:
+    if step["type"] in statement_steps():
         fields = {"comment": target.named, **({"undo": True} if reason is None else {"reason": reason})}
         if step["type"] != "comment":
             fields["kind"] = step["type"]
@@ -71,8 +83,8 @@ def withdraw(session: Session, target: Target, reason: str | None) -> WriteResul
     return written.with_notices(Notice(text.format(**names), advice))
 
 
-def _find_sealed_comment(session: Session, id_: str) -> Target | None:
-    """Return a plain record, if the id names a sealed comment on it. Steps on the result get that comment's readers."""
+def _find_sealed_statement(session: Session, id_: str) -> Target | None:
+    """Return a plain record, if the id names a sealed statement on it. Steps on the result get its readers."""
     from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
 
     with session.node() as node:
@@ -88,7 +100,7 @@ def _find_sealed_comment(session: Session, id_: str) -> Target | None:
     ledger, index = mine.desk.ledger, mine.desk.index
     sealed_steps = fold_steps("", step_operations(ledger, index.steps_of(record)))
     step = describe_named_step(ledger, index, arrived.entry, sealed_steps)
-    if step["type"] != "comment":
+    if step["type"] not in statement_steps():
         return None
     readers = mine.sealed.held.definitions[Space(arrived.space or b"")]
     plain = target_of(session, record.hex())

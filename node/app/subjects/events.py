@@ -67,11 +67,13 @@ def is_sighting(row: EntryView) -> bool:
 
 
 def _describe_sighting(step: EntryView) -> RecordEvent:
-    fields = step["fields"]
+    fields, title = step["fields"], sighting_title(step["fields"])
+    if count := step.get("sighting_count"):
+        title = _("{title} (reports: {count}; the last one)").format(title=title, count=count)
     return RecordEvent(
         step,
         event_time_ms(step),
-        sighting_title(fields),
+        title,
         sighting_text({name: value for name, value in fields.items() if name != "seen_at"}),
         f"{sender_name(step)} · {step['author']['name']}",
         is_step=True,

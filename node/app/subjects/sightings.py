@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, cast
 from node.api.calls.rows import EntryView
 from node.api.calls.signals import SightingsRequest
 from node.api.errors import UnknownRequestError
-from node.api.request import send
+from node.api.request import Purpose, send
 from node.api.row_state import is_standing
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
@@ -14,6 +14,7 @@ from node.app.subjects.events import event_time_ms
 from node.app.subjects.identity import Likeness, Subject
 from node.app.subjects.wanted import find_target_of, grade_match, to_sought
 from node.client import Node
+from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.search import SearchMatch
@@ -23,7 +24,7 @@ def load_sightings(session: Session, node: Node, records: Iterable[EntryView]) -
     """Return the readable sightings on the alerts among these records, unless an alert is retracted or void."""
     alerts = [cast("SearchMatch", row) for row in records if _is_readable_alert(row)]
     ids = [alert_id for alert in alerts for alert_id in (alert["id"], *alert.get("replaced_updates", ()))]
-    return _ask(session, node, [*map(bytes.fromhex, ids)]) if ids else []
+    return _join_repeated(_ask(session, node, [*map(bytes.fromhex, ids)])) if ids else []
 
 
 def load_sightings_since(session: Session, node: Node, since_ms: int) -> list[EntryView]:
@@ -43,13 +44,37 @@ def judge_sightings(names: Sequence[Subject], sightings: Iterable[EntryView]) ->
     return [(row, likeness) for row, likeness in graded if likeness >= Likeness.SIMILAR]
 
 
+def _join_repeated(sightings: Sequence[EntryView]) -> list[EntryView]:
+    """Keep only the last, with their count, of many that one key has written of one target at one place: a camera's."""
+    by_post: dict[str, list[EntryView]] = {}
+    for row in sorted(sightings, key=lambda row: (event_time_ms(row), row["seq"])):
+        fields = row["fields"]
+        post = repr((row["author"]["key"], *map(fields.get, ("target", "place", "position"))))
+        by_post.setdefault(post if fields.get("outcome") == "seen" else row["id"], []).append(row)
+    joined: list[EntryView] = []
+    for rows in by_post.values():
+        if len(rows) > list_limits.REMARKS:
+            joined.append({**rows[-1], "sighting_count": len(rows)})
+        else:
+            joined += rows
+    return joined
+
+
 def _is_readable_alert(row: EntryView) -> bool:
     return row["type"] == "alert" and is_standing(row) and not row.get("masked")
 
 
+def load_latest_sightings(node: Node) -> list[EntryView]:
+    """Return the latest sightings on any alert. Those on marked ones are masked, so no reading is logged."""
+    return _ask_for_all(node, [], {})
+
+
 def _ask(session: Session, node: Node, records: Sequence[bytes]) -> list[EntryView]:
+    return [row for row in _ask_for_all(node, records, session.purpose()) if not row.get("masked")]
+
+
+def _ask_for_all(node: Node, records: Sequence[bytes], purpose: Purpose) -> list[EntryView]:
     try:
-        rows = send(node, SightingsRequest(records=records, **session.purpose()))["rows"]
+        return send(node, SightingsRequest(records=records, **purpose))["rows"]
     except UnknownRequestError:  # the node has not been restarted since the upgrade
         return []
-    return [row for row in rows if not row.get("masked")]

@@ -8,7 +8,17 @@ from ledger.records.document import TAG, Document
 from ledger.records.seized_items import has_stale_mass, without_calculated_mass
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
-from node.api.calls.rows import Author, Fields, FieldVersion, LinkRow, RelatedAlert, ResultSummary, SealedAccess
+from node.api.calls.rows import (
+    Author,
+    Fields,
+    FieldVersion,
+    HandoverRow,
+    LinkRow,
+    RelatedAlert,
+    ResultSummary,
+    SealedAccess,
+)
+from node.api.case_rows import case_status
 from node.api.masking import hide
 from node.api.row_state import update_state
 from node.requests.views.rows import conflict_rows, link_rows, plain_fields, writer_row
@@ -20,6 +30,7 @@ if TYPE_CHECKING:
 # These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
 RESULTS_COLUMN: Final = "results"  # only in the rows of exhibits that a laboratory has examined. An import skips it
+HANDOVER_COLUMN: Final = "handover"  # likewise, of cases that were transferred or continue another
 
 
 class ExportedState(TypedDict):
@@ -39,6 +50,7 @@ class ExportedState(TypedDict):
     retracted: NotRequired[str | None]
     counted_as: NotRequired[str]
     results: NotRequired[list[ResultSummary]]
+    handover: NotRequired[HandoverRow]
     sealed: NotRequired[bool | SealedAccess | None]
     masked: NotRequired[bool]
 
@@ -54,7 +66,7 @@ def read_plain(
     for entry, state in states.with_entries(records):
         followers = later_alerts.get(entry.id.hex())
         is_hidden = bool(state.mark) and state.id not in may_show
-        if state.document is not None and not (followers or is_hidden or state.type == "evidence"):
+        if state.document is not None and not (followers or is_hidden or state.type in ("evidence", "case")):
             yield _exported_state(ledger, state, state.document, writer_row(ledger, entry.key, entry.id))
             continue
         row = state_row(states, state, entry)
@@ -109,6 +121,12 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
     }
     if results := state.get("results"):
         row[RESULTS_COLUMN] = results
+    if handover := state.get("handover"):
+        row[HANDOVER_COLUMN] = {
+            "status": "" if state.get("masked") and not handover["continued_by"] else case_status(state),
+            "continued_by": " ".join(handover["continued_by"]),
+            "continues": handover["continues"]["id"] if "continues" in handover else "",
+        }
     if state.get("masked"):
         row["masked"] = True
     return row

@@ -9,14 +9,15 @@ from ledger.records.imported import IMPORT_FIELDS
 from node.app.forms.fields import put_field
 from node.app.tables.cells import join_long
 from node.app.tables.column_formats import cleaned
-from node.app.tables.export_rows import RESULTS_COLUMN, STATE_COLUMNS
+from node.app.tables.export_rows import HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
 from node.app.tables.sheet import Sheet
 from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD, field_kind
 from node.text.i18n import _, translate
 from protocol.codec import Value
 
-_METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, RESULTS_COLUMN, "links", "masked"})
+_COMPUTED_PREFIXES: Final = (f"{RESULTS_COLUMN}[", f"{HANDOVER_COLUMN}.")
+_METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, RESULTS_COLUMN, HANDOVER_COLUMN, "links", "masked"})
 _FALSE_TEXTS: Final = frozenset({"", "none", "false", "ложь"})
 
 
@@ -47,7 +48,7 @@ def exported_rows(sheet: Sheet) -> Iterator[ImportedRow]:
         fields: dict[str, Value] = {}
         try:
             for name in names[len(HEAD) :]:
-                if cells.get(name) and name not in STATE_COLUMNS and not name.startswith(f"{RESULTS_COLUMN}["):
+                if cells.get(name) and name not in STATE_COLUMNS and not name.startswith(_COMPUTED_PREFIXES):
                     # as `write_excel` writes numbers
                     has_decimal_comma = sheet.separator == ";" and field_kind(name) == "number"
                     put_field(fields, name, cells[name].replace(",", ".") if has_decimal_comma else cells[name])

@@ -5,17 +5,20 @@ remembered by its key, and not by the cursor of the news.
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from node.api.calls.cases import TransferredCaseRow, TransfersRequest
 from node.api.calls.rows import TransferRow
+from node.api.calls.search import FindRequest
 from node.api.calls.status import StatusAnswer
-from node.api.case_rows import list_transfers, may_take
+from node.api.case_rows import list_takeovers, list_transfers, may_take
 from node.api.errors import UnknownRequestError
 from node.api.request import send
-from node.app.core.officer_files import officer_of, own_file, read_own, write_own
+from node.app.core.officer_files import changing_seen, officer_of, read_seen
 from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
+from node.app.reading.case_links import load_cases_with_members
 from node.client import Node
 from node.text.case_handovers import HandoverFact, list_handover_facts
 
@@ -39,6 +42,7 @@ class CaseHandovers:
     to_take: Sequence[WaitingCase] = field(default_factory=list)
     awaited: Sequence[WaitingCase] = field(default_factory=list)  # handed over by the unit, and not answered
     outcomes: Sequence[CaseNews] = field(default_factory=list)  # that the officer has not been told
+    taken_ids: frozenset[str] = frozenset()  # the cases in which the unit continues those that it has taken over
 
     @property
     def waiting(self) -> list[WaitingCase]:
@@ -72,13 +76,24 @@ def load_case_handovers(session: Session, node: Node, status: StatusAnswer) -> C
     if not masked_ids or not session.purpose():
         return handovers
     read = {case["id"]: case for case in send(node, TransfersRequest(only=masked_ids, **session.purpose()))["rows"]}
-    return _select([read.get(case["id"], case) for case in handovers.cases], place, seen_keys)
+    revealed = _select([read.get(case["id"], case) for case in handovers.cases], place, seen_keys)
+    return replace(revealed, taken_ids=handovers.taken_ids)
+
+
+def find_inherited_requests(session: Session, node: Node, handovers: CaseHandovers, after: int) -> set[str]:
+    """Return the ids of the requests that have changed since an arrival, in the cases that the unit has taken over."""
+    if not handovers.taken_ids:
+        return set()
+    request = FindRequest(words="type:rfi", after=after, links=True, **session.purpose())
+    cases = load_cases_with_members(session, node, find_all(node, request)["hits"])
+    still_ours = (ids for case, ids in cases if case["id"] in handovers.taken_ids and not list_transfers(case, "taken"))
+    return {id_ for ids in still_ours for id_ in ids}
 
 
 def mark_outcomes_seen(session: Session, handovers: CaseHandovers) -> None:
     if keys := {fact.key for outcome in handovers.outcomes for fact in outcome.facts}:
-        path = own_file(session, "seen")
-        write_own(path, read_own(path) | {_SEEN_KEY: [*sorted(keys | _read_seen_keys(session))]})
+        with changing_seen(session) as seen:
+            seen[_SEEN_KEY] = [*sorted(keys | _read_seen_keys(session))]
 
 
 def _find_place(session: Session, status: StatusAnswer) -> _Place:
@@ -97,7 +112,9 @@ def _select(cases: Sequence[TransferredCaseRow], place: _Place, seen_keys: set[s
             outcomes.append(CaseNews(case, facts))
     to_take = [row for row in waiting if _is_taker(row.transfer, place)]
     awaited = [row for row in waiting if _is_giver(row.case, row.transfer, place)]
-    return CaseHandovers(to_take, awaited, outcomes)
+    taken = (transfer for case in cases for transfer in list_transfers(case, "taken") if _is_taker(transfer, place))
+    taken_ids = frozenset(takeover["case"] for transfer in taken for takeover in list_takeovers(transfer))
+    return CaseHandovers(to_take, awaited, outcomes, taken_ids)
 
 
 def _is_news(case: TransferredCaseRow, fact: HandoverFact, place: _Place) -> bool:
@@ -122,5 +139,5 @@ def _is_giver(case: TransferredCaseRow, transfer: TransferRow, place: _Place) ->
 
 
 def _read_seen_keys(session: Session) -> set[str]:
-    keys = read_own(own_file(session, "seen")).get(_SEEN_KEY)
+    keys = read_seen(session).get(_SEEN_KEY)
     return set(map(str, keys)) if isinstance(keys, list) else set()

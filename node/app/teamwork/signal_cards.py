@@ -1,14 +1,14 @@
 """The cards of the signals that an officer has yet to dismiss.
 
 There is one card for each kind of signal, chain of alerts or request, and writing agency. Further signals update it.
-It rings at most once in ten minutes. Cards and rings are decided without a purpose, so they tell nothing of what a
-marked record says. `reveal_marked` then serves a reader who has one.
+It rings at most once in ten minutes, and what comes meanwhile rings after them. Cards and rings are decided without a
+purpose, so they tell nothing of what a marked record says. `reveal_marked` then serves a reader who has one.
 """
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
-from typing import Final, NotRequired, TypedDict
+from typing import Final, NotRequired, TypedDict, get_args
 
 from ledger.records.signals import rank_precedence
 from node.api.calls.rows import Author, Fields
@@ -44,6 +44,7 @@ _TITLES: Final = {
     "seizure": noted("TARGET IN A SEIZURE"),
     "request": noted("URGENT REQUEST"),
     "answer": noted("URGENT REQUEST ANSWERED"),
+    "withdrawn": noted("REPORT WITHDRAWN"),
 }
 
 
@@ -100,7 +101,7 @@ class SignalCard:
 
     @property
     def ring(self) -> str:
-        """The version for which a device rings once; "" if the card has come back too soon to ring."""
+        """The version for which a device rings once; "" while its ring waits for the pause to end."""
         return self.version if self.told.is_ringing else ""
 
     @property
@@ -124,6 +125,10 @@ class SignalCard:
     def title(self) -> str:
         if self.kind == "comment" and self.is_masked:
             return _("COMMENT BY THE SENDER")
+        if self.kind == "withdrawn" and self.is_masked:
+            return _("REPORT WITHDRAWN OR RESTORED")
+        if self.signals[-1].is_restoring:
+            return _("REPORT RESTORED")
         return _(_TITLES[self.kind])
 
     @property
@@ -163,8 +168,8 @@ def load_signal_cards(session: Session, node: Node, unit: str, *, is_shown: bool
         from node.app.teamwork.seizure_matches import hear_seizures  # imported late: it loads the comparison of persons
 
         signals += hear_seizures(session, listener, answer, has_key=has_key)
-    groups = _group_by_card(signals)
     with changing_signal_memory(session) as memory:
+        groups = _group_by_card(signals, memory)
         for (key, _kind), group in groups.items():
             memory[key] = _notice(memory.get(key, RememberedCard()), group, has_key=has_key)
         cards = _build_cards(listener, groups, memory)
@@ -186,7 +191,8 @@ def reveal_marked(session: Session, node: Node, unit: str, cards: Sequence[Signa
         from node.app.teamwork.seizure_matches import hear_marked_seizures  # imported late: as above
 
         signals += hear_marked_seizures(session, listener, answer["sent"])
-    revealed = _build_cards(listener, _group_by_card(signals), read_signal_memory(session))
+    memory = read_signal_memory(session)
+    revealed = _build_cards(listener, _group_by_card(signals, memory), memory)
     return [*(card for card in cards if card.key not in masked_keys), *revealed]
 
 
@@ -218,18 +224,25 @@ def _key_of(signal: HeardSignal) -> str:
     return sha256(f"{kind} {signal.first_id} {entry['author']['agency']}".encode()).hexdigest()[:16]
 
 
-def _group_by_card(signals: Iterable[HeardSignal]) -> dict[tuple[str, str], list[HeardSignal]]:
+def _was_told(withdrawal: HeardSignal, memory: SignalMemory) -> bool:
+    """Return whether the officer has had a card for what is withdrawn. If that is masked, any of its agency will do."""
+    if (signal := withdrawal.taken_back) is not None:
+        return not is_beyond(signal.places, memory.get(_key_of(signal), RememberedCard()).noticed)
+    return any(_key_of(replace(withdrawal, kind=kind)) in memory for kind in get_args(SignalKind))
+
+
+def _group_by_card(signals: Iterable[HeardSignal], memory: SignalMemory) -> dict[tuple[str, str], list[HeardSignal]]:
     """Return the signals by their card's key and their kind, the oldest first."""
     groups: dict[tuple[str, str], list[HeardSignal]] = {}
     for signal in sorted(signals, key=lambda signal: (signal.entry["time_ms"], signal.entry["id"])):
-        groups.setdefault((_key_of(signal), signal.kind), []).append(signal)
+        if signal.kind != "withdrawn" or _was_told(signal, memory):
+            groups.setdefault((_key_of(signal), signal.kind), []).append(signal)
     return groups
 
 
 def _notice(told: RememberedCard, signals: Sequence[HeardSignal], *, has_key: bool) -> RememberedCard:
     places = join_places(*(signal.places for signal in signals))
-    ringing_places = join_places(*(signal.places for signal in signals if signal.may_ring))
-    told = told.with_news(places, ringing_places, machine_ms())
+    told = told.with_news(places, machine_ms())
     return replace(told, needs_key=told.needs_key and has_key)
 
 

@@ -7,17 +7,15 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
-from threading import Lock
 from typing import Final, TypeAlias
 
-from node.app.core.officer_files import own_file, read_own, write_own
+from node.app.core.officer_files import locked_own, own_file, read_own, write_own
 from node.app.core.session import Session
+from node.app.teamwork.ring_limit import may_ring
 from protocol import list_limits
 from protocol.codec import Value
 
-RING_PAUSE_MS: Final = 10 * 60_000  # between two rings for one card, by this machine's clock
 _NAME: Final = re.compile(r"signal ([0-9a-f]{16})((?: [0-9a-f]{16}:[0-9]{1,18})+)")
-_WRITING: Final = Lock()
 
 Places: TypeAlias = Mapping[str, int]  # as in `HeardSignal`
 
@@ -31,14 +29,15 @@ class RememberedCard:
     rang_ms: int = 0
     is_ringing: bool = False  # the card has stayed since its last ring
     needs_key: bool = True  # it was never seen without the officer's key
+    rung: Places = field(default_factory=dict)  # what its rings were for. Any other signal is owed one
 
-    def with_news(self, places: Places, ringing_places: Places, now_ms: int) -> "RememberedCard":
-        """Return the card after these signals were noticed. It rings if one is new, may ring, and the pause is over."""
-        noticed = replace(self, noticed=join_places(self.noticed, places))
-        is_pause_over = abs(now_ms - self.rang_ms) >= RING_PAUSE_MS  # the clock may have been set back
-        if is_pause_over and is_beyond(ringing_places, self.noticed):
-            return replace(noticed, ring_count=self.ring_count + 1, rang_ms=now_ms, is_ringing=True)
-        return noticed
+    def with_news(self, places: Places, now_ms: int) -> "RememberedCard":
+        """Return the card with the signals that it has now. It rings if one is owed that, and the pause is over."""
+        card = replace(self, noticed=join_places(self.noticed, places))
+        if not is_beyond(places, join_places(self.rung, self.dismissed)) or not may_ring([self.rang_ms], now_ms):
+            return card
+        rung = join_places(self.rung, places)
+        return replace(card, rung=rung, ring_count=self.ring_count + 1, rang_ms=now_ms, is_ringing=True)
 
 
 SignalMemory: TypeAlias = dict[str, RememberedCard]  # by the card's key, the least recently changed first
@@ -70,7 +69,7 @@ def read_signal_memory(session: Session) -> SignalMemory:
 @contextmanager
 def changing_signal_memory(session: Session) -> Iterator[SignalMemory]:
     """Provide the memory to a block that asks the node nothing, and save it if the block has changed it."""
-    with _WRITING:
+    with locked_own(own_file(session, "signals")):
         before = read_signal_memory(session)
         memory = dict(before)
         yield memory
@@ -96,7 +95,8 @@ def _parse_card(raw: Value) -> RememberedCard | None:
     match stored:
         case {"ring_count": int() as count, "rang_ms": int() as rang_ms, "is_ringing": rings, "needs_key": needs_key}:
             noticed, dismissed, printed = map(_parse_places, map(stored.get, ("noticed", "dismissed", "printed")))
-            return RememberedCard(noticed, dismissed, printed, count, rang_ms, bool(rings), bool(needs_key))
+            rung = _parse_places(stored["rung"]) if "rung" in stored else noticed  # version 0.7 owed no rings
+            return RememberedCard(noticed, dismissed, printed, count, rang_ms, bool(rings), bool(needs_key), rung)
         case _:
             return None
 

@@ -9,14 +9,15 @@
 | `request`  | an urgent request that is not answered       | its addressees                       |
 | `answer`   | a reply, refusal or delay to such a request  | its sender                           |
 | `sighting` | a sighting on a masked alert                 | the sender and the addressees        |
+| `withdrawn`| a step that withdraws or restores a signal   | whoever had a card for that signal   |
 
 What the steps on a masked alert say is not known. So each sighting may be a stop, and each comment by the sending
 agency may be urgent. Nobody is told of their own entries.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from typing import Final, Literal, TypeAlias
+from dataclasses import dataclass, replace
+from typing import Final, Literal, TypeAlias, cast
 
 from ledger.records.field_values import names, time_ms
 from node.api.calls.news import ANSWER_STEPS
@@ -26,15 +27,17 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import RfiRow, RfisRequest
 from node.api.errors import UnknownRequestError
 from node.api.request import Purpose, send
-from node.api.row_state import binding_successor, is_in_force
+from node.api.row_state import is_in_force
 from node.app.reading.linked import load_states_by_id
 from node.client import Node
 from node.text.changes import describe_step
+from node.text.field_lines import fields_of
 from node.text.formatting import masked_text
-from node.text.labels import sighting_text, sighting_title
+from node.text.i18n import _
+from node.text.labels import or_not_stated, sighting_text, sighting_title
 from node.text.summaries import row_text
 
-SignalKind: TypeAlias = Literal["stopped", "seen", "comment", "seizure", "request", "answer", "sighting"]
+SignalKind: TypeAlias = Literal["stopped", "seen", "comment", "seizure", "request", "answer", "sighting", "withdrawn"]
 NEWS_MS: Final = 7 * 86_400_000  # for which an answer or a seizure is new enough for a card
 _AT_ONCE_MS: Final = 60_000
 _UNANSWERED_STATES: Final = ("undelivered", "open", "acknowledged")
@@ -63,14 +66,24 @@ class Listener:
         return load_states_by_id(self.node, sorted(ids), self.purpose, is_shown=is_shown and self.is_shown)
 
     def load_alerts_in_force(self, alerts: Iterable[StateRow]) -> dict[str, StateRow]:
-        """Return, by the id of each alert, itself or the update that has replaced it. Ended chains are left out."""
-        latest_ids, states = dict[str, str](), dict[str, StateRow]()
-        for alert in alerts:
-            update = binding_successor(alert) if alert["cause"] == "replaced" else None
-            latest_ids[alert["id"]], states[alert["id"]] = (update or alert)["id"], alert
-        states |= self.load_states({*latest_ids.values()} - states.keys())
-        latest = {id_: states[latest_id] for id_, latest_id in latest_ids.items() if latest_id in states}
-        return {id_: alert for id_, alert in latest.items() if is_in_force(alert)}
+        """Return, by the id of each alert, itself or its latest update in force. Ended chains are left out."""
+        states = {alert["id"]: alert for alert in alerts}
+        in_force = {id_: alert for id_, alert in states.items() if is_in_force(alert)}
+        ended = [alert for alert in states.values() if alert["cause"] not in ("", "cancelled")]
+        # Nearly always the latest update decides. An earlier one can outlast it only if their writers were apart.
+        for part in (slice(1), slice(1, None)):
+            later_ids = {alert["id"]: _list_update_ids(alert)[part] for alert in ended if alert["id"] not in in_force}
+            states |= self.load_states({id_ for ids in later_ids.values() for id_ in ids} - states.keys())
+            for alert_id, ids in later_ids.items():
+                if updates := [states[id_] for id_ in ids if id_ in states and is_in_force(states[id_])]:
+                    in_force[alert_id] = updates[0]
+        return in_force
+
+
+def _list_update_ids(alert: StateRow) -> list[str]:
+    return [
+        later["id"] for later in alert.get("followed_by") or () if later["binding"] and later["relation"] == "updates"
+    ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,9 +96,9 @@ class HeardSignal:
     entry: EntryView | RfiRow
     # What tells it from earlier signals without any clock: its place in its author's log, or else ids with a 0.
     places: Mapping[str, int]
-    may_ring: bool = True
     target: str = ""  # of the alert, that a seizure names
     doubt: str = ""  # why that may be another person
+    taken_back: "HeardSignal | None" = None  # by a withdrawal that is not masked
 
     @property
     def text(self) -> str:
@@ -93,6 +106,8 @@ class HeardSignal:
         entry = self.entry
         if entry.get("masked"):
             return masked_text(entry)
+        if self.taken_back is not None:
+            return self._describe_withdrawal(self.taken_back)
         if "question" in entry or self.kind == "seizure":
             return row_text(entry) + (f" ({': '.join(filter(None, (self.target, self.doubt)))})" if self.doubt else "")
         if self.kind == "comment":
@@ -103,6 +118,20 @@ class HeardSignal:
         if abs((time_ms(fields.get("seen_at")) or 0) - entry["time_ms"]) < _AT_ONCE_MS:
             fields.pop("seen_at", None)  # a card says when it was written
         return sighting_text(fields) or sighting_title(fields)
+
+    @property
+    def is_restoring(self) -> bool:
+        return self.kind == "withdrawn" and bool(fields_of(self.entry).get("undo"))
+
+    def _describe_withdrawal(self, taken_back: "HeardSignal") -> str:
+        statement = describe_step(cast("EntryView", taken_back.entry), self.record)
+        if self.is_restoring:
+            return statement
+        reason = or_not_stated(fields_of(self.entry).get("reason"))
+        sentences = [_("«{statement}» is withdrawn: {reason}").format(statement=statement, reason=reason)]
+        if taken_back.kind == "stopped" and not is_in_force(self.record):
+            sentences.append(_("The alert is no longer in force, so nobody is looking for its target."))
+        return ". ".join(sentences)
 
 
 def ask_for_signals(listener: Listener) -> SignalsAnswer:
@@ -123,13 +152,33 @@ def hear_signals(listener: Listener, answer: SignalsAnswer) -> list[HeardSignal]
         record, alert = records.get(step["record"]), in_force.get(step["record"])
         if record is None:
             continue
-        kind = _judge_answer(listener, step, record) if alert is None else _judge_step(listener, step, record, alert)
-        if kind is not None:
-            # A sighting on a replaced alert is still worth a card, but an ended alert rings nobody.
-            may_ring = step["type"] != "sighting" or not record["cause"]
-            places = {step["author"]["key"][:16]: step["seq"]}
-            signals.append(HeardSignal(kind, alert or record, step["first_alert"], step, places, may_ring))
+        if step["type"] == "withdraw":
+            signals += _hear_withdrawal(listener, step, record, alert or record)
+        elif alert is not None or record["type"] == "rfi":
+            signals += _hear_step(listener, step, record, alert or record)
     return signals
+
+
+def _hear_step(listener: Listener, step: SignalRow, record: StateRow, latest: StateRow) -> Iterator[HeardSignal]:
+    """`latest` is the update in force that has replaced `record`, or else that record."""
+    is_alert = record["type"] == "alert"
+    kind = _judge_step(listener, step, record, latest) if is_alert else _judge_answer(listener, step, record)
+    if kind is not None:
+        yield HeardSignal(kind, latest, step["first_alert"], step, _place_of(step))
+
+
+def _hear_withdrawal(listener: Listener, step: SignalRow, record: StateRow, latest: StateRow) -> Iterator[HeardSignal]:
+    signal = HeardSignal("withdrawn", latest, step["first_alert"], step, _place_of(step))
+    if step.get("masked"):
+        yield signal
+    elif "statement" in step:
+        statement: SignalRow = {**step["statement"], "first_alert": step["first_alert"]}
+        for taken_back in _hear_step(listener, statement, record, latest):
+            yield replace(signal, taken_back=taken_back, target=str(statement["fields"].get("target", "")))
+
+
+def _place_of(step: SignalRow) -> dict[str, int]:
+    return {step["author"]["key"][:16]: step["seq"]}
 
 
 def _drop_earlier_masked(steps: Sequence[SignalRow]) -> list[SignalRow]:

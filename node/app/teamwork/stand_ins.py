@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from node.api.calls.teamwork import StandInRow
-from node.app.core.officer_files import own_file, read_own, write_own
+from node.app.core.officer_files import changing_seen, read_seen
 from node.app.core.session import Session
 from node.text.formatting import who_of
 from node.text.i18n import _, noted
@@ -33,8 +33,8 @@ def leave_out_seen(session: Session, rows: list[StandInRow]) -> list[StandInRow]
 
 def mark_stand_ins_seen(session: Session, rows: Sequence[StandInRow]) -> None:
     if rows:
-        path = own_file(session, "seen")
-        write_own(path, read_own(path) | {_SEEN_KEY: [*_read_seen_ids(session), *(row["id"] for row in rows)]})
+        with changing_seen(session) as seen:
+            seen[_SEEN_KEY] = [*_read_seen_ids(session), *(row["id"] for row in rows)]
 
 
 def is_about_handover(row: StandInRow) -> bool:
@@ -59,5 +59,5 @@ def describe_stand_in(row: StandInRow) -> Notice:
 
 
 def _read_seen_ids(session: Session) -> list[Value]:
-    ids = read_own(own_file(session, "seen")).get(_SEEN_KEY)
+    ids = read_seen(session).get(_SEEN_KEY)
     return ids if isinstance(ids, list) else []

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from node.app.core.interaction import can_ask, notify
-from node.app.core.officer_files import own_file, read_own, write_own
+from node.app.core.officer_files import changing_seen, read_seen
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
@@ -134,12 +134,12 @@ def _erasure_warning(session: Session, changes: Sequence[RecordChange]) -> Itera
     """Warn that what an officer adds to another agency's record is erased with it, until one such step is written."""
     agencies = {change.target.agency for change in changes if change.target and change.step in _FINDING_STEPS}
     agencies -= {session.key[1].agency}
-    is_due = agencies and can_ask() and _WARNED_KEY not in read_own(own_file(session, "seen"))
+    is_due = agencies and can_ask() and _WARNED_KEY not in read_seen(session)
     if is_due:
         risk = _("If {agency} erases this record, your comments, replies and files on it are erased too.")
         remedy = _("Keep your findings in a record of your own, and link the two.")
         notify(Notice(f"{risk.format(agency=min(agencies))} {remedy}", command="hamkor link"))
     yield
     if is_due:
-        path = own_file(session, "seen")
-        write_own(path, read_own(path) | {_WARNED_KEY: True})
+        with changing_seen(session) as seen:
+            seen[_WARNED_KEY] = True

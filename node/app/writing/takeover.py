@@ -16,6 +16,7 @@ from node.api.case_rows import continued_case_id
 from node.api.incomplete import Coverage
 from node.api.request import send
 from node.app.case_contents.members import list_tied_ids, load_members, member_ids
+from node.app.core.interaction import progress
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.purpose import to_write
@@ -25,6 +26,7 @@ from node.app.writing.change import WriteChanges
 from node.app.writing.read import read_record
 from node.app.writing.target import Target, target_of
 from node.client import Node
+from node.text.i18n import _
 from protocol.codec import Value
 
 
@@ -90,7 +92,11 @@ def write_own_case(session: Session, first: Target, plan: TakeoverPlan, unit: st
     _share_like(unasked, target_of(unasked, own_id), first)
     own_case = target_of(unasked, own_id)
     new_ids = [id_ for id_ in plan.member_ids if id_ not in tied_ids]
-    ties = [tie for id_ in new_ids for tie in read_ties(unasked, own_case, id_, is_by_name=id_ in plan.by_name_ids)]
+    with progress(_("records")) as bar:
+        ties = []
+        for done, id_ in enumerate(new_ids, 1):
+            ties += read_ties(unasked, own_case, id_, is_by_name=id_ in plan.by_name_ids)
+            bar.count(done, len(new_ids))
     write(unasked, ties)
     return own_id
 

@@ -9,7 +9,7 @@ from keys.errors import UsageError
 from node.api.incomplete import REASONS, STATUS
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose
-from node.app.core.officer_files import officer_of, own_file, read_own, write_own
+from node.app.core.officer_files import changing_seen, officer_of
 from node.app.reading.local_cleanup import forget_erased_locally
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import bold, hanging_lines, note, red, say, say_lines, screen_height, terminal_width
@@ -207,8 +207,8 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
 
     plate = plate_key(word)
     if plate is not None and any(map(str.isalpha, word)):
-        path = own_file(session, "seen")
-        write_own(path, read_own(path) | {"plate": plate, "plate_about": []})  # offered when a seizure is written
+        with changing_seen(session) as seen:
+            seen.update({"plate": plate, "plate_about": []})  # offered when a seizure is written
     if meant := commands_meant([word.casefold()]):
         names = ", ".join(map(for_this_node, meant))
         note(_("searching the records; if you meant a command: {names}").format(names=names))

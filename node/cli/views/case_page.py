@@ -5,7 +5,7 @@ from dataclasses import replace
 from node.api.calls.records import ShowAnswer
 from node.app.case_contents.members import NAME_ONLY
 from node.app.cases.case_file import load_case_file
-from node.app.cases.sections import list_sections
+from node.app.cases.sections import list_offers, list_sections
 from node.app.reading.case_links import PART_OF
 from node.app.reading.reader import open_reading
 from node.cli.terminal.output import bold, hanging_lines, say, say_lines
@@ -24,7 +24,8 @@ def case_page(session: TerminalSession, case: ShowAnswer, now_ms: int, *, all_: 
     with open_reading(session) as node:
         case_file = load_case_file(session, node, case)
     events = [event for event in case_file.events if event.row["id"] != case["id"]]  # its own remarks are above
-    for section in list_sections(replace(case_file, events=events), now_ms, rows_max, "--all"):
+    sections = list_sections(replace(case_file, events=events), now_ms, rows_max, "--all")
+    for section in (*sections, *list_offers(case_file, rows_max, "--all")):
         say()
         say_lines([bold(section.title)])
         for line in section.lines.rows:

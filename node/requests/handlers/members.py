@@ -6,10 +6,19 @@ from ledger.entries.causal_past import read
 from ledger.entries.eraser import find_ordered_texts
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import lacking
-from node.api.calls.members import AgenciesRequest, CannotRequest, KeyStanding, OutdatedNode, WhoRequest
+from node.api.calls.members import (
+    AgenciesRequest,
+    CannotRequest,
+    KeyStanding,
+    OutdatedNode,
+    UnitRow,
+    UnitsRequest,
+    WhoRequest,
+)
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.rows import author_row, standing_row
 from node.requests.views.sources import Sources
+from node.requests.views.teams import units_view
 from protocol.acts import Certify
 
 
@@ -52,6 +61,14 @@ def cannot(sources: Sources, request: CannotRequest) -> list[OutdatedNode]:
         for key, version in outdated.items()
         if key != sources.me  # this node runs this program, whether or not its log says so yet
     ]
+
+
+def units(sources: Sources, request: UnitsRequest) -> list[UnitRow]:
+    rows = {row["unit"]: row for row in units_view(sources.ledger, former=request.former)}
+    for key, version in sorted(sources.programs().items()) if request.with_programs else ():
+        if key != sources.me and (row := rows.get(sources.ledger.authority.unit_of(key))):
+            row.setdefault("programs", []).append(version.program)
+    return [*rows.values()]
 
 
 def agencies(sources: Sources, _request: AgenciesRequest) -> dict[str, str]:

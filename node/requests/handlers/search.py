@@ -27,8 +27,10 @@ from node.requests.views.caveats import add_caveats, add_replaced
 from node.requests.views.named_step import describe_named_step
 from node.requests.views.passing_updates import find_without_passing_updates
 from node.requests.views.rows import author_row, document_state, entry_row, header_row
+from node.requests.views.stops import list_stops
 from protocol import list_limits
 from protocol.limits import SEQ_MAX
+from protocol.schema import statement_steps
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -316,8 +318,8 @@ def _match_row(
             return None
         view = marked_views(sources, [entry])[0]
         row = {**view, "arrival": hit.arrival, "matched": matched, "summary": summary(view["fields"])}
-        is_comment = (row["kind"], row["type"], row["status"]) == ("step", "comment", "ok")  # its record is not here
-        if is_comment and describe_named_step(sources.ledger, sources.index, entry, None)["is_withdrawn"]:
+        is_lone_statement = (row["kind"], row["status"]) == ("step", "ok") and row["type"] in statement_steps()
+        if is_lone_statement and describe_named_step(sources.ledger, sources.index, entry, None)["is_withdrawn"]:
             row["only_in"] = "earlier"
     else:
         entry, document = stored
@@ -339,6 +341,8 @@ def _match_row(
         }
         if current.counted_as is not None:
             row["counted_as"] = current.counted_as.hex()
+        if view["type"] == "alert" and (stops := list_stops(current_states, document)):
+            row["stops"] = stops
         if hit.is_earlier:
             row["only_in"] = _locate_words(hit, document)
         if with_links:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 
 from ledger.entries.in_memory import InMemory
+from ledger.records.case_words import parse_id
 from ledger.records.document import Document, fold_steps
 from ledger.records.withdrawals import is_withdrawn
 from ledger.search.alert_chain import AlertChains
@@ -32,6 +33,7 @@ def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
     reader = CardReader(request.unit, request.by, sources.clock(), has_purpose=bool(request.why))
     step_ids = index.alert_signals(reader, list_limits.CARD_ENTRIES)
     step_ids += index.urgent_answers(reader, list_limits.CARD_REQUESTS)
+    step_ids += index.latest_withdrawals(reader, list_limits.CARD_REQUESTS)
     if isinstance(sources.ledger, InMemory):  # such as a sealed comment on a plain alert
         step_ids += index.lone_signals(list_limits.CARD_REQUESTS)
     return {
@@ -44,10 +46,25 @@ def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
 
 def list_sightings(sources: Sources, request: SightingsRequest) -> SightingsAnswer:
     if request.records:
-        step_ids = sources.index.sightings_on(set(request.records))
+        step_ids = sources.index.sightings_on(_with_chains(sources, request.records))
     else:
         step_ids = sources.index.latest_sightings(list_limits.LATEST_SIGHTINGS)
-    return {"rows": _load_counting_steps(sources, step_ids)}
+    steps = _load_counting_steps(sources, step_ids)
+    documents = _with_lone_steps(sources, steps, _load_documents(sources, steps))
+    return {
+        "rows": [step for step in steps if (step["marked"] and not request.why) or not _is_taken_back(step, documents)]
+    }
+
+
+def _with_chains(sources: Sources, records: Sequence[bytes]) -> set[bytes]:
+    """Return these alerts, and the others of their chains that are not retracted."""
+    chains, members = AlertChains(sources.ledger, sources.index), set[bytes]()
+    for record in records:
+        if record not in members and (alert := chains.read_alert(record)) is not None:
+            members.update(
+                member.record for member in chains.list_chain(chains.outline_of(alert)) if not member.is_retracted
+            )
+    return members.union(records)
 
 
 def list_new_seizures(sources: Sources, request: NewSeizuresRequest) -> NewSeizuresAnswer:
@@ -75,17 +92,50 @@ def _load_counting_steps(sources: Sources, step_ids: Iterable[EntryId]) -> list[
 
 
 def _build_signal_rows(sources: Sources, steps: Sequence[EntryView], *, has_purpose: bool) -> list[SignalRow]:
-    records = [*dict.fromkeys(map(record_of_row, steps))]
-    documents: dict[bytes, Document] = {document.record: document for document in sources.boards.documents(records)}
-    chains = AlertChains(sources.ledger, sources.index)
+    documents, chains = _load_documents(sources, steps), AlertChains(sources.ledger, sources.index)
     first_ids = {record: chains.find_first_alert(chains.outline_of(document)) for record, document in documents.items()}
-    for record in set(records) - documents.keys():  # it is in another index, and only its sealed steps are here
-        documents[record] = fold_steps("", step_operations(sources.ledger, sources.index.steps_of(record)))
+    documents = _with_lone_steps(sources, steps, documents)
     rows: list[SignalRow] = []
     for step in steps:
         record = record_of_row(step)
-        is_taken_back = is_withdrawn(documents[record], EntryId(bytes.fromhex(step["id"])), step["author"]["agency"])
-        is_masked = step["marked"] and not has_purpose  # which comment a step withdraws is its content
-        if is_masked or not is_taken_back:
-            rows.append({**step, "first_alert": first_ids.get(record, record).hex()})
+        row: SignalRow = {**step, "first_alert": first_ids.get(record, record).hex()}
+        if step["marked"] and not has_purpose:  # which statement a step withdraws is its content
+            rows.append(row)
+        elif step["type"] == "withdraw":
+            if (statement := _find_statement(sources, step, documents)) is not None:
+                rows.append({**row, "statement": statement})
+        elif not _is_taken_back(step, documents):
+            rows.append(row)
     return rows
+
+
+def _load_documents(sources: Sources, steps: Sequence[EntryView]) -> dict[bytes, Document]:
+    records = [*dict.fromkeys(map(record_of_row, steps))]
+    return {document.record: document for document in sources.boards.documents(records)}
+
+
+def _with_lone_steps(
+    sources: Sources, steps: Sequence[EntryView], documents: dict[bytes, Document]
+) -> dict[bytes, Document]:
+    """Add a document for each record that is in another index, and of which only the sealed steps are here."""
+    records = {*map(record_of_row, steps)} - documents.keys()
+    return documents | {
+        record: fold_steps("", step_operations(sources.ledger, sources.index.steps_of(record))) for record in records
+    }
+
+
+def _is_taken_back(step: EntryView, documents: dict[bytes, Document]) -> bool:
+    return is_withdrawn(documents[record_of_row(step)], EntryId(bytes.fromhex(step["id"])), step["author"]["agency"])
+
+
+def _find_statement(sources: Sources, withdrawal: EntryView, documents: dict[bytes, Document]) -> EntryView | None:
+    """Return the statement that a step withdraws or restores, unless that has no effect now."""
+    statement_id = parse_id(withdrawal["fields"].get("comment"))
+    for statement in _load_counting_steps(sources, [statement_id] if statement_id else []):
+        is_own = (
+            statement["record"] == withdrawal["record"]
+            and statement["author"]["agency"] == withdrawal["author"]["agency"]
+        )
+        if is_own and _is_taken_back(statement, documents) != (withdrawal["fields"].get("undo") is True):
+            return statement
+    return None

@@ -28,7 +28,8 @@ def _concerns(agency: str, case: Document, handover: HandoverRow) -> bool:
     if case.agency != agency:
         takers = (taker for transfer in handover["transfers"] for taker in transfer["takers"])
         return any(taker_agency == agency for taker_agency, _unit in takers)
-    has_lost_source = "continues" in handover and bool(handover["continues"]["cause"])
+    source = handover.get("continues")
+    has_lost_source = source is not None and bool(source["cause"] or source.get("is_retracted"))
     return has_lost_source or bool(handover["transfers"])
 
 

@@ -26,6 +26,8 @@ def describe_handover(ledger: Ledger, index: Index, case: Document) -> HandoverR
     }
     if earlier_id is not None:
         row["continues"] = {"id": earlier_id.hex(), "cause": find_absence(ledger, earlier_id)}
+        if any(earlier.retracted is not None for _type, _entry, earlier in [*index.documents(ledger, [earlier_id])]):
+            row["continues"]["is_retracted"] = True
     return row
 
 

@@ -15,6 +15,7 @@ from ledger.records.document import ENDED, WITHDRAWN, Document
 from ledger.records.exhibits import Receivers
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
+from ledger.records.workflow import compute_request_progress, list_replaced_answers
 from ledger.search.alert_ends import list_ends
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.index import Index
@@ -53,12 +54,15 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
         _add_comparisons(state, rows)
     else:
         caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
+    if type_name == "rfi" and any(map(list_replaced_answers, steps)):
+        units = compute_request_progress(document.fields(), steps, index.voices(ledger), document.agency)
+        caveats |= {answer: "replaced" for unit in units for answer in unit.replaced}
     if type_name == "alert":
         ends = {end.op for _cause, ends in document.standing(ENDED) for end in ends}
         caveats |= dict.fromkeys(ends - {end.step.op for end in list_ends(ledger, document)}, "no_effect")
     by_hex_id = {step_id.hex(): caveat for step_id, caveat in caveats.items()}
     for row in rows:
-        if row["id"] in by_hex_id:
+        if row["id"] in by_hex_id and row.get("caveat") != "withdrawn":
             row["caveat"] = by_hex_id[row["id"]]
 
 

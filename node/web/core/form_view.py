@@ -54,7 +54,7 @@ def render_form(
     folded = {question.name: question for question in questions}
     usual = [question.name.removesuffix(".latitude") for question in questions_of(type_name, 0)]
     first = [folded.pop(name) for name in _UNFOLDED_FIELDS.get(type_name, usual) if name in folded]
-    rows = send(call.session, UnitsRequest()) if type_name in ADDRESSED else []
+    rows = send(call.session, UnitsRequest()) if type_name in (*ADDRESSED, "case") else []
     units = {row["unit"]: row["title"] for row in sorted(rows, key=lambda row: row["unit"] == call.shift.owner.unit)}
     return call.screen(
         "form",
@@ -63,7 +63,8 @@ def render_form(
         first=first,
         folded=[*folded.values()],
         texts={name: lines for name, lines in texts.items() if any(lines)},
-        units=units and dict.fromkeys(texts.get("to", ()), "") | units,
+        units=dict.fromkeys(texts.get("to", ()), "") | units if type_name in ADDRESSED else {},
+        lead_units=dict.fromkeys(filter(None, texts.get("lead_unit", ())), "") | units if type_name == "case" else {},
         point_fields=POINT_FIELDS,
         **values,
     )

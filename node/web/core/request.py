@@ -36,7 +36,7 @@ from node.system.clock import wall_ms
 from node.text.coverage import explain_doubts, summarize_doubts
 from node.text.formatting import exercise_banner
 from node.text.i18n import _, translate
-from node.text.labels import label
+from node.text.labels import label, step_label
 from node.text.notices import Notice, notice_of
 from node.text.record_state import clock_time
 from node.web.core.dialogue import Dialogue, UnansweredError
@@ -330,15 +330,24 @@ class PageCall:
         self.shift.status_moment = None
         for name in (*tokens, *contents):
             sent.add(address(), name)
-        if written.ids:
-            outcome.insert(0, delivery_notice(self.session, written))
         outcome += (notice for notice in written.notices if notice.text)
+        if written.ids:
+            outcome = self._begin_with_deed(written, outcome)
         if self.field(":stay"):  # the screen may be about another plate, so nothing quotes the record
             return JSONResponse({"go": address(), "receipt": [(notice.text, notice.is_alarm) for notice in outcome]})
         notices = [*outcome, *self.dialogue.take_notices()]
         shown = [(notice.text, notice.is_alarm) for notice in notices if not notice.is_detail]
         self.shift.announce(shown, [notice.text for notice in notices if notice.is_detail])
         return self.go(address())
+
+    def _begin_with_deed(self, written: WriteResult, notices: list[Notice]) -> list[Notice]:
+        """Say what was done, then who has received it, and then the rest."""
+        name = next(filter(None, map(self.session.memory.signed_names.get, written.ids)), "")
+        if name in ("", step_label("link")) and notices:  # "… is now in the case" says it better
+            deed, *rest = notices
+        else:
+            deed, rest = Notice(_("Signed: {what}.").format(what=name or _("record"))), notices
+        return [deed, delivery_notice(self.session, written), *rest]
 
     def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
         """Return the dialog for what stopped an action: a question, a missing passphrase or a refusal."""

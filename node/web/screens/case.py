@@ -7,11 +7,10 @@ from starlette.responses import HTMLResponse, JSONResponse, Response
 
 from keys.errors import UsageError
 from ledger.records.case_words import TAKEOVER
-from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView
 from node.api.case_rows import case_status
 from node.api.incomplete import Claim
-from node.app.cases.case_file import load_case_file
+from node.app.cases.case_file import CaseFile, load_case_file
 from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
 from node.app.cases.gathering import add_all_to_case
@@ -33,13 +32,12 @@ from node.web.screens.form import prepare_form
 from protocol import list_limits
 
 
-def case_values(call: PageCall, case: ShowAnswer) -> dict[str, object]:
+def case_values(call: PageCall, case_file: CaseFile) -> dict[str, object]:
     """Return what the template of a case needs besides the values of a record."""
-    with call.reading() as node:
-        case_file = load_case_file(call.session, node, case)
     return {
         "case_file": case_file,
-        "status": case_status(case),
+        "status": case_status(case_file.case),
+        "offered": [*map(describe_event, case_file.pursuit.seizures)],
         "is_newest_first": bool(call.part("newest")),
         "rows_max": None if call.part("all") else list_limits.CASE_ROWS,
     }

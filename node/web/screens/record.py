@@ -16,6 +16,7 @@ from node.api.calls.teamwork import ProgressRequest, ProgressRow
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
+from node.app.cases.case_file import load_case_file
 from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
@@ -90,7 +91,7 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
         twin=_find_twin(call, view) if is_ours else None,
         same=load_same_person(call, view),
         progress=_load_progress(call, view),
-        **(case_values(call, view) if is_case else {}),
+        **(case_values(call, situation.case_file) if situation.case_file else {}),
     )
 
 
@@ -113,7 +114,8 @@ def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
         exhibits = load_exhibits(call.session, node, exhibit_ids)
         requests = load_request_rows(call.session, node, view)
         is_team = view["type"] == "case" and is_joint_team(node, unit)
-    return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team)
+        case_file = load_case_file(call.session, node, view) if view["type"] == "case" else None
+    return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team, case_file)
 
 
 def _load_progress(call: PageCall, view: ShowAnswer) -> list[ProgressRow]:

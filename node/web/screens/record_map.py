@@ -28,7 +28,7 @@ from node.app.reading.linked import load_linked
 from node.app.records.show import load_entry
 from node.app.subjects.events import RecordEvent, describe_event, is_sighting
 from node.app.subjects.identity import Likeness
-from node.app.subjects.sightings import load_sightings, load_sightings_since
+from node.app.subjects.sightings import load_sightings_since
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList
 from node.text.i18n import _
@@ -68,10 +68,9 @@ def case_map(call: PageCall) -> Response:
         if case is None or case["type"] != "case" or case.get("masked") or "summary" not in case:
             return call.go(back)
         case_file = load_case_file(call.session, node, case)
-        sightings = load_sightings(call.session, node, case_file.records)
         taught = load_taught_places(call.session, node)
     caveats = dict.fromkeys(case_file.by_name_ids, _("name only"))
-    lines = list_map_lines([*case_file.records, *sightings], taught)
+    lines = list_map_lines(case_file.story_rows, taught)
     routes, heading = trace_targets(lines), case_title(case)
     return _show_map(
         call, lines, taught, routes, caveats, heading=heading, back=back, remarks=case_file.gaps, tab="/cases"

@@ -40,6 +40,7 @@ from node.app.writing.receivers import list_receivers
 from node.app.writing.target import target_of
 from node.text.i18n import _, noted
 from node.text.labels import label
+from node.text.tasks import is_task
 from node.web.core.form_errors import read_every
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
@@ -80,6 +81,12 @@ _TITLES: Final = {
     "tell": noted("Let others read it"),
 }
 _CASE_TITLES: Final = {**_TITLES, "reject": noted("Decline the case")}
+_TASK_TITLES: Final = {
+    **_TITLES,
+    "reply-sealed": noted("Done, with a sealed report"),
+    "delay": noted("Name a later time"),
+    "refuse": noted("Refuse the task"),
+}
 _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "reply-sealed": ("answer",),
     "sighting": (),  # it has a screen of its own
@@ -116,6 +123,8 @@ def build_step_forms(call: PageCall, record: ShowAnswer, steps: Sequence[str]) -
     if "transfer" in steps:
         receivers = other_units(call.session)
     titles = _CASE_TITLES if record["type"] == "case" else _TITLES
+    if is_task(record):
+        titles = _TASK_TITLES
     forms = {step: StepForm(step, _(titles[step]), _build_questions(record["type"], step), receivers) for step in steps}
     if "task" in forms:
         forms["task"] = forms["task"]._replace(receivers=list_units_for_task(call))

@@ -104,3 +104,12 @@ def _make_lapse_cases() -> Iterator[Case]:
     story, unknown = _HandoverStory(), EntryId(b"\xab" * 32)
     story.answer(_TAKER, "takeover", case=unknown.hex())
     yield story.expect("a continuing case that is not held stands", ["taken"], unknown)
+
+    story = _HandoverStory()
+    first, middle = story.first, story.take()
+    story.first = middle
+    story.offer("mia-hq", _TAKER)
+    last = story.take(_GIVER)
+    story.step(_TAKER, middle, "retract", reason="no longer ours")
+    story.first = first
+    yield story.expect("a chain goes on through a retracted case", ["taken"], last)

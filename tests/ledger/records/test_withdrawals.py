@@ -3,7 +3,8 @@
 from dataclasses import replace
 
 from ledger.records.document import fold
-from ledger.records.withdrawals import WITHDRAWABLE_STEPS, find_withdrawn, list_withdrawing_agencies
+from ledger.records.withdrawals import find_withdrawn, list_withdrawing_agencies
+from protocol.schema import step_schemas, type_names
 from tests.support.numbered_steps import amend, creation, id_of, step
 from tests.support.sealed_town import town
 
@@ -15,9 +16,17 @@ def list_withdrawn(*steps):
 
 
 def test_comment_is_its_writers_to_withdraw_and_a_file_also_the_originators():
-    agencies = {kind: list_withdrawing_agencies(kind, "scc", "mia") for kind in WITHDRAWABLE_STEPS}
+    agencies = {
+        kind: list_withdrawing_agencies(kind, "scc", "mia") for kind in ("comment", "result", "account", "attach")
+    }
     assert agencies == {"comment": {"scc"}, "result": {"scc"}, "account": {"scc"}, "attach": {"scc", "mia"}}
     assert list_withdrawing_agencies("amend", "scc", "mia") == set()
+
+
+def test_every_step_can_be_withdrawn_or_says_why_it_is_final():
+    for name, schema in (pair for type_name in type_names() for pair in step_schemas(type_name).items()):
+        assert bool(schema.get("statement")) != bool(schema.get("final")), name
+        assert (list_withdrawing_agencies(name, "scc", "mia") == {"scc"}) == ("statement" in schema), name
 
 
 def test_comment_is_withdrawn_only_while_its_own_agency_says_so():

@@ -22,6 +22,7 @@ from node.app.writing.read import read_step
 from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
 from node.app.writing.transfer_checks import check_transfer, choose_transfer, describe_answered
+from node.text.case_handovers import describe_loss_of_continuation
 from node.text.coverage import explain_doubts
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -107,9 +108,14 @@ class CaseRules(Rules):
             )
 
     def _check_retraction(self, retraction: RecordChange, case: Target) -> Iterator[RuleFinding]:
-        if case.continues and not retraction.fields.get("undo"):
-            text = _("Without this case, case {id} goes back to its own agency, which will be told.")
-            yield RuleFinding(Notice(text.format(id=case.continues[:7]), is_alarm=True))
+        if retraction.fields.get("undo"):
+            return
+        row = self._load_case(case)
+        if case.continues:
+            yield RuleFinding(Notice(describe_loss_of_continuation(row), is_alarm=True))
+        for later_id in row["handover"]["continued_by"] if "handover" in row else ():
+            text = _("Case {id} continues this one. It stays, and its agency is told.")
+            yield RuleFinding(Notice(text.format(id=later_id[:7]), records=(later_id,)))
 
     def notice_of_held_state(self, step: RecordChange) -> Notice | None:
         if step.target is not None and step.step in HANDOVER_STEPS:

@@ -1,17 +1,28 @@
-"""The rules for writing questions and tasks: the officer whom one names serves in its unit, and can read it."""
+"""The rules for writing questions and tasks: whom they name, and what an answer means and replaces."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
+from keys.errors import UsageError
+from ledger.authority.units import owner_of
 from ledger.records.called import list_called_officers, list_meant_officers
 from ledger.records.field_values import named_officer, names, request_kind
+from ledger.records.workflow import REPLACING_STEPS
 from ledger.search.language.folding import fold
+from node.api.calls.teamwork import RfisRequest
+from node.api.request import send
+from node.app.core.interaction import YesOrNo
 from node.app.writing.change import RecordChange
+from node.app.writing.older_nodes import WITHDRAWING, warn_of_older_nodes
+from node.app.writing.read import with_filled_fields
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.rules.common import RuleFinding
+from node.app.writing.target import Target
 from node.text.i18n import _
+from node.text.labels import answer_text, says_done
 from node.text.notices import Notice
+from protocol.codec import Value
 
 if TYPE_CHECKING:
     from ledger.authority.careers import Careers
@@ -23,6 +34,57 @@ class RequestRules(AddressedRules):
         yield from super().check(change)
         if _names_new_officer(change) and not change.is_imported:
             yield from self._check_officer(change)
+        if change.target is not None and change.step == "reply":
+            yield from self._check_reply(change, change.target)
+        if "instead_of" in change.fields:
+            yield RuleFinding.miss(UsageError("{field} is filled in by hamkor; leave it out", field="instead_of"))
+        if replaced_ids := self._list_replaced(change):
+            text = _("This replaces your unit's earlier answer, which no longer counts.")
+            yield RuleFinding(Notice(text, records=tuple(replaced_ids)))
+            yield from map(RuleFinding, warn_of_older_nodes(self.session, self.list_addressees(change), WITHDRAWING))
+
+    def _check_reply(self, reply: RecordChange, request: Target) -> Iterator[RuleFinding]:
+        """Every node takes any reply to a task for "done", whatever its words are."""
+        answer, unit = str(reply.fields["answer"]), self.session.officer.unit
+        is_pointer = answer == self.session.memory.readers_shown  # to a sealed reply, which was checked
+        if says_done(answer) or is_pointer or (unit and unit not in request.to):
+            return
+        advice = _(
+            "To ask back: hamkor comment {id}. If it is not done: hamkor rfi refuse, or hamkor rfi delay"
+        ).format(id=request.short)
+        if request.is_masked:
+            yield RuleFinding(Notice(_("If this is a task, any answer reports it as done."), advice))
+        elif request_kind(request.values) == "task":
+            question = YesOrNo(_("Is the task done?"), _("Report it as done"))
+            yield RuleFinding(Notice(_("This answer reports the task as done."), advice), question=question)
+
+    def _list_replaced(self, step: RecordChange) -> list[str]:
+        """Return the ids of the unit's answers that a refusal or a delay would replace. They need no purpose."""
+        target, own_unit = step.target, self.session.officer.unit
+        if target is None or step.step not in REPLACING_STEPS:
+            return []
+        request = RfisRequest(only=[target.record])
+        if target.mine is None:
+            rows = send(self.session, request)["rows"]
+        else:
+            rows = request.answer_from(target.mine.desk.look_up(request.as_map()))["rows"]
+        own_units = [own_unit] if own_unit else [unit for unit in target.to if owner_of(unit, {self.agency})]
+        states = (state for row in rows if row["id"] == target.record.hex() for state in row["units"])
+        # A node that was not restarted names only one answer.
+        return [
+            id_
+            for state in states
+            if [state["unit"]] == own_units
+            for id_ in state.get("answers", [state["answer"]])
+            if id_
+        ]
+
+    def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
+        return [*map(self._name_replaced, super().complete(changes))]
+
+    def _name_replaced(self, change: RecordChange) -> RecordChange:
+        replaced_ids = self._list_replaced(change)
+        return with_filled_fields(change, {"instead_of": [*replaced_ids]}) if replaced_ids else change
 
     def _check_officer(self, change: RecordChange) -> Iterator[RuleFinding]:
         name, units = named_officer(change.after), ", ".join(names(change.after.get("to")))
@@ -46,7 +108,7 @@ class RequestRules(AddressedRules):
             return super().describe_held_state(step)
         own_unit = self.session.officer.unit
         replies = [reply for reply in self.list_standing_steps(target, "reply") if reply["author"]["unit"] == own_unit]
-        if any(reply["fields"] == step.fields for reply in replies):
+        if any(_in_own_language(reply["fields"]) == _in_own_language(step.fields) for reply in replies):
             return _("Your unit has given this answer to {id} already.").format(id=target.short)
         return ""
 
@@ -64,6 +126,10 @@ class RequestRules(AddressedRules):
         from node.app.writing.receivers import load_careers  # imported late: few requests name an officer
 
         return load_careers(self.session)
+
+
+def _in_own_language(reply: Mapping[str, Value]) -> dict[str, Value]:
+    return {**reply, "answer": answer_text(str(reply.get("answer")))}
 
 
 def _names_new_officer(change: RecordChange) -> bool:

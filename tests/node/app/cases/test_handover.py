@@ -1,16 +1,21 @@
 """A case is handed over: plain, marked, sealed for units, and sealed for officers whose node cannot read it."""
 
+import csv
 import re
+from pathlib import Path
 
 import pytest
 
 import hamkor
 from keys.errors import LocalError
 from node.api.calls.search import FindRequest
+from node.api.calls.status import StatusRequest
+from node.api.request import send
 from node.app.cases.membership import add_to_case
 from node.app.reading.all_matches import find_all
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.reader import open_reading
+from node.app.teamwork.inbox import load_inbox
 from node.app.writing import path as write_path
 from tests.support.sealed_town import PASSPHRASE, REPORT, Town, answering, town
 from tests.support.writing_officers import KARIMOV, TOSHEVA, UMAROV
@@ -254,5 +259,68 @@ def test_case_lists_its_alerts_in_force_and_the_exhibits_that_stay(town: Town) -
     ]
     assert "Exhibits that have not been handed over" in page
     town.ok(f"alert cancel {sent} found --yes", "Karimov")
-    assert "sent-from-it" not in read(town, f"show {second}", "Tosheva")
+    assert "sent-from-it" not in read(town, f"show {second}", "Tosheva").partition("Alerts in force")[2]
     assert "An alert from sss-hq is still in force" in town.ok(f"fix {second} status=closed", "Tosheva")
+
+
+@each_protection
+@pytest.mark.parametrize("is_erased", [False, True])
+def test_chain_without_its_middle_case_is_open_in_one_place(town: Town, protection: str, is_erased: bool) -> None:
+    first = offer(town, protection)
+    second = take(first)
+    town.ok(f"step {second} transfer to=mia-hq reason=back", "Tosheva")
+    third = take(second, "Karimov")
+    if is_erased:
+        town.ok(f"erase {second} --reason court --yes", "scc")
+    else:
+        town.ok(f"retract {second} done", "Tosheva")
+    assert find("status:open") == {third}
+    assert client("Karimov").get(first)["handover"]["continued_by"] == [third]
+
+
+@each_protection
+def test_continuing_case_says_what_was_taken_back_in_the_first(town: Town, protection: str) -> None:
+    first = offer(town, protection)
+    wrong = put_report(town, first, "wrong-man", protection)
+    second = take(first)
+    add_to_case(KARIMOV.with_options(command="link").start_session(), wrong, first, remove=True)
+    town.ok(f"retract {first} unfounded", "Karimov")
+    shown = read(town, f"show {second}", "Tosheva")
+    assert f"{wrong[:7]} was removed from the earlier case" in shown
+    assert "was retracted: unfounded" in shown
+    assert "was retracted by its agency" in read(town, "news", "Tosheva")
+
+
+@each_protection
+def test_erasing_the_first_case_leaves_its_later_records_in_the_second(town: Town, protection: str) -> None:
+    first = offer(town, protection)
+    second = take(first)
+    put_report(town, first, "late-tip", protection)
+    if "RED" not in protection:
+        assert "only an officer's key" in town.refused(f"erase {first} --reason court --yes", "mia")
+    town.ok(f"erase {first} --reason court --yes", "Karimov")
+    assert "late-tip" in read(town, f"show {second}", "Tosheva")
+
+
+@each_protection
+def test_answer_to_a_task_is_news_for_those_who_have_the_case_now(town: Town, protection: str) -> None:
+    first = offer(town, protection)
+    task = write(town, f"rfi task --case {first} --to sss-hq Post --yes")
+    take(first)
+    read(town, "news", "Tosheva")
+    town.ok(f"rfi done {task}", "Umarov")
+    session = TOSHEVA.with_options(why="case 17", command="news").start_session()
+    with open_reading(session) as node:
+        inbox = load_inbox(session, node, send(node, StatusRequest()))
+    assert [row["id"] for row in inbox.answers] == [task]
+
+
+@pytest.mark.ci
+def test_table_says_which_case_is_handed_over_and_can_be_imported_again(town: Town) -> None:
+    first = offer(town)
+    second = take(first)
+    town.ok("export cases.csv type:case --format csv")
+    rows = csv.DictReader(Path("cases.csv").read_text("utf-8-sig").splitlines())
+    states = {row["id"]: (row["handover.status"], row["handover.continued_by"]) for row in rows}
+    assert states == {first: ("handed_over", second), second: ("open", "")}
+    assert "handover" not in town.ok("import cases.csv --dry-run", "Aliyev", "imt-4")

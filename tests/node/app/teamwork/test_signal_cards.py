@@ -1,17 +1,21 @@
 """Who gets a card for a sighting, an urgent comment, a seizure or an urgent request, and how often it rings."""
 
+from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
 
 import pytest
 
 import hamkor
+from node.app.core.officer_files import looked, read_seen
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
+from node.app.records.steps import retract
 from node.app.teamwork import signal_cards
 from node.app.teamwork.cards import dismiss, load_officer_cards
+from node.app.teamwork.ring_limit import RING_PAUSE_MS
 from node.app.teamwork.signal_cards import load_signal_cards, reveal_marked
-from node.app.teamwork.signal_memory import RING_PAUSE_MS, RememberedCard, dismiss_signals, read_signal_memory
+from node.app.teamwork.signal_memory import RememberedCard, dismiss_signals, read_signal_memory
 from protocol import list_limits
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV, town
@@ -106,9 +110,9 @@ def test_card_rings_once_in_ten_minutes_for_each_agency_and_further_sightings_up
 
 
 def test_clock_that_was_set_back_does_not_silence_a_card():
-    told = RememberedCard().with_news({"a": 1}, {"a": 1}, 100 * RING_PAUSE_MS)
-    assert told.with_news({"a": 2}, {"a": 2}, 101 * RING_PAUSE_MS - 1).ring_count == 1
-    assert told.with_news({"a": 2}, {"a": 2}, 50 * RING_PAUSE_MS).ring_count == 2
+    told = RememberedCard().with_news({"a": 1}, 100 * RING_PAUSE_MS)
+    assert told.with_news({"a": 2}, 101 * RING_PAUSE_MS - 1).ring_count == 1
+    assert told.with_news({"a": 2}, 50 * RING_PAUSE_MS).ring_count == 2
 
 
 @pytest.mark.parametrize("text", ["", "[1]", '{"a": 1}', '{"a": {"ring_count": "x"}}'])
@@ -145,7 +149,7 @@ def test_urgent_request_and_its_answer_get_cards(readers):
 class TestOverTime:
     pytestmark = slower
 
-    def test_limit_holds_for_a_chain_and_an_ended_alert_rings_nobody(self, town, monkeypatch):
+    def test_limit_holds_for_a_chain_and_an_ended_chain_rings_nobody(self, town, monkeypatch):
         alert = send()
         TOSHEVA.step(alert, "sighting", outcome="stopped")
         [first] = list_cards(KARIMOV, alert)
@@ -154,19 +158,19 @@ class TestOverTime:
         assert [card.ring for card in list_cards(KARIMOV, alert, update)] == [first.ring]
         let_the_pause_pass(monkeypatch)
         TOSHEVA.step(alert, "sighting", outcome="stopped")
-        assert [(card.ring, len(card.signals)) for card in list_cards(KARIMOV, alert, update)] == [(first.ring, 3)]
+        assert [(card.told.ring_count, len(card.signals)) for card in list_cards(KARIMOV, alert, update)] == [(2, 3)]
         town.ok(f"alert cancel {update} found", "Karimov")
         UMAROV.step(update, "sighting", outcome="stopped")
         assert list_cards(KARIMOV, alert, update) == []
 
-    def test_comment_that_is_withdrawn_and_restored_rings_once(self, town):
+    def test_comment_that_is_withdrawn_and_restored_cannot_ring_at_will(self, town):
         alert = send()
         comment = town.json(f"comment {alert} Armed --urgent", "Karimov")["ids"][0]
         assert list_cards(UMAROV, alert)[0].ring
         town.ok(f"retract {comment} mistake", "Karimov")
-        assert list_cards(UMAROV, alert) == []
+        [withdrawal] = list_cards(UMAROV, alert)
         town.ok(f"retract {comment} --undo", "Karimov")
-        assert [card.ring for card in list_cards(UMAROV, alert)] == [""]
+        assert [card.ring for card in list_cards(UMAROV, alert)] == ["", withdrawal.ring]
 
     def test_sealed_urgent_comment_on_a_plain_alert_reaches_only_its_readers(self, town):
         alert = send(by=TOSHEVA, to=["mia-hq", "sss-hq"])
@@ -261,3 +265,57 @@ class TestOverTime:
         assert "Boysun" not in town.run("news", "Saidov")[1]
         assert list_kinds(SAIDOV, alert) == ["stopped"]
         assert plate in town.ok("wanted", "Saidov")
+
+
+def take_back(officer, step, *, undo=False):
+    retract(officer.start_session(), id_=step, reason=[] if undo else ["wrong truck"], undo=undo)
+
+
+def test_ring_that_the_pause_holds_back_comes_once_when_it_ends(monkeypatch):
+    alert = send()
+    rings = []
+    for text in ("Turned", "Armed"):
+        KARIMOV.step(alert, "comment", text=text, urgent=True)
+        rings.append(list_cards(UMAROV, alert)[0].ring)
+    for _pause in range(2):
+        let_the_pause_pass(monkeypatch)
+        rings.append(list_cards(UMAROV, alert)[0].ring)
+    assert rings[0] == rings[1] != rings[2] == rings[3]
+
+
+@pytest.mark.parametrize(
+    ("readers", "mark"),
+    [
+        (None, {}),
+        pytest.param(None, {"handling": MARKED}, marks=slower),
+        pytest.param(["mia-hq", "scc-hq", "sss-hq"], {}, marks=slower),
+    ],
+)
+def test_whoever_had_a_card_for_a_stop_is_told_of_its_withdrawal_and_of_its_return(readers, mark):
+    alert, sender = send(readers, **mark), KARIMOV.with_options(why="case 7")
+    stop = TOSHEVA.step(alert, "sighting", outcome="stopped", place="Boysun")
+    dismiss_all(sender, alert)
+    take_back(TOSHEVA, stop)
+    [card] = list_cards(sender, alert)
+    assert (card.title, card.may_cancel, bool(card.ring)) == ("REPORT WITHDRAWN", False, True)
+    assert card.latest[-1].text == "«target stopped: Boysun» is withdrawn: wrong truck"
+    assert ("Boysun" in repr(list_cards(KARIMOV, alert))) == (not mark)
+    assert list_cards(UMAROV.with_options(why="case 7"), alert) == []
+    take_back(TOSHEVA, stop, undo=True)
+    assert [card.title for card in list_cards(sender, alert)] == ["REPORT RESTORED"]
+
+
+def test_sender_who_has_cancelled_for_a_wrong_stop_learns_that_nobody_is_looking(town):
+    alert = send()
+    stop = TOSHEVA.step(alert, "sighting", outcome="stopped")
+    dismiss_all(KARIMOV, alert)
+    town.ok(f"alert cancel {alert} found", "Karimov")
+    take_back(TOSHEVA, stop)
+    assert "nobody is looking" in list_cards(KARIMOV, alert)[0].latest[-1].text
+
+
+def test_screens_that_note_what_was_seen_at_the_same_time_lose_nothing():
+    names = [f"node {number}" for number in range(40)]
+    with ThreadPoolExecutor(8) as pool:
+        [*pool.map(lambda name: looked(UMAROV.start_session(), name, 1, 1), names)]
+    assert read_seen(UMAROV.start_session()).keys() >= {*names}

@@ -76,7 +76,7 @@ class TestStepsOnAlerts:
         alert = node.add_alert()
         node.add_step(SENDER, alert, "comment", text="Armed", urgent=True)
         node.add_update(alert)
-        assert [signal.may_ring for signal in hear(node, ADDRESSEE)] == [True]
+        assert [signal.kind for signal in hear(node, ADDRESSEE)] == ["comment"]
 
     def test_card_says_when_the_target_was_seen_only_if_that_was_earlier(self, node):
         alert = node.add_alert()

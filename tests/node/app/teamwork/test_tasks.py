@@ -1,10 +1,14 @@
 """A task waits for its officer and for their unit, has a deadline on both sides, and belongs to its case."""
 
+from pathlib import Path
+
 import pytest
 
 import hamkor
+from keys.keyfile import read_owner
 from node.api.calls.teamwork import WaitingRequest
 from node.api.request import send
+from protocol.version import Version
 from tests.support.sealed_town import PASSPHRASE, Town, first_screen
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, MARKED, PAST, TOSHEVA, Officer
@@ -112,3 +116,50 @@ def test_program_gives_a_task_from_a_sealed_case_once(town):
     assert first.id[:7] in town.page(case, "Karimov").partition("Open tasks")[2]
     with pytest.raises(hamkor.RefusedError, match="one unit"):
         client.task(fields | {"to": ["scc-hq", "imt-4"]})
+
+
+def state_of(town: Town, task: str) -> str:
+    return list_requests(town)[task]["units"][0]["state"]
+
+
+def test_teammate_of_another_agency_replaces_done_and_its_return_is_shown_first(town):
+    task = give(to=["imt-4"])
+    done = town.json(f"rfi done {task}", "Aliyev")["ids"][0]
+    assert "only officers of scc" in town.refused(f"retract {done} slip", "Yusupov")
+    refusal = town.json(f"rfi refuse {task} 'No warrant'", "Yusupov")["ids"][0]
+    assert state_of(town, task) == "refused"
+    assert "[REPLACED by a later answer] reply: Done" in town.page(task)
+    assert f"would say again: the withdrawn statement {done[:7]}" in town.ok(
+        f"erase {refusal} --reason slip --yes", "mia"
+    )
+
+
+def test_each_reader_sees_done_in_their_own_language(town):
+    task = give()
+    town.ok(f"--lang uz rfi done {task} Qarshida", "Karimov")
+    assert "Выполнено: Qarshida" in town.ok(f"--lang ru show {task}")
+    assert "already" in town.ok(f"--lang en rfi done {task} Qarshida", "Saidov")
+
+
+def test_reply_in_other_words_is_said_to_report_the_task_as_done(town):
+    [finding] = KARIMOV.check_step(give(), "reply", answer="Which warehouse?")
+    assert "reports the task as done" in finding
+
+
+@pytest.mark.parametrize("is_sealed", [True, False])
+def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(town, is_sealed):
+    task = give()
+    town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
+    replies = [step for step in town.json(f"show {task}", "Karimov")["steps"] if step["type"] == "reply"]
+    [named] = (step["id"] for step in replies if bool(step.get("sealed")) == is_sealed)
+    town.ok(f"retract {named} Burgut", "Karimov")
+    assert (state_of(town, task), town.page(task, "Karimov").count("[WITHDRAWN]")) == ("open", 2)
+    town.carry("mia-hq", "imt-4")
+    assert ("Burgut" in town.page(task, at="imt-4")) != is_sealed
+
+
+@pytest.mark.parametrize(("version", "count"), [("0.6.0", 2), ("0.7.0", 0), ("0.10.0", 0)])
+def test_sender_is_told_if_the_addressees_node_shows_no_task_and_does_not_ring(town, monkeypatch, version, count):
+    programs = {read_owner(Path("scc-hq/node.key")).public: Version(f"hamkor {version}")}
+    monkeypatch.setattr("node.client.offline.programs", lambda *_: programs)
+    assert town.ok("rfi task --to scc-hq,imt-4 --urgency urgent Post", "Karimov").count("Telephone them") == count

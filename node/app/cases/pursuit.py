@@ -1,0 +1,90 @@
+"""Loads what has become of a case's targets: its alerts, their sightings and stops, and the seizures that name them.
+
+The case's story, its map and its printed file all take them from here.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final, NamedTuple, TypeVar
+
+from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
+from node.api.calls.rows import EntryView
+from node.api.calls.search import FindRequest, SearchMatch
+from node.api.row_state import is_standing
+from node.api.wanted_alerts import list_alert_targets
+from node.app.case_contents.alerts import CaseAlert
+from node.app.case_contents.contents import CaseContents
+from node.app.core.session import Session
+from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
+from node.app.subjects.identity import mentions_in
+from node.app.subjects.sightings import load_sightings
+from node.app.subjects.wanted import is_meant_target
+from node.client import Node
+
+_QUERIES_PER_REQUEST: Final = 50
+_Row = TypeVar("_Row", bound=EntryView)
+
+
+class Pursuit(NamedTuple):
+    alerts: Sequence[CaseAlert]  # ended ones too, but none that is a member of the case
+    sightings: Sequence[EntryView]
+    seizures: Sequence[SearchMatch]  # that name a target, and are not in the case; the newest first
+
+
+def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursuit:
+    """Another case's alert may want several targets. Only those that this case's records name belong to its story."""
+    records = [row for row in contents.standing if row["type"] != "alert"]
+    tied = {alert["id"]: alert for alert in contents.tied_alerts if alert["fields"].get("kind") != "cancel"}
+    with open_discreet_search(session, node) as search:
+        found: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
+        others = {alert["id"]: alert for alert in found if alert["id"] not in tied and _has_wanted(alert)}
+        named = _select_named_targets(others.values(), records)
+        wanting = [alert for alert in others.values() if not named.isdisjoint(list_alert_targets(alert))]
+        own_alerts = [*filter(_has_wanted, tied.values())]
+        targets = named.union(*map(list_alert_targets, own_alerts))
+        # The records are searched by, and not the other alerts, whose further targets do not concern this case.
+        seizures = _find_naming(search, "seizure", [*own_alerts, *_select_naming(records, named)])
+        member_ids = {*contents.members.ids}
+        offered = {row["id"]: row for row in seizures if row["id"] not in member_ids and is_standing(row)}
+    sightings = {
+        row["id"]: row
+        for row in load_sightings(session, node, wanting)
+        if is_meant_target(str(row["fields"].get("target", "")), [*named])
+    }
+    sightings |= {row["id"]: row for row in load_sightings(session, node, tied.values())}
+    return Pursuit(
+        alerts=[alert for alert in (*tied.values(), *wanting) if alert["id"] not in member_ids],
+        sightings=[*sightings.values()],
+        seizures=sorted(_select_naming(offered.values(), targets), key=lambda row: (-row["time_ms"], row["id"])),
+    )
+
+
+def _has_wanted(alert: CaseAlert) -> bool:
+    """Return whether an alert wants its targets, or did until it ended."""
+    return is_standing(alert) and alert["fields"].get("kind") != "cancel" and alert["fields"].get("status") != "test"
+
+
+def _find_naming(search: DiscreetSearch, type_name: str, sources: Sequence[EntryView]) -> Iterator[SearchMatch]:
+    """Yield the records of a type that have the words of a plate, phone or person of these sources."""
+    for is_secret in (False, True):
+        rows = (row for row in sources if search.is_secret(row) == is_secret)
+        queries = sorted({mention.subject.query for row in rows for mention in mentions_in(row["fields"])})
+        for start in range(0, len(queries), _QUERIES_PER_REQUEST):
+            batch = queries[start : start + _QUERIES_PER_REQUEST]
+            request = FindRequest(words=f"type:{type_name}", any_words=batch, **search.session.purpose())
+            matches = find_all(search.for_words(is_secret=is_secret), request)["hits"]
+            yield from (row for row in matches if row["kind"] == "record" and not row.get("masked"))
+
+
+def _select_named_targets(alerts: Iterable[CaseAlert], records: Sequence[EntryView]) -> set[str]:
+    """Return those targets of the alerts that the records surely name."""
+    targets = {target for alert in alerts for target in list_alert_targets(alert)}
+    sought = (one for row in records for one in list_all_sought(row["fields"]))
+    matches = WantedList(WantedAlert(target, [target]) for target in targets).compare(sought)
+    return {match.target for match in matches if not match.doubt}
+
+
+def _select_naming(records: Iterable[_Row], targets: Iterable[str]) -> list[_Row]:
+    """Return the records that surely name one of these targets."""
+    wanted = WantedList(WantedAlert(target, [target]) for target in targets)
+    return [row for row in records if any(not match.doubt for match in wanted.compare(list_all_sought(row["fields"])))]

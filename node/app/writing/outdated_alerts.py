@@ -1,0 +1,41 @@
+"""Names the alerts that still want a plate, phone or person that a correction takes out of a record."""
+
+from collections.abc import Iterator
+
+from ledger.search.wanted_list import list_all_sought
+from node.app.core.session import Session
+from node.app.reading.discreet_search import open_search_for_writing
+from node.app.subjects.wanted import find_target_of, load_wanted
+from node.app.writing.change import RecordChange
+from node.app.writing.protection import Protector
+from node.text.i18n import _
+from node.text.notices import Notice
+from node.text.record_state import sender_name
+
+
+def warn_of_outdated_alerts(session: Session, correction: RecordChange, protector: Protector) -> Iterator[Notice]:
+    """An alert that was sent from the record at a terminal has no link to it, so each that wants the value is named."""
+    if correction.target is None or (correction.target.marked and not session.purpose()):
+        return  # the earlier value must not be shown
+    staying = list_all_sought(
+        {name: correction.after[name] for name in correction.assigned if name in correction.after}
+    )
+    earlier = list_all_sought(
+        {name: correction.before[name] for name in correction.assigned if name in correction.before}
+    )
+    if not (removed := {*earlier} - {*staying}):
+        return
+    is_secret = correction.is_sealed and protector.is_change_secret(correction)
+    with open_search_for_writing(session, is_secret=is_secret) as search:
+        alerts = load_wanted(search, removed, is_secret=is_secret).compare(removed)
+    text = _("Alert {id} from {unit} still wants {target}. This correction does not change the alert.")
+    for row, match in alerts:
+        new_match = find_target_of(staying, [match.target])
+        if match.target and not match.doubt and (new_match is None or new_match.doubt):
+            yield Notice(
+                text.format(id=row["short"], unit=sender_name(row), target=match.target),
+                command=f"hamkor fix {row['short']}",
+                is_alarm=True,
+                kind="outdated_alert",
+                records=(row["id"],),
+            )

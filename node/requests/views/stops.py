@@ -1,0 +1,34 @@
+"""Builds the key "stops" of an alert's row."""
+
+from ledger.records.document import Document
+from ledger.records.field_values import time_ms
+from ledger.search.current import CurrentStates
+from ledger.search.operations import step_operations
+from node.api.calls.rows import StopRow
+from node.requests.views.rows import writer_row
+
+
+def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
+    """Return the latest stop of each target in an alert's chain. Once it is updated, the update's row has them."""
+    ledger, chains = states.ledger, states.chains
+    own = chains.outline_of(alert)
+    followers = chains.list_followers(alert.record)
+    if own.relation == "cancels" or any(
+        (later.relation, later.agency) == ("updates", own.agency) for later in followers
+    ):
+        return []
+    # This row is masked only if its own alert is marked.
+    chain = [member.record for member in chains.list_chain(own) if own.is_marked or not member.is_marked]
+    stops: list[StopRow] = [
+        {
+            "id": step.id.hex(),
+            "author": writer_row(ledger, step.author, step.id),
+            "time_ms": time_ms(step.fields.get("seen_at")) or step.time_ms,
+            "target": str(step.fields.get("target", "")),
+            "place": str(step.fields.get("place", "")),
+        }
+        for step in step_operations(ledger, states.index.stops_on(chain))
+        if step.fields.get("outcome") == "stopped"
+    ]
+    latest = {stop["target"]: stop for stop in sorted(stops, key=lambda stop: (stop["time_ms"], stop["id"]))}
+    return [*latest.values()]
