@@ -48,14 +48,15 @@ def _find_successors(ledger: Ledger, index: Index, first_id: EntryId, middle_id:
 def _list_next_cases(ledger: Ledger, index: Index, case_id: EntryId) -> list[tuple[EntryId, str]]:
     """Return the cases that continue a case, each with the reason why it does not stand, or ""."""
     find_cause = partial(_find_cause, ledger, index)
-    if find_absence(ledger, case_id):  # its takeovers are gone with it, so only the later cases' own links tell
+    cases = [case for _type, _entry, case in index.documents(ledger, [case_id])]
+    # If its text is erased or hidden, so are its takeovers. Then only the later cases' own links tell.
+    if find_absence(ledger, case_id) or not any(case.fields().get("title") for case in cases):
         linked = index.documents(
             ledger, [source for source, relation in index.links_to(case_id) if relation == CONTINUES]
         )
         cases = [case for _type, _entry, case in linked if find_continued_case(case) == case_id]
         return [(case.record, find_cause(case.record, case.agency)) for case in cases]
     steps = step_operations(ledger, index.steps_named(case_id, HANDOVER_STEPS))
-    cases = [case for _type, _entry, case in index.documents(ledger, [case_id])]
     transfers = (
         transfer
         for case in cases

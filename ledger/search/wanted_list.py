@@ -375,6 +375,24 @@ def read_sought(words: str) -> list[Sought]:
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
 
 
+def find_target_of(sought: Iterable[Sought], targets: Sequence[str]) -> WantedMatch | None:
+    """Return the surest match with these targets of one alert, whether that is in force or not."""
+    return next(iter(WantedList([WantedAlert("", targets)]).compare(sought)), None)
+
+
+def is_meant_target(words: str, targets: Sequence[str]) -> bool:
+    """Return whether typed words are one of these targets: as it is written, or as the list compares them."""
+    if fold(words) in map(fold, targets):
+        return True
+    match = find_target_of(read_sought(words), targets)
+    return match is not None and not match.doubt
+
+
+def is_still_target(sighting: Mapping[str, object], targets: Sequence[str]) -> bool:
+    """Return whether a sighting is of one of an alert's present targets. A mistyped plate may have been corrected."""
+    return not (targets and sighting.get("target")) or is_meant_target(str(sighting["target"]), targets)
+
+
 def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
     text = named.text
     match named.field.kind:

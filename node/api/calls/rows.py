@@ -123,6 +123,7 @@ class StopRow(TypedDict):
     time_ms: int  # of the stop
     target: str
     place: str
+    has_other_targets: bool
 
 
 class Validity(TypedDict, total=False):
@@ -240,6 +241,7 @@ class EntryView(RecordRow, StepCaveat):
     note: NotRequired[str]  # for an entry without fields: an English sentence about it
     told: NotRequired[SentenceParts | None]  # the same sentence, for translation
     sighting_count: NotRequired[int]  # added by a story: this sighting is the last of so many from one post
+    is_of_drill: NotRequired[bool]  # likewise: its alert is only an exercise or a test
 
 
 class FieldVersion(TypedDict):

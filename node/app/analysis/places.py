@@ -119,7 +119,7 @@ def trace_route(lines: Iterable[MapLine], doubtful_ids: Container[str]) -> list[
     for line in lines:
         row, places = line.rows[0], line.places[0]
         was_there = happening_of(row) in ("seen", "stopped", "seized") and row["id"] not in doubtful_ids
-        if was_there and len(places) == 1:
+        if was_there and len(places) == 1 and not row.get("is_of_drill"):
             route.append(places[0])
     return route
 

@@ -27,7 +27,7 @@ class CaseAlerts(NamedTuple):
 def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], records: Sequence[StateRow]) -> CaseAlerts:
     """`case_ids` has the case and those that it continues. `records` are its members that stand."""
     alerts: list[CaseAlert] = [row for row in records if row["type"] == "alert"]
-    alerts += _find_sent_from(session, node, [*case_ids, *(row["id"] for row in records)])
+    alerts += find_sent_from(session, node, [*case_ids, *(row["id"] for row in records)])
     # An update need not repeat the link to the record from which the first alert was sent.
     later_ids = [later["id"] for alert in alerts for later in alert.get("followed_by", ()) if later["binding"]]
     alerts += load_linked(session, node, later_ids)
@@ -41,7 +41,7 @@ def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], reco
     return CaseAlerts(sorted(in_force.values(), key=lambda alert: (alert["time_ms"], alert["id"])), tied, gaps)
 
 
-def _find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> Iterator[SearchMatch]:
+def find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> Iterator[SearchMatch]:
     """Yield the alerts that link to one of these records, ended ones too."""
     for start in range(0, len(record_ids), _BATCH_SIZE):
         batch = record_ids[start : start + _BATCH_SIZE]

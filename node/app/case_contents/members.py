@@ -59,7 +59,7 @@ def _load_earlier_cases(session: Session, node: Node, case: ShowAnswer) -> tuple
         if case["handover"]["continues"]["cause"]:
             break  # it is gone, and so is the takeover
         earlier = send(node, ShowRequest(prefix=earlier_id, is_unshown=True, **session.purpose()))
-        if earlier is None or not is_readable(earlier):
+        if earlier is None or not is_readable(earlier) or earlier.get("withdrawn"):
             return [*cases.values()][1:], earlier_id
         answers = (answer for transfer in list_transfers(earlier) for answer in transfer["answers"])
         if not any(answer["case"] == case["id"] and answer["counts"] for answer in answers):

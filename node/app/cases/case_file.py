@@ -18,7 +18,7 @@ from node.api.row_state import is_withdrawn
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.open_items import CaseTask, list_open_items
-from node.app.cases.pursuit import Pursuit, load_pursuit
+from node.app.case_contents.pursuit import Pursuit, load_pursuit
 from node.app.cases.removed_members import find_removed_ids
 from node.app.core.session import Session
 from node.app.records.drug_totals import add_up_drugs
@@ -83,7 +83,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     certain_ids = {row.get("counted_as", row["id"]) for row in contents.seizures if row["id"] not in by_name_ids}
     transfer = _find_latest_transfer(contents)
     pursuit = load_pursuit(session, node, contents)
-    has_stop = any(row["fields"].get("outcome") == "stopped" for row in pursuit.sightings)
+    has_stop = any(row["fields"].get("outcome") == "stopped" for row in pursuit.sightings if "is_of_drill" not in row)
     has_answer = any(unit["answer"] for row in contents.questions for unit in row["units"])
     return CaseFile(
         pursuit=pursuit,
@@ -154,6 +154,8 @@ def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
     for step in record["steps"]:
         if step["type"] in _STORY_STEPS and step["status"] == "ok" and step["fields"] and not is_withdrawn(step):
             text = value_text(step["fields"].get(_STORY_STEPS[step["type"]], ""))
+            if step["type"] == "delay":
+                text = f"{value_text(step['fields'].get('until', ''))}, {text}"
             text = with_caveat(step, answer_text(text) if step["type"] == "reply" else text)
             about = "" if record["type"] == "case" else row_text(record)
             details = " · ".join(filter(None, (sender_name(step), step["author"]["name"], about)))

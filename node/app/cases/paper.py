@@ -11,6 +11,7 @@ from node.text.formatting import when, who_of
 from node.text.i18n import _, language
 from node.text.labels import code_label, label, page_lines, step_label, type_label, value_text
 from node.text.record_state import state_sentences
+from node.text.tasks import kind_label
 
 
 def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, caveats: list[str], now_ms: int) -> str:
@@ -51,7 +52,7 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
 
 
 def _name_type(row: RecordRow) -> str:
-    return step_label(row["type"]) if row["type"] == "sighting" else type_label(row["type"])
+    return step_label(row["type"]) if row["type"] == "sighting" else kind_label(row)
 
 
 def _render_section(part: CaseSection) -> str:

@@ -1,4 +1,4 @@
-"""Keeps in a continuing case the records that it has only through an earlier case, before that one is erased."""
+"""Keeps in a continuing case the records that it has only through an earlier case, before that one goes."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -9,13 +9,17 @@ from keys.translatable import translatable
 from node.api.calls.records import ShowRequest
 from node.api.incomplete import Coverage
 from node.api.request import send
-from node.app.case_contents.members import is_readable, load_members, member_ids
+from node.app.case_contents.alerts import find_sent_from
+from node.app.case_contents.members import is_readable, list_tied_ids, load_members, member_ids
+from node.app.core.interaction import notify
 from node.app.core.session import Session
+from node.app.reading.case_links import LEFT_OUT
 from node.app.reading.linked import load_linked
 from node.app.reading.purpose import to_write
 from node.app.reading.reader import ReadingNode, open_reading
 from node.app.writing.case_ties import read_ties
 from node.app.writing.change import RecordChange
+from node.app.writing.path import write_changes
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import target_of
 from node.text.i18n import _
@@ -45,6 +49,14 @@ def plan_ties(session: Session, ids: Sequence[str], *, has_sealed: bool) -> tupl
     return ties, notices
 
 
+def write_ties(session: Session, case_id: str) -> None:
+    """Sign the ties that are needed before a sealed case's text is hidden from other agencies."""
+    ties, notices = plan_ties(session, [case_id], has_sealed=True)
+    for notice in notices:
+        notify(notice)
+    write_changes(session, ties)
+
+
 def _list_continuing_ids(session: Session, ids: Sequence[str], *, has_sealed: bool) -> list[str]:
     later_ids: list[str] = []
     # A broken index must not stop an erasure. `describe_ending_handovers` says that nothing was checked.
@@ -72,5 +84,7 @@ def _load_inherited(session: Session, case_id: str) -> dict[str, bool]:
                 hint=translatable("let a coordinator who reads it sign the first order"),
             )
         members, tied_ids = load_members(reading, node, case), {*member_ids(case)}
-        inherited = load_linked(reading, node, (id_ for id_ in members.ids if id_ not in tied_ids), with_lapsed=True)
+        alerts = find_sent_from(reading, node, [earlier["id"] for earlier in members.earlier_cases])
+        ids = [*members.ids, *({alert["id"] for alert in alerts} - list_tied_ids(case, LEFT_OUT))]
+        inherited = load_linked(reading, node, (id_ for id_ in ids if id_ not in tied_ids), with_lapsed=True)
     return {row["id"]: row["id"] in members.by_name_ids for row in inherited}

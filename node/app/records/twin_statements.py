@@ -5,6 +5,7 @@ from typing import Final
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import EntryView
 from node.api.request import send
+from node.api.row_state import points_to_sealed_reply
 from node.app.core.session import Session
 from node.app.reading.purpose import to_write
 from node.app.reading.reader import open_reading
@@ -23,30 +24,31 @@ def find_twin_replies(session: Session, target: Target) -> list[str]:
     with open_reading(session) as node:
         request = send(node, ShowRequest(prefix=target.record.hex(), is_unshown=True, **purpose))
     replies = [step for step in request["steps"] if step["type"] == "reply"] if request else []
-    pairs = [{plain["id"], sealed["id"]} for plain in replies for sealed in replies if _points_to(plain, sealed)]
+    pairs = [
+        {plain["id"], sealed["id"]} for plain in replies for sealed in replies if points_to_sealed_reply(plain, sealed)
+    ]
     return [id_ for pair in pairs if target.named in pair for id_ in pair - {target.named}]
-
-
-def _points_to(plain: EntryView, sealed: EntryView) -> bool:
-    is_pair = sealed.get("sealed") and not plain.get("sealed") and plain["author"]["key"] == sealed["author"]["key"]
-    return bool(is_pair) and str(plain["fields"].get("answer")).endswith(f"hamkor show {sealed['id'][:10]}")
 
 
 def describe_twin_sightings(session: Session, target: Target) -> list[Notice]:
     """A sighting by plate goes to each alert that wants the plate. Name the others, which still stand."""
     if target.step is None or target.step["type"] != "sighting":
         return []
-    from node.app.subjects.sightings import load_latest_sightings  # imported late: it loads the search code
+    from node.app.subjects.sightings import identify_report, load_latest_sightings  # imported late: it is large
 
     with open_reading(session) as node:
         sightings = load_latest_sightings(node)
-    moments = {(row["author"]["key"], row["time_ms"]) for row in sightings if row["id"] == target.named}
+    named = next((row for row in sightings if row["id"] == target.named), None)
+
+    def is_copy(row: EntryView) -> bool:
+        if named is None or row["record"] == named["record"] or row["author"]["key"] != named["author"]["key"]:
+            return False
+        if row.get("masked") or named.get("masked"):
+            return abs(row["time_ms"] - named["time_ms"]) < _ONE_COMMAND_MS
+        return identify_report(row) == identify_report(named)
+
     text = _("A sighting that was reported to alert {id} at the same time still stands.")
     return [
         Notice(text.format(id=row["record"][:7]), command=f"hamkor retract {row['short']}", is_alarm=True)
-        for row in sightings
-        for key, time_ms in moments
-        if row["record"] != target.record.hex()
-        and row["author"]["key"] == key
-        and abs(row["time_ms"] - time_ms) < _ONE_COMMAND_MS
+        for row in filter(is_copy, sightings)
     ]

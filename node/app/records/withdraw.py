@@ -47,11 +47,11 @@ def withdraw(session: Session, target: Target, reason: str | None) -> WriteResul
     """Withdraw the statement or file that `target` names. Without a `reason`, put it back."""
     twin_ids = find_twin_replies(session, target)
     twin_notices = describe_twin_sightings(session, target) if reason else []
-    written = _withdraw_step(session, target, reason)
-    for twin_id in twin_ids:
-        twin = find_retraction_target(session, twin_id)
-        is_reason_secret = reason is not None and twin.mine is None
-        written += _withdraw_step(session, twin, _("the reason is sealed") if is_reason_secret else reason)
+    written = WriteResult()
+    for id_ in (target.named, *twin_ids):
+        half = target if id_ == target.named else find_retraction_target(session, id_)
+        is_reason_secret = reason and twin_ids and half.mine is None  # it is about the sealed half
+        written += _withdraw_step(session, half, _("the reason is sealed") if is_reason_secret else reason)
     return written.with_notices(*twin_notices)
 
 

@@ -68,6 +68,8 @@ def is_sighting(row: EntryView) -> bool:
 
 def _describe_sighting(step: EntryView) -> RecordEvent:
     fields, title = step["fields"], sighting_title(step["fields"])
+    if step.get("is_of_drill"):
+        title = f"{_('EXERCISE')}: {title}"
     if count := step.get("sighting_count"):
         title = _("{title} (reports: {count}; the last one)").format(title=title, count=count)
     return RecordEvent(

@@ -8,8 +8,7 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import NewOptionError
-from ledger.search.language.folding import fold
-from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch, read_sought
+from ledger.search.wanted_list import Sought, WantedMatch
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.incomplete import FAULTS
@@ -157,19 +156,6 @@ def grade_match(match: WantedMatch) -> Likeness:
     if match.person is None:
         return Likeness.SIMILAR if match.doubt else Likeness.SAME
     return Likeness.DOUBTFUL if match.doubt else grade_verdict(match.person)
-
-
-def find_target_of(sought: Iterable[Sought], targets: Sequence[str]) -> WantedMatch | None:
-    """Return the surest match with these targets of one alert, whether that is in force or not."""
-    return next(iter(WantedList([WantedAlert("", targets)]).compare(sought)), None)
-
-
-def is_meant_target(words: str, targets: Sequence[str]) -> bool:
-    """Return whether typed words are one of these targets: as it is written, or as the list compares them."""
-    if fold(words) in map(fold, targets):
-        return True
-    match = find_target_of(read_sought(words), targets)
-    return match is not None and not match.doubt
 
 
 def _ask(node: RequestTarget, packed: Sequence[str], purpose: Purpose, *, only_marked: bool = False) -> FindAnswer:

@@ -9,7 +9,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.person_comparison import describe_suspect
-from ledger.search.wanted_list import Sought, read_sought
+from ledger.search.wanted_list import Sought, is_meant_target, read_sought
 from node.api.calls.search import FindRequest
 from node.app.core.interaction import agreed, notify
 from node.app.core.results import WriteResult
@@ -18,7 +18,7 @@ from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.reading.reader import open_reading
 from node.app.subjects.prior_records import describe_other_names
-from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, is_meant_target, load_wanted
+from node.app.subjects.wanted import LoadedAlerts, WantingAlert, describe_left_out, load_wanted
 from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of

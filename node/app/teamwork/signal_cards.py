@@ -28,7 +28,7 @@ from node.app.teamwork.signal_memory import (
     name_card,
     read_signal_memory,
 )
-from node.app.teamwork.signals import HeardSignal, Listener, SignalKind, ask_for_signals, hear_signals
+from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener, SignalKind, ask_for_signals, hear_signals
 from node.client import Node
 from node.system.clock import machine_ms, wall_ms
 from node.text.field_lines import fields_of
@@ -169,7 +169,7 @@ def load_signal_cards(session: Session, node: Node, unit: str, *, is_shown: bool
 
         signals += hear_seizures(session, listener, answer, has_key=has_key)
     with changing_signal_memory(session) as memory:
-        groups = _group_by_card(signals, memory)
+        groups = _group_by_card(listener, signals, memory)
         for (key, _kind), group in groups.items():
             memory[key] = _notice(memory.get(key, RememberedCard()), group, has_key=has_key)
         cards = _build_cards(listener, groups, memory)
@@ -192,7 +192,7 @@ def reveal_marked(session: Session, node: Node, unit: str, cards: Sequence[Signa
 
         signals += hear_marked_seizures(session, listener, answer["sent"])
     memory = read_signal_memory(session)
-    revealed = _build_cards(listener, _group_by_card(signals, memory), memory)
+    revealed = _build_cards(listener, _group_by_card(listener, signals, memory), memory)
     return [*(card for card in cards if card.key not in masked_keys), *revealed]
 
 
@@ -224,18 +224,24 @@ def _key_of(signal: HeardSignal) -> str:
     return sha256(f"{kind} {signal.first_id} {entry['author']['agency']}".encode()).hexdigest()[:16]
 
 
-def _was_told(withdrawal: HeardSignal, memory: SignalMemory) -> bool:
+def _may_rely_on(listener: Listener, withdrawal: HeardSignal, memory: SignalMemory) -> bool:
     """Return whether the officer has had a card for what is withdrawn. If that is masked, any of its agency will do."""
-    if (signal := withdrawal.taken_back) is not None:
+    signal, alert = withdrawal.taken_back, withdrawal.record
+    may_be_stop = alert["type"] == "alert" and (signal is None or signal.kind == "stopped")
+    if may_be_stop and listener.has_sent(alert) and listener.now_ms - withdrawal.entry["time_ms"] < NEWS_MS:
+        return True  # a look-up shows a stop too, and its sender may have cancelled the alert for it
+    if signal is not None:
         return not is_beyond(signal.places, memory.get(_key_of(signal), RememberedCard()).noticed)
     return any(_key_of(replace(withdrawal, kind=kind)) in memory for kind in get_args(SignalKind))
 
 
-def _group_by_card(signals: Iterable[HeardSignal], memory: SignalMemory) -> dict[tuple[str, str], list[HeardSignal]]:
+def _group_by_card(
+    listener: Listener, signals: Iterable[HeardSignal], memory: SignalMemory
+) -> dict[tuple[str, str], list[HeardSignal]]:
     """Return the signals by their card's key and their kind, the oldest first."""
     groups: dict[tuple[str, str], list[HeardSignal]] = {}
     for signal in sorted(signals, key=lambda signal: (signal.entry["time_ms"], signal.entry["id"])):
-        if signal.kind != "withdrawn" or _was_told(signal, memory):
+        if signal.kind != "withdrawn" or _may_rely_on(listener, signal, memory):
             groups.setdefault((_key_of(signal), signal.kind), []).append(signal)
     return groups
 
@@ -254,6 +260,7 @@ def _build_cards(
         told = memory.get(key, RememberedCard())
         if waiting := [signal for signal in signals if is_beyond(signal.places, told.dismissed)]:
             may_cancel = kind in ("stopped", "seizure") and listener.has_sent(waiting[-1].record)
+            may_cancel = may_cancel and not all(signal.is_of_former_target for signal in waiting)
             cards.append(SignalCard(key, waiting, told, may_cancel))
     return cards
 

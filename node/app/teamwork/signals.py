@@ -9,7 +9,7 @@
 | `request`  | an urgent request that is not answered       | its addressees                       |
 | `answer`   | a reply, refusal or delay to such a request  | its sender                           |
 | `sighting` | a sighting on a masked alert                 | the sender and the addressees        |
-| `withdrawn`| a step that withdraws or restores a signal   | whoever had a card for that signal   |
+| `withdrawn`| a step that withdraws or restores a signal   | who had its card; of a stop, the sender |
 
 What the steps on a masked alert say is not known. So each sighting may be a stop, and each comment by the sending
 agency may be urgent. Nobody is told of their own entries.
@@ -117,7 +117,17 @@ class HeardSignal:
         fields = dict(entry["fields"])
         if abs((time_ms(fields.get("seen_at")) or 0) - entry["time_ms"]) < _AT_ONCE_MS:
             fields.pop("seen_at", None)  # a card says when it was written
-        return sighting_text(fields) or sighting_title(fields)
+        text = sighting_text(fields) or sighting_title(fields)
+        return f"[{_('NOT AMONG THE PRESENT TARGETS')}] {text}" if self.is_of_former_target else text
+
+    @property
+    def is_of_former_target(self) -> bool:
+        if self.entry["type"] != "sighting":
+            return False
+        from ledger.search.wanted_list import is_still_target  # imported late: it loads the comparison of persons
+        from node.api.wanted_alerts import list_alert_targets
+
+        return not is_still_target(fields_of(self.entry), list_alert_targets(cast("StateRow", self.record)))
 
     @property
     def is_restoring(self) -> bool:
@@ -145,6 +155,8 @@ def ask_for_signals(listener: Listener) -> SignalsAnswer:
 def hear_signals(listener: Listener, answer: SignalsAnswer) -> list[HeardSignal]:
     """Return the steps and the requests of an answer that concern the officer."""
     steps = _drop_earlier_masked([step for step in answer["rows"] if not listener.has_written(step)])
+    replaced = {(id_, step["author"]["unit"]) for step in steps for id_ in names(step["fields"].get("instead_of"))}
+    steps = [step for step in steps if (step["id"], step["author"]["unit"]) not in replaced]
     records = listener.load_states(step["record"] for step in steps)
     in_force = listener.load_alerts_in_force(record for record in records.values() if record["type"] == "alert")
     signals = [*_hear_requests(listener, answer["requests"])]

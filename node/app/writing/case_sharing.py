@@ -6,6 +6,7 @@ from shlex import quote
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.case_contents.contents import load_case_contents
+from node.app.case_contents.pursuit import load_pursuit
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -49,13 +50,14 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
 
 
 def _list_sealed_records(session: Session, case: Target) -> dict[EntryId, str]:
-    """Return the type of each sealed record that the officer reads in a case, by its id. Exhibits are among them."""
+    """Return the type of each sealed record that the officer reads in a case, exhibits and alerts too, by its id."""
     reading = read_all_for_writing(session)
     with open_reading(reading) as node:
         shown = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **reading.purpose()))
         assert shown is not None, "a target is on the node"
         contents = load_case_contents(reading, node, shown)
-    rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits)
+        alerts = load_pursuit(reading, node, contents).alerts
+    rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits, *alerts)
     return {EntryId(bytes.fromhex(row["id"])): row["type"] for row in rows if row.get("sealed")}
 
 

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from ledger.search.wanted_list import list_all_sought
+from ledger.search.wanted_list import find_target_of, list_all_sought
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
-from node.app.subjects.wanted import find_target_of, load_wanted
+from node.app.subjects.wanted import load_wanted
 from node.app.writing.change import RecordChange
 from node.app.writing.protection import Protector
 from node.text.i18n import _
@@ -32,8 +32,11 @@ def warn_of_outdated_alerts(session: Session, correction: RecordChange, protecto
     for row, match in alerts:
         new_match = find_target_of(staying, [match.target])
         if match.target and not match.doubt and (new_match is None or new_match.doubt):
+            sentences = [text.format(id=row["short"], unit=sender_name(row), target=match.target)]
+            if not row.get("links"):
+                sentences.append(_("This record's case will no longer list it, unless you add it there."))
             yield Notice(
-                text.format(id=row["short"], unit=sender_name(row), target=match.target),
+                " ".join(sentences),
                 command=f"hamkor fix {row['short']}",
                 is_alarm=True,
                 kind="outdated_alert",

@@ -2,6 +2,7 @@
 
 from ledger.records.document import Document
 from ledger.records.field_values import time_ms
+from ledger.search.alert_outline import list_all_targets
 from ledger.search.current import CurrentStates
 from ledger.search.operations import step_operations
 from node.api.calls.rows import StopRow
@@ -9,7 +10,7 @@ from node.requests.views.rows import writer_row
 
 
 def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
-    """Return the latest stop of each target in an alert's chain. Once it is updated, the update's row has them."""
+    """Return the latest stop of each target, anywhere in the chain. Once it is updated, the update's row has them."""
     ledger, chains = states.ledger, states.chains
     own = chains.outline_of(alert)
     followers = chains.list_followers(alert.record)
@@ -19,6 +20,12 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
         return []
     # This row is masked only if its own alert is marked.
     chain = [member.record for member in chains.list_chain(own) if own.is_marked or not member.is_marked]
+    steps = step_operations(ledger, states.index.stops_on(chain))
+    if not steps:
+        return []
+    from ledger.search.wanted_list import is_still_target  # imported late: it loads the comparison of persons
+
+    targets = [*list_all_targets(alert)]
     stops: list[StopRow] = [
         {
             "id": step.id.hex(),
@@ -26,9 +33,10 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
             "time_ms": time_ms(step.fields.get("seen_at")) or step.time_ms,
             "target": str(step.fields.get("target", "")),
             "place": str(step.fields.get("place", "")),
+            "has_other_targets": len(targets) > 1,
         }
-        for step in step_operations(ledger, states.index.stops_on(chain))
-        if step.fields.get("outcome") == "stopped"
+        for step in steps
+        if step.fields.get("outcome") == "stopped" and is_still_target(step.fields, targets)
     ]
     latest = {stop["target"]: stop for stop in sorted(stops, key=lambda stop: (stop["time_ms"], stop["id"]))}
     return [*latest.values()]

@@ -6,7 +6,7 @@ from typing import Final
 from starlette.responses import Response
 
 from ledger.records.field_values import names
-from ledger.search.wanted_list import Sought, read_sought
+from ledger.search.wanted_list import Sought, find_target_of, read_sought
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import YesOrNo, agreed
@@ -15,7 +15,7 @@ from node.app.forms.points import parse_point
 from node.app.forms.questions import step_questions
 from node.app.records.show import load_entry
 from node.app.subjects.identity import Subject, read_subject
-from node.app.subjects.wanted import find_target_of, to_sought
+from node.app.subjects.wanted import to_sought
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step

@@ -70,8 +70,7 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
     assert "what came" in Path(town.json("report type:rfi,seizure")["file"]).read_text()
     screen = typing("--home mia-hq report", "whenever", "4")
     assert all(
-        text in screen
-        for text in ("not recognised as a period", "1 January", "seizures: 1", "2.41 kg", "xdg-open")
+        text in screen for text in ("not recognised as a period", "1 January", "seizures: 1", "2.41 kg", "xdg-open")
     )
     assert "NO SEIZURE MATCHES «for the chief»" in typing("--home mia-hq report for the chief")
     pages = [path.read_text() for path in Path().glob("report-*.html")]

@@ -8,6 +8,7 @@ from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.returning import ask_what_returns
 from node.app.writing.change import RecordChange
@@ -64,7 +65,13 @@ class AlertRules(AddressedRules):
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
-        return [self._with_other_names(self._fill_in(change)) for change in super().complete(changes)]
+        changes = [self._with_other_names(self._fill_in(change)) for change in super().complete(changes)]
+        if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
+            from node.app.writing.rules.sighting import name_untold_alerts  # imported late: see `_check_signal`
+
+            for notice in name_untold_alerts(self.session, stops):
+                notify(notice)
+        return changes
 
     def _fill_in(self, change: RecordChange) -> RecordChange:
         if change.target is None or change.step != "sighting":

@@ -1,16 +1,18 @@
 """The rules for what is written on an alert from the road: a sighting, and an urgent comment."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import names, time_ms
+from ledger.search.wanted_list import is_meant_target, read_sought
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
+from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import read_subject
-from node.app.subjects.wanted import is_meant_target
+from node.app.subjects.wanted import load_wanted
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.rules.common import RuleFinding
@@ -18,6 +20,7 @@ from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.labels import label, value_text
 from node.text.notices import Notice
+from node.text.record_state import sender_name
 from protocol.zone import local
 
 _CLOCK_SLACK_MS: Final = 10 * 60_000  # by which a camera's clock may be ahead of the node's
@@ -53,6 +56,26 @@ def complete_sighting(session: Session, step: RecordChange, alert: Target, now_m
         fields["target"] = target
     completed = read_step(session, alert, step.step, fields)
     return replace(step, fields=completed.fields, draft=completed.draft)
+
+
+def name_untold_alerts(session: Session, stops: Sequence[RecordChange]) -> Iterator[Notice]:
+    """Name the other alerts that want a target whose stop was reported to only one."""
+    stop, alert = stops[0], stops[0].target
+    if len(stops) > 1 or alert is None or alert.cause or (alert.marked and not session.purpose()):
+        return
+    sought = read_sought(str(stop.fields.get("target", "")))
+    with open_search_for_writing(session, is_secret=stop.is_sealed) as search:
+        wanting = load_wanted(search, sought, is_secret=stop.is_sealed).compare(sought)
+    text = _("Alert {id} from {unit} wants it too, and this report does not go there.")
+    for row, match in wanting:
+        if row["id"] != alert.record.hex() and not (match.doubt or row.get("stops")):
+            command = f"hamkor alert sighting {row['short']} stopped"
+            yield Notice(
+                text.format(id=row["short"], unit=sender_name(row)),
+                command=command,
+                is_alarm=True,
+                records=(row["id"],),
+            )
 
 
 def _spell_target(typed: str) -> str:

@@ -324,3 +324,18 @@ def test_table_says_which_case_is_handed_over_and_can_be_imported_again(town: To
     states = {row["id"]: (row["handover.status"], row["handover.continued_by"]) for row in rows}
     assert states == {first: ("handed_over", second), second: ("open", "")}
     assert "handover" not in town.ok("import cases.csv --dry-run", "Aliyev", "imt-4")
+
+
+@pytest.mark.ci
+def test_hiding_a_middle_case_takes_no_record_out_and_reopens_nothing(town: Town) -> None:
+    first = offer(town, "--to scc-hq")
+    second = take(first)
+    town.ok(f"step {second} transfer to=mia-hq reason=back", "Tosheva")
+    third = take(second, "Karimov")
+    put_report(town, first, "late-tip", "--to scc-hq")
+    alert = write(town, "alert send --to scc-hq late-alert --sealed --yes")
+    town.ok(f"link {alert} {first} --relation mentions", "Karimov")
+    town.ok(f"retract {second} done --hide", "Tosheva")
+    shown = read(town, f"show {third}", "Karimov")
+    assert ("late-tip" in shown, "late-alert" in shown, "is not shown" in shown) == (True, True, True)
+    assert find("status:open") == {third}

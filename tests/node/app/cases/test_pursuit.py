@@ -93,10 +93,10 @@ def test_case_offers_only_the_seizures_of_its_own_targets(town, case, alert, pro
 def test_look_up_and_list_say_that_a_target_was_stopped_until_that_is_withdrawn(town, alert, protection):
     stop = TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE, place="Qarshi")
     town.ok(f"alert send --update {alert} Armed --yes", "Karimov")
-    assert [read(town, line).count("TARGET STOPPED") for line in (f"find {PLATE}", "alert list")] == [1, 1]
+    assert [read(town, line).count("SEVERAL TARGETS STOPPED") for line in (f"find {PLATE}", "alert list")] == [1, 1]
     assert ("stops" in str(town.json("alert list"))) == ("handling" not in protection)
     town.ok(f"retract {stop} slip", "Tosheva")
-    assert [read(town, line).count("TARGET STOPPED") for line in (f"find {PLATE}", "alert list")] == [0, 0]
+    assert [read(town, line).count("SEVERAL TARGETS STOPPED") for line in (f"find {PLATE}", "alert list")] == [0, 0]
 
 
 def test_correcting_a_plate_names_the_alert_that_still_wants_it(town, tip, alert):
@@ -104,3 +104,51 @@ def test_correcting_a_plate_names_the_alert_that_still_wants_it(town, tip, alert
     assert f"Alert {alert[:7]} from mia-hq still wants {PLATE}" in town.ok(
         f"fix {tip} vehicles=70D354EA {WHY}", "Karimov"
     )
+
+
+def send_another(**fields):
+    return KARIMOV.add(
+        "alert",
+        **{"kind": "alert", "status": "actual", "to": ["scc-hq"], "instruction": "Stop", "targets": [PLATE]} | fields,
+    )
+
+
+def test_stop_of_a_mistyped_plate_is_no_stop_of_the_corrected_one(town):
+    alert = send_another()
+    TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE)
+    town.ok(f"alert send --update {alert} --target 70D346EA Stop --yes", "Karimov")
+    assert "STOPPED" not in read(town, "find 70D346EA")
+    news = town.ok("news", "Karimov")
+    assert ("NOT AMONG THE PRESENT TARGETS" in news, "alert cancel" in news) == (True, False)
+
+
+def test_stop_in_an_exercise_is_labelled(town, case):
+    TOSHEVA.step(send_another(status="exercise"), "sighting", outcome="stopped", target=PLATE)
+    assert "EXERCISE: target stopped" in read(town, f"show {case}")
+
+
+def test_one_report_to_two_alerts_is_one_stop_and_withdrawing_it_names_only_its_copy(town, case):
+    send_another()
+    send_another()
+    other = TOSHEVA.step(send_another(targets=[OTHER_PLATE]), "sighting", outcome="stopped", target=OTHER_PLATE)
+    first, copy = town.json(f"alert sighting {PLATE} stopped", "Tosheva")["ids"]
+    assert read(town, f"show {case}").count("target stopped") == 1
+    said = town.ok(f"retract {first} slip", "Tosheva")
+    assert (copy[:7] in said, other[:7] in said) == (True, False)
+
+
+def test_stop_on_one_alert_names_the_other_that_wants_the_target(town):
+    first, second = send_another(), send_another()
+    assert f"Alert {second[:7]} from mia-hq wants it too" in town.ok(f"alert sighting {first} stopped", "Tosheva")
+
+
+def test_stop_stays_in_the_story_when_the_cases_alert_is_retracted(town, case, alert):
+    add_to_case(KARIMOV.start_session(), alert, case)
+    TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE, place="Qarshi")
+    KARIMOV.step(alert, "retract", reason="twice")
+    assert "Qarshi" in read(town, f"show {case}")
+
+
+def test_handover_names_a_sealed_alert_of_the_story_that_the_receiver_cannot_read(town, case):
+    alert = send_another(to=["mia-hq"], readers=["mia-hq"])
+    assert f"{alert[:7]}  alert" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")

@@ -308,7 +308,6 @@ def test_whoever_had_a_card_for_a_stop_is_told_of_its_withdrawal_and_of_its_retu
 def test_sender_who_has_cancelled_for_a_wrong_stop_learns_that_nobody_is_looking(town):
     alert = send()
     stop = TOSHEVA.step(alert, "sighting", outcome="stopped")
-    dismiss_all(KARIMOV, alert)
     town.ok(f"alert cancel {alert} found", "Karimov")
     take_back(TOSHEVA, stop)
     assert "nobody is looking" in list_cards(KARIMOV, alert)[0].latest[-1].text

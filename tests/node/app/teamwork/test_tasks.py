@@ -155,7 +155,7 @@ def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(to
     town.ok(f"retract {named} Burgut", "Karimov")
     assert (state_of(town, task), town.page(task, "Karimov").count("[WITHDRAWN]")) == ("open", 2)
     town.carry("mia-hq", "imt-4")
-    assert ("Burgut" in town.page(task, at="imt-4")) != is_sealed
+    assert ("Burgut" in town.page(task, "Karimov"), "Burgut" in town.page(task, at="imt-4")) == (True, False)
 
 
 @pytest.mark.parametrize(("version", "count"), [("0.6.0", 2), ("0.7.0", 0), ("0.10.0", 0)])
@@ -163,3 +163,10 @@ def test_sender_is_told_if_the_addressees_node_shows_no_task_and_does_not_ring(t
     programs = {read_owner(Path("scc-hq/node.key")).public: Version(f"hamkor {version}")}
     monkeypatch.setattr("node.client.offline.programs", lambda *_: programs)
     assert town.ok("rfi task --to scc-hq,imt-4 --urgency urgent Post", "Karimov").count("Telephone them") == count
+
+
+def test_later_time_replaces_a_sealed_answer_too(town):
+    task = give()
+    town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
+    town.ok(f"rfi delay {task} --until '{SOON}' later", "Karimov")
+    assert (state_of(town, task), town.page(task, "Karimov").count("[REPLACED")) == ("delayed", 2)

@@ -6,7 +6,7 @@ The case's story, its map and its printed file all take them from here.
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple, TypeVar
 
-from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
+from ledger.search.wanted_list import WantedAlert, WantedList, is_meant_target, list_all_sought
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.row_state import is_standing
@@ -17,8 +17,7 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.subjects.identity import mentions_in
-from node.app.subjects.sightings import load_sightings
-from node.app.subjects.wanted import is_meant_target
+from node.app.subjects.sightings import join_sightings, load_every_sighting
 from node.client import Node
 
 _QUERIES_PER_REQUEST: Final = 50
@@ -34,7 +33,10 @@ class Pursuit(NamedTuple):
 def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursuit:
     """Another case's alert may want several targets. Only those that this case's records name belong to its story."""
     records = [row for row in contents.standing if row["type"] != "alert"]
-    tied = {alert["id"]: alert for alert in contents.tied_alerts if alert["fields"].get("kind") != "cancel"}
+    retracted = [row for row in contents.records if row["type"] == "alert" and row["retracted"]]  # its stops were real
+    tied = {
+        alert["id"]: alert for alert in (*contents.tied_alerts, *retracted) if alert["fields"].get("kind") != "cancel"
+    }
     with open_discreet_search(session, node) as search:
         found: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
         others = {alert["id"]: alert for alert in found if alert["id"] not in tied and _has_wanted(alert)}
@@ -48,13 +50,13 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
         offered = {row["id"]: row for row in seizures if row["id"] not in member_ids and is_standing(row)}
     sightings = {
         row["id"]: row
-        for row in load_sightings(session, node, wanting)
+        for row in load_every_sighting(session, node, wanting)
         if is_meant_target(str(row["fields"].get("target", "")), [*named])
     }
-    sightings |= {row["id"]: row for row in load_sightings(session, node, tied.values())}
+    sightings |= {row["id"]: row for row in load_every_sighting(session, node, [*tied.values()])}
     return Pursuit(
         alerts=[alert for alert in (*tied.values(), *wanting) if alert["id"] not in member_ids],
-        sightings=[*sightings.values()],
+        sightings=join_sightings(sightings.values()),
         seizures=sorted(_select_naming(offered.values(), targets), key=lambda row: (-row["time_ms"], row["id"])),
     )
 
