@@ -4,7 +4,7 @@
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -16,13 +16,15 @@ from ledger.proof.custody import describe_custody
 from ledger.proof.selection import OmittedStep, explain_omission
 from ledger.proof.signers import ProofSigners
 from ledger.proof.verdict import Proved, Verdict, Witness
-from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, Document, Operation, SlotValue, fold
+from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, WITHDRAWN, Document, Operation, SlotValue, fold
 from ledger.records.missing_steps import may_be_custody
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary, writer_view
+from ledger.records.workflow import list_replaced_answers
 from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
+from protocol.schema import statement_steps
 from protocol.sealed_file import without_file_key
 from protocol.sentences import change_sentence
 
@@ -52,6 +54,7 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         {"change": change_sentence(change), "agencies": list(voters)} for change, voters in acts.changes
     ]
     step_rows = _describe_steps(acts, verdict, creation, steps, bodiless_steps)
+    _add_second_thoughts(step_rows, steps, with_unattested, attested_ids)
     custody_rows: list[Value] = []
     missing: list[Value] = []
     if record.type == "evidence":
@@ -96,6 +99,33 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         "council": council,
         "opens_files": [*sorted({str(op.fields.get("name")) for op in keyed_attachments})],
     }
+
+
+def _add_second_thoughts(
+    rows: Sequence[dict[str, Value]], steps: Sequence[Operation], document: Document, attested_ids: Container[EntryId]
+) -> None:
+    """Note under "taken_back_by" in a statement's row which later steps withdraw it, or say that they replace it."""
+    row_by_id, step_by_id = {row["id"]: row for row in rows}, {step.id: step for step in steps}
+    later_steps: dict[str, list[Operation]] = {}
+    for step in steps:
+        for replaced_id in list_replaced_answers(step):
+            later_steps.setdefault(replaced_id, []).append(step)
+        if step.step == "withdraw":
+            row_by_id[step.id.hex()]["withdrawal"] = plain_map(dict(step.fields))
+    for statement in (step for step in steps if step.step in statement_steps()):
+        withdrawals = document.slots.get(WITHDRAWN + statement.id.hex(), {}).values()
+        own = [step_by_id[value.op] for value in withdrawals if value.agency == statement.agency]
+        if later := [*own, *later_steps.get(statement.id.hex(), ())]:
+            row_by_id[statement.id.hex()]["taken_back_by"] = [
+                {
+                    "step": step.step,
+                    "agency": step.agency,
+                    "time_ms": step.time_ms,
+                    "reason": plain(step.fields.get("reason")),
+                    "is_attested": step.id in attested_ids,
+                }
+                for step in later
+            ]
 
 
 def _describe_missing(acts: ProofActs, named_ids: Iterable[EntryId], textless: Sequence[Entry]) -> list[Value]:

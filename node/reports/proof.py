@@ -47,6 +47,7 @@ from node.text.labels import (
     describe_use,
     gist,
     label,
+    or_not_stated,
     page_lines,
     relation_label,
     step_label,
@@ -407,7 +408,24 @@ def step_name(step: Mapping[str, Any], _: Translate) -> str:
 
 
 def step_text(step: Mapping[str, Any], _: Translate) -> str:
-    """Return a step's content, with a line for each field."""
+    """Return a step's content, with a line for each field. If it was taken back, that comes first."""
+    warnings = [_describe_taking_back(later, _) for later in step.get("taken_back_by", ())]
+    return "\n".join([*warnings, _describe_content(step, _)])
+
+
+def _describe_taking_back(later: Mapping[str, Any], _: Translate) -> str:
+    """A proof cannot establish whose unit an answer is, so it says only who has called it replaced."""
+    text = _("DECLARED REPLACED by {agency} on {time}: {reason}")
+    if later["step"] == "withdraw":
+        text = _("WITHDRAWN by {agency} on {time}: {reason}")
+    reason = " ".join(or_not_stated(later["reason"]).split())
+    line = text.format(agency=later["agency"], time=when_of(later["time_ms"]), reason=reason)
+    return line if later["is_attested"] else f"{line} ({_('SIGNED, BUT NOT ATTESTED')})"
+
+
+def _describe_content(step: Mapping[str, Any], _: Translate) -> str:
+    if "withdrawal" in step:
+        return step_sentence("withdraw", step["withdrawal"])
     if step["state"] == "withheld":
         return _("its content is withheld, but its signature is proven")
     if step["state"] == "erased":
@@ -426,7 +444,9 @@ def step_text(step: Mapping[str, Any], _: Translate) -> str:
             lines += change_lines({name: before}, {name: value})
         else:
             lines.append(f"{label(name)}: {page_lines(name, value)}")
-    lines += [f"{label(name)}: {page_lines(name, value)}" for name, value in step["fields"].items()]
+    lines += [
+        f"{label(name)}: {page_lines(name, value)}" for name, value in step["fields"].items() if name != "instead_of"
+    ]
     return "\n".join(lines)
 
 

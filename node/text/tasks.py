@@ -40,7 +40,8 @@ def describe_officer(row: "AnyRecordRow") -> str:
 
 def describe_state(row: "AnyRecordRow", unit: "RfiUnit") -> str:
     """Return a request's state with one unit. A task that has its reply is done."""
-    return _("done") if is_task(row) and unit["state"] == "replied" else _(unit["state"])
+    state = _("done") if is_task(row) and unit["state"] == "replied" else _(unit["state"])
+    return _("{state}, but ALSO REFUSED").format(state=state) if unit.get("is_also_refused") else state
 
 
 def describe_outstanding(row: "AnyRecordRow", units: Iterable[str]) -> str:

@@ -21,7 +21,7 @@ from tests.support.page_world import Units, account_page
 pytestmark = pytest.mark.browser
 PLATE = "75K917MA"
 TASK = "Set up a post at Boysun"
-TAPS_MAX = 65  # it takes 62; a field may get the focus a moment too late
+TAPS_MAX = 65  # a field may get the focus a moment too late
 
 
 class Player:
@@ -118,8 +118,13 @@ def test_tip_starts_a_case(players: Players) -> None:
 
 def test_task_waits_for_its_officer_and_is_done(players: Players) -> None:
     coordinator, team = players.coordinator, players.team
-    coordinator.open_menu()
-    coordinator.tap("[data-opens=step-task]")
+    coordinator.see("#outcome > :first-child", "Signed: case.")
+    coordinator.see("#record-actions > #new-alert")
+    assert coordinator.window.do("run", "[...document.querySelectorAll('.case .panel')].map(panel => panel.id)") == [
+        "story",
+        "people",
+    ]
+    coordinator.tap("#record-actions .primary", "Give a task")
     coordinator.type("#form-task [name=question]", TASK)
     coordinator.tap("#form-task [name=to][value=imt-4]")
     coordinator.fill_step("task", officers="Tosheva")
@@ -127,7 +132,7 @@ def test_task_waits_for_its_officer_and_is_done(players: Players) -> None:
     assert team.translate("FOR YOU") in team.see("[id^=question]", TASK)
     team.window.shoot("team-task")
     team.follow("[id^=question] .primary", team.translate("Done"))
-    coordinator.see("#story", team.translate("Done"))
+    coordinator.see("#story", "Done")
     coordinator.window.do("gone", "#open-tasks .item")
 
 
@@ -197,13 +202,15 @@ def test_case_is_handed_over_with_its_seizure(players: Players) -> None:
     coordinator.follow("nav [href='/cases']")
     coordinator.follow("main a", "Burgut")
     coordinator.window.shoot("coordinator-case")
-    coordinator.type("#add-record input", PLATE)
-    coordinator.tap("#add-record button")
-    coordinator.follow("dialog button", "heroin 24.35 kg")
+    coordinator.see("#story", f"stopped: {PLATE}, Boysun")
+    coordinator.see("#offered", "heroin 24.35 kg")
+    coordinator.follow("#offered button")
     coordinator.see("#story", "X-1717")
     coordinator.open_menu()
     coordinator.tap("[data-opens=step-transfer]")
-    coordinator.fill_step("transfer", to="tergov", reason="For investigation")
+    coordinator.window.do("run", "document.querySelector('#form-transfer select').value = 'tergov'")
+    coordinator.taps += 2  # which open the list of units, and choose one
+    coordinator.fill_step("transfer", reason="For investigation")
     coordinator.see("#handover", "has not been taken over by tergov yet")
 
 
@@ -220,6 +227,7 @@ def test_investigator_concludes_a_case_of_his_own(players: Players) -> None:
     investigator.type("#close [name=outcome]", "Sudga yuborildi")
     investigator.follow("#close .primary")
     investigator.see("#status:not(.good)")
+    investigator.see("#outcome > :first-child", investigator.translate("conclusion of the case"))
     investigator.see("#story", "Sudga yuborildi")
     investigator.window.shoot("investigator-concluded")
     coordinator.window.shoot("coordinator-end")

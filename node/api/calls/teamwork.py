@@ -54,6 +54,7 @@ class RfiUnit(TypedDict):
     overdue: bool
     answer: str | None  # the id of the reply or refusal
     answers: NotRequired[list[str]]  # the ids of all its replies and refusals that stand
+    is_also_refused: NotRequired[bool]  # a refusal stands beside its reply
     changed_since: NotRequired[bool]  # it waits again: the unit has responded only to an earlier text
     obstacle: NotRequired[str]  # why it cannot respond: "cannot_read" or "no_officers"
     others: list[UnauthorisedStep]

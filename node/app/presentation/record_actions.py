@@ -93,7 +93,9 @@ def _is_for_an_investigator(situation: RecordSituation) -> bool:
 
 def _is_ours_to_finish(situation: RecordSituation) -> bool:
     case_file = situation.case_file
-    return situation.is_ours and case_file is not None and case_file.has_results and not case_file.tasks
+    if not situation.is_ours or case_file is None:
+        return False
+    return case_file.has_results and not (case_file.tasks or case_file.pursuit.seizures)
 
 
 def _is_being_worked(situation: RecordSituation) -> bool:

@@ -39,7 +39,7 @@ from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
 from node.text.changes import describe_condition_changes, describe_handover_differences
 from node.text.i18n import _
-from node.text.labels import amount_text, describe_item
+from node.text.labels import amount_text, describe_item, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -70,9 +70,23 @@ class ExhibitRules(Rules):
         if change.target is not None and change.before.get("record") and change.alters("record"):
             yield from self._warn_of_untied_results(change.target)
         is_single = not (change.position or change.is_imported)  # each row of a file would cost a reading
+        if is_single and change.alters("record"):
+            yield from self._check_source(change.after.get("record"))
         is_compared = is_single and change.alters("net_mass_g", "record")
         if is_compared and (warning := _describe_mismatch(self.session, change.after)):
             yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
+
+    def _check_source(self, source_id: Value) -> Iterator[RuleFinding]:
+        """A plate that is typed for the seizure also finds the alert that led to it."""
+        if not isinstance(source_id, str):
+            return
+        with open_reading(self.session) as node:
+            source = send(node, ShowRequest(prefix=source_id, is_unshown=True))
+        if source is not None and source["kind"] == "record" and source["type"] not in ("", "seizure"):
+            text = _("{id} is no seizure, but of the type «{type}».").format(
+                id=source["short"], type=type_label(source["type"])
+            )
+            yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
 
     def _warn_of_untied_results(self, exhibit: Target) -> Iterator[RuleFinding]:
         results = () if exhibit.cause else load_exhibit(self.session, exhibit).get("results", ())

@@ -1,5 +1,6 @@
 """A task waits for its officer and for their unit, has a deadline on both sides, and belongs to its case."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -170,3 +171,23 @@ def test_later_time_replaces_a_sealed_answer_too(town):
     town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
     town.ok(f"rfi delay {task} --until '{SOON}' later", "Karimov")
     assert (state_of(town, task), town.page(task, "Karimov").count("[REPLACED")) == ("delayed", 2)
+
+
+def test_done_and_a_refusal_that_were_written_apart_are_both_shown(town):
+    task = give()
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"rfi done {task}", "Karimov")
+    town.ok(f"rfi refuse {task} cannot", "Saidov", "imt-4")
+    town.carry("imt-4", "mia-hq")
+    assert "done, but ALSO REFUSED" in town.ok("rfi list")
+
+
+def test_proof_labels_an_answer_that_was_withdrawn_or_replaced(town):
+    task = give()
+    done = town.json(f"rfi done {task} first", "Karimov")["ids"][0]
+    for line in (f"retract {done} 'wrong task'", f"rfi done {task} second", f"rfi refuse {task} cannot"):
+        town.ok(line, "Karimov")
+    town.ok(f"prove {task} -o proof.html --partial")
+    page = Path("proof.html").read_text()
+    assert re.search(r"WITHDRAWN by mia on [^\n]*wrong task[^\n]*\sanswer: Done: first", page)
+    assert re.search(r"DECLARED REPLACED by mia on [^\n]*cannot[^\n]*\sanswer: Done: second", page)
