@@ -77,12 +77,12 @@ class ExhibitRules(Rules):
             yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
 
     def _check_source(self, source_id: Value) -> Iterator[RuleFinding]:
-        """A plate that is typed for the seizure also finds the alert that led to it."""
+        """A plate that is typed for the seizure also finds the alert that led to it, and the vehicle."""
         if not isinstance(source_id, str):
             return
         with open_reading(self.session) as node:
             source = send(node, ShowRequest(prefix=source_id, is_unshown=True))
-        if source is not None and source["kind"] == "record" and source["type"] not in ("", "seizure"):
+        if source is not None and source["type"] in ("alert", "vehicle", "phone"):
             text = _("{id} is no seizure, but of the type «{type}».").format(
                 id=source["short"], type=type_label(source["type"])
             )
