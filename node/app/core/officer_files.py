@@ -11,7 +11,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from keys.errors import HamkorError, LocalError
-from keys.files import replace_file
+from keys.files import discard_durably, replace_file
 from keys.keyfile import KeyOwner, read_owner
 from node.app.core.interaction import notify
 from node.app.core.session import Session
@@ -61,14 +61,18 @@ def write_own(path: Path, content: Mapping[str, Value]) -> None:
 
 
 @contextmanager
-def locked_own(path: Path) -> Iterator[None]:
-    """Keep other threads and processes from changing such a file. The block must be short, and take no other lock."""
-    with ExitStack() as at_end:
-        with suppress(OSError):  # `write_own` reports a folder that cannot be used
-            descriptor = os.open(path.parent, os.O_RDONLY)  # the file itself is replaced by each change
-            at_end.callback(os.close, descriptor)
-            fcntl.flock(descriptor, fcntl.LOCK_EX)
-        yield
+def _hold_lock_file(path: Path) -> Iterator[None]:
+    """Lock a file that exists only meanwhile. One that a crash leaves behind does no harm. Raises OSError."""
+    while True:
+        with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600), "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not os.fstat(lock.fileno()).st_nlink:  # whoever had it before has removed it
+                continue
+            try:
+                yield
+            finally:
+                discard_durably(path)
+            return
 
 
 def read_seen(session: Session) -> dict[str, Value]:
@@ -80,7 +84,10 @@ def read_seen(session: Session) -> dict[str, Value]:
 def changing_seen(session: Session) -> Iterator[dict[str, Value]]:
     """Provide `read_seen` to a block that sets or removes keys, and save the result. Nothing else writes that file."""
     path = own_file(session, "seen")
-    with locked_own(path):
+    with ExitStack() as at_end:
+        # The file itself is replaced by each change, and its folder may be a home, which other work locks for long.
+        with suppress(OSError):  # `write_own` reports a folder that cannot be used
+            at_end.enter_context(_hold_lock_file(path.with_name(f".{path.name}.lock")))
         before = read_own(path)
         seen = dict(before)
         yield seen

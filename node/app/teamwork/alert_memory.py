@@ -3,9 +3,10 @@
 import re
 from collections.abc import Iterable, Mapping
 from hashlib import sha256
+from threading import Lock
 from typing import Final, NamedTuple
 
-from node.app.core.officer_files import locked_own, own_file, read_own, write_own
+from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from protocol import list_limits
 from protocol.codec import Value
@@ -16,6 +17,7 @@ CANCELLATION: Final = "cancellation"  # it stands, and only ends another alert
 UNKNOWN: Final = ""  # release 0.5.0 remembered only which text was dismissed
 
 _ID: Final = re.compile("[0-9a-f]{64}")
+_WRITING: Final = Lock()
 
 
 class RememberedAlert(NamedTuple):
@@ -53,7 +55,7 @@ def save_alert_memory(session: Session, before: Mapping[str, RememberedAlert], a
     changed = {id_: alert for id_, alert in after.items() if alert != before.get(id_)}
     if not changed:
         return
-    with locked_own(own_file(session, "dismissed")):
+    with _WRITING:
         memory = read_alert_memory(session)
         for id_, alert in changed.items():
             if memory.get(id_) == before.get(id_):
@@ -64,7 +66,7 @@ def save_alert_memory(session: Session, before: Mapping[str, RememberedAlert], a
 
 def dismiss_cards(session: Session, names: Iterable[str]) -> None:
     """Remember that the officer has seen these cards. Each name is an id and a version; an outdated one is ignored."""
-    with locked_own(own_file(session, "dismissed")):
+    with _WRITING:
         memory = read_alert_memory(session)
         for id_, _space, version in (name.partition(" ") for name in names):
             if id_ in memory and memory[id_].version == version:

@@ -7,15 +7,17 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
+from threading import Lock
 from typing import Final, TypeAlias
 
-from node.app.core.officer_files import locked_own, own_file, read_own, write_own
+from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.teamwork.ring_limit import may_ring
 from protocol import list_limits
 from protocol.codec import Value
 
 _NAME: Final = re.compile(r"signal ([0-9a-f]{16})((?: [0-9a-f]{16}:[0-9]{1,18})+)")
+_WRITING: Final = Lock()
 
 Places: TypeAlias = Mapping[str, int]  # as in `HeardSignal`
 
@@ -69,7 +71,7 @@ def read_signal_memory(session: Session) -> SignalMemory:
 @contextmanager
 def changing_signal_memory(session: Session) -> Iterator[SignalMemory]:
     """Provide the memory to a block that asks the node nothing, and save it if the block has changed it."""
-    with locked_own(own_file(session, "signals")):
+    with _WRITING:
         before = read_signal_memory(session)
         memory = dict(before)
         yield memory
