@@ -118,7 +118,7 @@ def test_tip_starts_a_case(players: Players) -> None:
 
 def test_task_waits_for_its_officer_and_is_done(players: Players) -> None:
     coordinator, team = players.coordinator, players.team
-    coordinator.see("#outcome > :first-child", "Signed: case.")
+    coordinator.see("#outcome > :first-child", "Signed: case file.")
     coordinator.see("#record-actions > #new-alert")
     assert coordinator.window.do("run", "[...document.querySelectorAll('.case .panel')].map(panel => panel.id)") == [
         "story",

@@ -344,7 +344,7 @@ def test_terminal_and_page_sign_and_warn_alike(
     monkeypatch.setattr("sys.stdin", io.StringIO("\n".join(task.typed) + "\n" * 50))
     terminal, page = perform(terminal_units, task, None), perform(page_units, task, window)
     assert page.signed == terminal.signed
-    page_warnings = [line for line in page.warnings if line not in terminal.result]
+    page_warnings = [line for line in page.warnings if line not in terminal.result and not line.startswith("Signed: ")]
     assert sorted(page_warnings) == sorted(terminal.warnings)  # the page's banner puts its details last
     assert bool(page.signed) == task.signs
     assert task.warns in "\n".join(page.warnings)

@@ -220,12 +220,12 @@ def form_inputs(html: str) -> dict[str, list[str]]:
     """The form of a record as a browser would send it untouched."""
     fields: dict[str, list[str]] = {}
     form = html.partition('id="writing"')[2].partition("</form>")[0]
-    pattern = "<(?:input|textarea|select)([^>]*)>(?:(?:<option[^<]*)*<option selected>)?([^<]*)"
-    for tag, content in re.findall(pattern, form):
+    pattern = '<(?:input|textarea|select)([^>]*)>(?:(?:<option[^<]*)*<option(?: value="([^"]*)")? selected>)?([^<]*)'
+    for tag, chosen, content in re.findall(pattern, form):
         attributes = dict(re.findall(r'([\w-]+)(?:="([^"]*)")?', tag))
         is_box = attributes.get("type") in ("radio", "checkbox")
         if "name" in attributes and ("checked" in attributes or not is_box):
-            text = "on" if is_box else content
+            text = "on" if is_box else chosen or content
             fields.setdefault(attributes["name"], []).append(unescape(attributes.get("value", text)))
     return fields
 

@@ -124,8 +124,7 @@ def describe_keeping(row: ExhibitRow) -> str:
 def _list_events(contents: CaseContents, pursuit: Pursuit) -> Iterator[RecordEvent]:
     for record in (*contents.records, *pursuit.alerts, *pursuit.sightings):
         row = record.copy()
-        for key in ("remarks", "stops"):  # the sightings have lines of their own
-            cast("dict[str, object]", row).pop(key, None)
+        cast("dict[str, object]", row).pop("remarks", None)  # the sightings have lines of their own
         yield describe_event(row)
     for view in (contents.case, *contents.members.earlier_cases, *contents.full_views.values()):
         yield from _step_events(view)

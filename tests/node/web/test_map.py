@@ -206,4 +206,4 @@ def test_sightings_are_joined_in_order_of_time_on_every_map(night: tuple[Units, 
         assert screen.count('<g class="pin town stopped"') == 1
         assert "by the town: Qarshi" in screen
     units.write("karimov", "retract", alert, "A mistake")
-    assert [pins(window.get(address)) for address in addresses] == [[], [], []]
+    assert [len(pins(window.get(address))) for address in addresses] == [0, 4, 0], "a case keeps what has happened"

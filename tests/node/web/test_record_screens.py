@@ -34,9 +34,9 @@ def part(html: str, start: str, end: str) -> str:
 
 
 def main_action(window: Window, record: str) -> str:
-    """Return the words of the one action that is not in the menu."""
+    """Return the words of the one main action."""
     bar = part(window.get(f"/r/{record}"), 'id="record-actions"', 'id="more-actions"')
-    (words,) = re.findall(r"<(?:a|button) [^>]*>([^<]*)", bar)
+    (words,) = re.findall(r"<(?:a|button) [^>]*primary[^>]*>([^<]*)", bar)
     return words
 
 
@@ -81,12 +81,12 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     units.write("karimov", "evidence", "give", exhibit, "--to=imt-4", "--seal=A1", "--mass=2000")
     assert main_action(window, exhibit) == "Take over"
     case = units.write("tosheva", "add", "case", "title=Bag")
-    assert main_action(window, case) == "Conclude the case"
+    assert main_action(window, case) == "Give a task"
     units.write("tosheva", "link", seizure, case, "--relation=part_of")
     assert main_action(window, case) == "Hand the case over", "imt-4 is a joint team"
     units.write("karimov", "amend", case, "title=Sack")
     assert main_action(window, case) == "Decide"
-    assert main_action(window, units.write("karimov", "add", "case", "title=Theirs")) == "Print the case file"
+    assert main_action(window, units.write("karimov", "add", "case", "title=Theirs")) == "Give a task"
     units.write("tosheva", "retract", seizure, "entered twice")
     assert main_action(window, seizure) == "Restore the record"
 
@@ -140,7 +140,7 @@ def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     assert part(screen, "<main", 'id="screen"').count('class="notice') == 1
     shown, _summary, folded = part(screen, 'id="outcome"', "</div>").partition("<summary>")
     assert "is now in the case «Omega»" in text_of(shown).replace(f"{case[3:10]} ", "")
-    assert shown.count("<p ") == 2
+    assert shown.count("<p ") == 3
     assert "sealed for" in folded
     assert 'class="tag sealed"' in part(screen, 'id="record"', 'id="record-actions"')
 

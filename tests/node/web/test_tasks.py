@@ -51,7 +51,7 @@ def test_sealed_case_sends_a_task_to_each_ticked_unit(town, window):
     assert sorted((row["to"], row["officer"]) for row in rows) == [(["imt-4"], "Aliyev"), (["scc-hq"], "")]
     screen = window.get(f"/r/{case}")
     assert "Open tasks 2" in read(screen)
-    assert "Open questions 0" in read(screen)
+    assert "Open questions" not in read(screen)
     assert 'name="to" value="imt-4"' in screen
 
 
