@@ -37,7 +37,7 @@ RESULT = {"substance": "heroin", "net_mass_g": "95", "used_g": "5", "report_no":
 UNKNOWN = "ab" * 32
 WAYS_MAX = 5
 # What a way in says about itself, and not about the step: where the entry is now, and the text that is being answered.
-NOT_ABOUT_THE_STEP = re.compile("Saved|NOT SENT|To .*, in reply to: |To [a-z-]+[.]$|earlier text: ")
+NOT_ABOUT_THE_STEP = re.compile("Signed: |Saved|NOT SENT|To .*, in reply to: |To [a-z-]+[.]$|earlier text: ")
 
 
 @dataclass
