@@ -40,6 +40,8 @@ def find_person(person: PersonDescription, records: Iterable[Mapping[str, object
     if in_fields.sameness == Sameness.SAME:
         return in_fields
     texts = (text for fields in records for text in _list_running_texts(fields))
+    if in_fields.is_namesake:  # only a text with the person's own year can still name them
+        texts = (text for text in texts if person.year[2:] in fold(text))
     in_texts = [verdict for text in texts for verdict in _compare_with_text(person, text)]
     if in_fields.is_namesake or in_fields.doubt in ("patronymic", "date_of_birth", "further_name"):
         # The text repeats the name of whom the field describes, unless it has a year of its own.

@@ -14,7 +14,7 @@ however long the list is.
 
 import re
 from bisect import bisect_left
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -23,7 +23,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import Remembered, fold, words_of
 from ledger.search.language.fragments import find_initials, fragment_tokens, list_fragment_keys, list_inner_parts
 from ledger.search.language.name_words import POLITE_ENDING
 from ledger.search.language.people_lists import split_people
@@ -35,6 +35,7 @@ from ledger.search.language.person_comparison import (
     describe_person,
     describe_suspect,
     fits_initial,
+    list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
 from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, read_wanted_plates
@@ -70,6 +71,7 @@ PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
 _PACKED_CHARS_MAX: Final = 500
+_CACHED_WORDS_MAX: Final = 4096
 _NAME_WORDS_MAX: Final = 24  # with their spellings
 
 
@@ -140,6 +142,7 @@ class _Place(NamedTuple):
 class WantedList:
     def __init__(self, alerts: Iterable[WantedAlert]) -> None:
         self._alerts = [*alerts]
+        self._places_by_word = Remembered(self._find_places_with, _CACHED_WORDS_MAX)
 
     def compare(self, sought: Iterable[Sought]) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
@@ -217,18 +220,21 @@ class WantedList:
 
     def _compare_name(self, sought: Sought) -> Iterator[WantedMatch]:
         """A year that may be one of birth hides no alert, but it is a doubt if the target has another."""
+        candidates = self._list_candidates(sought.value)
+        if not candidates:
+            return
         person = describe_suspect(sought.value, sought.born)
         with_any_year = describe_person(sought.value, sought.born)
-        matches = [*self._compare_person(person)]
+        matches = [*self._compare_person(person, candidates)]
         if not matches or with_any_year.born == person.born:
             yield from matches
             return
-        agreeing_ids = {match.alert for match in self._compare_person(with_any_year)}
+        agreeing_ids = {match.alert for match in self._compare_person(with_any_year, candidates)}
         for match in matches:
             yield match if match.alert in agreeing_ids else match._replace(doubt=match.doubt or "date_of_birth")
 
-    def _compare_person(self, person: PersonDescription) -> Iterator[WantedMatch]:
-        for place in self._list_candidates(person):
+    def _compare_person(self, person: PersonDescription, candidates: Iterable[_Place]) -> Iterator[WantedMatch]:
+        for place in candidates:
             alert = self._alerts[place.position]
             if place.target:
                 verdict = find_person(person, [{"targets": [place.target]}])
@@ -240,19 +246,22 @@ class WantedList:
             if verdict.sameness != Sameness.DIFFERENT:
                 yield self._match(place, verdict.doubt, verdict)
 
-    def _list_candidates(self, person: PersonDescription) -> list[_Place]:
-        """Return the places that have two of a person's names, or one if either side has no whole name."""
-        counts = Counter[_Place]()
-        for word in list_name_words(person):
-            keys = (word, *sought_keys(word))
-            counts.update(set[_Place]().union(*(self._names.get(key, ()) for key in keys)))
-        if not person.readings or any(surname == given_name for surname, given_name in person.readings):  # Ahmad Ahmad
-            return [*counts]
-        return [
-            place
-            for place, count in counts.items()
-            if count > 1 or place.target in self._short_targets or place in self._initials_in_texts
-        ]
+    def _list_candidates(self, text: str) -> list[_Place]:
+        """Return the places that have two of a person's names, or one if either side has no whole name.
+
+        Too many people share a given name and a patronymic, so that is not one of the two.
+        """
+        own_names = list_own_names(text)
+        with_one, with_two = set[_Place](), set[_Place]()
+        for word in own_names or list_name_words(describe_person(text)):
+            places = self._places_by_word[word]
+            with_two |= with_one & places
+            with_one |= places
+        return sorted(with_two | (with_one & self._places_with_part_of_name) if own_names else with_one)
+
+    def _find_places_with(self, word: str) -> set[_Place]:
+        forms = filter(None, (word, POLITE_ENDING.sub("", word)))
+        return {place for form in forms for key in (form, *sought_keys(form)) for place in self._names.get(key, ())}
 
     @cached_property
     def _initials_in_texts(self) -> Mapping[_Place, list[tuple[str, str]]]:
@@ -263,10 +272,15 @@ class WantedList:
         }
 
     @cached_property
-    def _short_targets(self) -> set[str]:
-        """The targets that may have a part of a name, such as a surname with initials."""
-        targets = {target for alert in self._alerts for target in alert.targets}
-        return {target for target in targets if not read_target(target).persons or find_initials(target)}
+    def _places_with_part_of_name(self) -> set[_Place]:
+        targets = (_Place(position, target) for position, alert in enumerate(self._alerts) for target in alert.targets)
+        return {*self._initials_in_texts, *(place for place in targets if _may_have_part_of_name(place.target))}
+
+
+def _may_have_part_of_name(target: str) -> bool:
+    """Return whether a target may be a surname with initials, or a given name with a patronymic."""
+    persons = read_target(target).persons
+    return not persons or bool(find_initials(target)) or any(person.father_as_surname for person in persons)
 
 
 def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:

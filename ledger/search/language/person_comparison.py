@@ -18,7 +18,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from functools import lru_cache
-from itertools import permutations, product
+from itertools import chain, permutations, product
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.search.language import name_words
@@ -99,10 +99,13 @@ class PersonDescription:
         return self.born.partition("-")[0]
 
 
+_read_name: Final = lru_cache(_CACHED_PERSONS_MAX)(read_person)
+
+
 @lru_cache(_CACHED_PERSONS_MAX)
 def describe_person(text: str, born: str = "", *, may_be_declined: bool = False) -> PersonDescription:
     """Read a text that names one person. `born` is a date of birth from another field. Cost: about 0.2 ms."""
-    person = read_person(text)
+    person = _read_name(text)
     born_in_text, other_text = _split_off_birth(text)
     if may_be_declined:
         born_in_text = _find_birth_beside_name(text, person, LAST_LIKELY_BIRTH)
@@ -130,7 +133,19 @@ def describe_suspect(text: str, born: str = "") -> PersonDescription:
         return person
     if sum(map(name_words.is_surname, person.words)) > 1:  # the year may be that of a false passport
         return without_birth(person)
-    return replace(person, born=_find_birth_beside_name(text, read_person(text), "9999"))
+    return replace(person, born=_find_birth_beside_name(text, _read_name(text), "9999"))
+
+
+def list_own_names(text: str) -> list[str]:
+    """Return the folded words of a surname and given names, without the patronymic; none if either name is missing.
+
+    They are those of `describe_person`, at half of its cost.
+    """
+    person = _read_name(text)
+    if any(pair.surname.role != "name" for pair in person.pairs):
+        return []
+    surnames_and_given_names = map(dict.fromkeys, zip(*_list_readings(person, text), strict=True))
+    return [*chain.from_iterable(surnames_and_given_names), *(word.folded for word in person.names[2:])]
 
 
 def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonVerdict:

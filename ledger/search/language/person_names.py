@@ -201,8 +201,10 @@ def _join_parts(run: Sequence[NameWord]) -> list[NameWord]:
         elif joined := name_words.JOINED_FATHER.fullmatch(word.typed):
             father = _name_father(NameWord(joined[1], fold(joined[1])), word.typed, is_son=bool(joined["son"]))
             words.append(replace(father, stem=word))
+        elif name_words.PATRONYMIC.fullmatch(word.folded):
+            words.append(NameWord(word.typed, word.folded, "patronymic"))
         else:
-            words.append(replace(word, role="patronymic") if name_words.PATRONYMIC.fullmatch(word.folded) else word)
+            words.append(word)
     marked = [
         replace(word, role="father") if index and words[index - 1].folded == "bin" else word
         for index, word in enumerate(words)
@@ -226,7 +228,7 @@ def _read_as_father(word: NameWord, pairs: Sequence[NamePair]) -> list[NameWord]
 def _list_names(text: str, runs: Sequence[list[NameWord]], pair: NamePair) -> tuple[NameWord, ...]:
     """Return a pair's words and the further names beside them, but not the car in "Ergashev Bobur, Nexia"."""
     run = next((run for run in runs if pair.surname in run and pair.given in run), [])
-    if len(run) <= 2:
+    if all(word.role != "name" or word in pair for word in run):
         return tuple(pair)
     clause = next((part for part in text.split(",") if all(word.typed in part for word in pair)), text)
     names = _drop_non_names([word for word in run if word.role == "name" and word.typed in clause])

@@ -1,9 +1,12 @@
 """How a target is read, and what the wanted list says of a plate, number or person."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from ledger.search.language.targets import read_alert_target, read_target
-from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought, read_sought
+from ledger.search.record_persons import find_person
+from ledger.search.wanted_list import Sought, WantedAlert, WantedList, list_all_sought, read_sought
 
 
 def verdict(alert, **fields):
@@ -203,3 +206,29 @@ def test_phone_that_was_signed_as_uzbek_may_be_the_wanted_foreign_one():
 def test_surname_with_an_initial_is_possibly_wanted_in_a_look_up():
     matches = WantedList([WantedAlert("a", ["Tursunov Bekzod 1985"])]).compare(read_sought("Турсунов Б.О."))
     assert [match.kind for match in matches] == ["possibly_wanted"]
+
+
+def test_people_who_share_only_a_given_name_and_patronymic_are_not_compared_one_by_one(monkeypatch):
+    compared = Mock(wraps=find_person)
+    monkeypatch.setattr("ledger.search.wanted_list.find_person", compared)
+    targets = [f"{surname} Олим Рустамович" for surname in ("Каримов", "Юсупов", "Бобоев")] + ["Olim Rustam o‘g‘li"]
+    wanted = WantedList(WantedAlert(target, [target]) for target in targets)
+    matches = wanted.compare([Sought("name", "Бобоев Олим Рустамович")])
+    assert [(match.target, match.doubt) for match in matches] == [(targets[2], ""), (targets[3], "part_of_name")]
+    assert compared.call_count == 2
+
+
+@pytest.mark.parametrize(
+    ("target", "name"),
+    [
+        ("Каримов Д.", "Karimov Jamshid"),
+        ("Каримов А.", "Karimov Olim"),
+        ("Каримов К.", "Karimov Qodir"),
+        ("Каримов И.", "Karimov Yigitali"),
+        ("Karimov W.", "Karimov Vali"),
+    ],
+)
+def test_a_man_who_is_wanted_by_his_initial_is_not_missed_in_another_spelling(target, name):
+    wanted = WantedList([WantedAlert("alert", [target])])
+    assert [match.kind for match in wanted.compare([Sought("name", name)])] == ["possibly_wanted"]
+    assert wanted.compare([Sought("name", "Karimov Bobur")]) == []
