@@ -2,9 +2,9 @@
 
     bundle = "hamkor bundle 1" LF  network_id(32)  (u32 length, message)*  u32 0  SHA-256 of all before it
 
-The messages are `frame` and `fork` messages, as on a link; frames are left uncompressed, so that damage can be traced
-to one entry. The end mark proves that the file is complete. A bundle is not trusted: it goes through the same admission
-as a peer's frames.
+The messages are `frame` and `fork` messages, as on a link. Except in an invitation, frames are left uncompressed, so
+that damage can be traced to one entry. The end mark proves that the file is complete. A bundle is not trusted: it goes
+through the same admission as a peer's frames.
 """
 
 from collections.abc import Callable, Iterator

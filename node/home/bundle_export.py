@@ -20,6 +20,7 @@ def write_bundle(
     whole: bool = False,
     ends: Mapping[PublicKey, int] | None = None,
     withholds: bool = False,
+    compresses: bool = False,
 ) -> int:
     """Pass a bundle to `put`, piece by piece, and return the number of its entries.
 
@@ -39,7 +40,7 @@ def write_bundle(
         while run := ledger.run(key, first, end, whole=whole):
             if withholds:
                 run = replace(run, rows=tuple(row if needs_body(row) else without_body(row) for row in run.rows))
-            writer.add(Frame(frame_number, encode_frame([run], compress=False)))
+            writer.add(Frame(frame_number, encode_frame([run], compress=compresses)))
             count += len(run.rows)
             frame_number += 1
             first = run.end

@@ -71,7 +71,7 @@ def _end_of_acts(ledger: Ledger, key: PublicKey) -> int:
 def _pack_logs(ledger: Ledger, ends: Mapping[PublicKey, int]) -> bytes:
     """Return a bundle of the logs up to their `ends`. Raises LocalError if no invitation can hold it."""
     bundle = io.BytesIO()
-    write_bundle(ledger, bundle.write, dict.fromkeys(ends, 0), ends=ends, withholds=True)
+    write_bundle(ledger, bundle.write, dict.fromkeys(ends, 0), ends=ends, withholds=True, compresses=True)
     if bundle.tell() + len(ledger.charter_file) + _ADDRESS_LIST_BYTES_MAX > INVITATION_BYTES_MAX:
         raise LocalError(
             "the logs of the keys that certify are too long for an invitation; the longest is that of key {key}",

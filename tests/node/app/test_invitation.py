@@ -35,6 +35,11 @@ def list_entries(invitation):
     return entries
 
 
+def join_bodies(invitation):
+    """The bundle is compressed, so searching its bytes would prove nothing."""
+    return b"".join(entry.body or b"" for entry in list_entries(invitation))
+
+
 def invite(town):
     town.ok("invite -o new.inv")
     return decode_invitation(Path("new.inv").read_bytes())
@@ -82,8 +87,9 @@ def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, c
     order_erasures(town, "Chief")
     invitation = invite(town)
     assert kinds_by("Chief", invitation) == ["record", "act"]
-    assert b"Burgut" not in invitation.bundle
-    assert b"Rahimov" not in invitation.bundle
+    assert b"Burgut" not in join_bodies(invitation)
+    assert b"Nazarov" in join_bodies(invitation)
+    assert b"Rahimov" not in join_bodies(invitation)
 
 
 def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief):
@@ -100,7 +106,7 @@ def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief)
 def test_a_root_key_that_last_set_up_a_desk_and_a_team_can_sign_at_the_new_node(town):
     town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
     town.ok("team imt-4 mia scc --yes", "mia")
-    assert b"120" not in invite(town).bundle
+    assert b"120" not in join_bodies(invite(town))
     assert "created and certified" in town.ok(SETUP, "mia", at="post")
 
 
@@ -117,7 +123,7 @@ def test_for_a_code_no_log_is_cut_because_a_key_without_its_mark_signs_at_the_en
     order_erasures(town, "Chief")
     invitation, _log_count = invitations.invitation_of(open_home(Path("mia-hq")), for_code=True)
     assert kinds_by("Chief", invitation) == ["record", "act", "erasure", "erasure"]
-    assert b"Burgut" not in invitation.bundle
+    assert b"Burgut" not in join_bodies(invitation)
 
 
 def test_logs_that_do_not_fit_are_refused_with_the_cause(town, monkeypatch):
@@ -136,3 +142,11 @@ def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chi
     invite(town)
     town.ok(SETUP, at="post")
     assert "are not shown above" in town.ok("revoke Chief --all --reason stolen --yes", "mia", "post")
+
+
+def test_a_change_of_staff_adds_little_more_than_its_key_and_signatures(town):
+    size_before = len(invite(town).bundle)
+    for name in ("Nazarov", "Sobirov", "Ergashev"):
+        town.hire(name, "mia", "mia-hq")
+        town.ok(f"revoke {name} --reason left --yes", "mia")
+    assert len(invite(town).bundle) - size_before < 3 * 330
