@@ -140,3 +140,11 @@ def test_a_comment_and_an_answer_on_a_plain_record_can_be_sealed(town: Town) -> 
     assert ("izohsoz" in page, "javobsoz" in page) == (True, True)
     assert "soz" not in town.page(question, "Karimov")
     assert [step["type"] for step in town.json(f"show {question}")["steps"]] == ["reply"]
+
+
+def test_what_comes_from_a_strict_record_does_not_reach_a_third_agency_beside_ones_own(town: Town) -> None:
+    words = "seized_at=now region=UZ-SU items='heroin 1 kg' handling.tlp=AMBER+STRICT --to mia-hq,scc-hq --yes"
+    seizure = town.json(f"add seizure {words}", "Karimov")["ids"][0]
+    exhibit = town.json(f"add evidence exhibit_no=E1 object=powder record={seizure} --yes", "Tosheva")["ids"][0]
+    assert "must share that with them first" in town.refused(f"tell {exhibit} --to scc,sss-hq --yes", "Tosheva")
+    town.ok(f"tell {exhibit} --to scc --yes", "Tosheva")

@@ -193,3 +193,11 @@ def test_a_late_update_stays_cancelled_when_the_middle_and_then_the_first_alert_
         town.ok(f"erase {alert} {ERASE}", "Karimov")
         town.carry("mia-hq", "imt-4")
         assert wanted(town, "imt-4") == []
+
+
+def test_driver_does_not_stay_wanted_because_the_senders_colleagues_cannot_read_the_sealed_alert(town):
+    alert = send(town, "--sealed", by="Tosheva", to="mia-hq")
+    town.ok("revoke Tosheva --reason left --yes", "scc")  # Aliyev stays in the agency, in another unit
+    assert wanted(town) == [PLATE]
+    follow(town, "cancel", alert)
+    assert wanted(town) == []

@@ -7,8 +7,10 @@ from unittest.mock import patch
 import pytest
 
 import hamkor
+from node.app.cases.membership import add_to_case
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
+from tests.support.writing_officers import KARIMOV
 
 SEIZURE = "add seizure seized_at='2026-03-14 22:40' region=UZ-SU items='heroin 1 kg powder' --yes"
 
@@ -400,3 +402,13 @@ def test_untying_an_exhibit_warns_of_its_results(in_laboratory):
     report(in_laboratory, "no drug")
     said = in_laboratory.town.ok(f"fix {in_laboratory.id} --unset record", "Karimov")
     assert "no longer be shown" in " ".join(said.split())
+
+
+def test_case_warns_of_a_loss_again_when_its_explanation_is_withdrawn(town, bag):
+    case = town.json("add case title=Shamol", "Karimov")["ids"][0]
+    add_to_case(KARIMOV.start_session(), bag.id, case)
+    bag.do("Karimov", "record", "--what weighed --seal A1 --mass 700")
+    explanation = town.json(f"comment {bag.id} 'it has dried'", "Karimov")["ids"][0]
+    assert "No explanation" not in town.page(case)
+    town.ok(f"retract {explanation} mistake", "Karimov")
+    assert "No explanation" in town.page(case)
