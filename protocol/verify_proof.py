@@ -1109,7 +1109,7 @@ def list_changes(shown: Shown, said: Said) -> dict[str | None, Any]:
 
 def list_standing(values: list[tuple[Said, Any]]) -> list[Any]:
     """Return those of the values of one field whose entry no other writer of the field saw."""
-    steps = [said for said, _ in values if said.step]
+    steps = [slot_value for slot_value, _ in values if slot_value.step]
     named_ids = {ref for step in steps for ref in step.item.header.refs}
     readers: dict[bytes, list[tuple[int, Said]]] = {}  # of each log, those who had read the most come first
     for step in steps:
@@ -1128,7 +1128,7 @@ def list_standing(values: list[tuple[Said, Any]]) -> list[Any]:
             said.saw.get(step.item.header.key, -1) < step.item.header.seq for step in later
         )
 
-    return [value for said, value in values if not is_replaced(said)]
+    return [value for slot_value, value in values if not is_replaced(slot_value)]
 
 
 def signed_text(shown: Shown) -> dict[str, Any]:
@@ -1143,15 +1143,21 @@ def signed_text(shown: Shown) -> dict[str, Any]:
         filter(None, map(read_said, entries)), key=lambda said: (bool(said.step), said.time_ms, said.item.id)
     )
     writers: dict[str | None, list[tuple[Said, Any]]] = {}
-    for said in sorted(texts, key=lambda said: said.item.id):
-        if said.item is first or said.item.id in attested_ids:
-            for name, value in list_changes(shown, said).items():
-                writers.setdefault(name, []).append((said, value))
+    for slot_value in sorted(texts, key=lambda said: said.item.id):
+        if slot_value.item is first or slot_value.item.id in attested_ids:
+            for name, value in list_changes(shown, slot_value).items():
+                writers.setdefault(name, []).append((slot_value, value))
     standing = {name: list_standing(values) for name, values in writers.items()}
     rows: dict[bool, list[dict[str, Any]]] = {True: [], False: []}
-    for said in texts:  # the key of an attached file is never printed
-        says = {name: value for name, value in said.fields.items() if name != "key" or "chunks" not in said.fields}
-        rows[said.item.id in attested_ids].append({"id": said.item.id.hex(), "step": said.step, "says": says})
+    for slot_value in texts:  # the key of an attached file is never printed
+        says = {
+            name: value
+            for name, value in slot_value.fields.items()
+            if name != "key" or "chunks" not in slot_value.fields
+        }
+        rows[slot_value.item.id in attested_ids].append(
+            {"id": slot_value.item.id.hex(), "step": slot_value.step, "says": says}
+        )
     fields = {name: values for name, values in standing.items() if name is not None and values}
     return {
         "type": "" if is_erased else body_of(first)["type"],

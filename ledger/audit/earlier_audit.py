@@ -35,12 +35,12 @@ def find_mark(
     mark: CheckpointName, network_id: NetworkId, entries: Iterator[tuple[PublicKey, int, EntryId, bytes]]
 ) -> AuditedBefore:
     """Return the checkpoint that `mark` names, like `look_up_mark`. Raises UsageError if there is none."""
-    if (found := look_up_mark(mark, network_id, entries)) is None:
+    if (marked_state := look_up_mark(mark, network_id, entries)) is None:
         raise UsageError(
             "the checkpoint given with --since was not found in this copy. If its id is right, the copy lacks entries "
             "that were audited before; give --since the checkpoint's signed note to prove that"
         )
-    return found
+    return marked_state
 
 
 def look_up_mark(

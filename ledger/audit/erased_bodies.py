@@ -42,8 +42,10 @@ class AbsentBody(NamedTuple):
 
 def make_hole(key: PublicKey, seq: int, fact: Facts) -> AbsentBody:
     """Return what the audit keeps of an entry whose body is absent."""
-    found, is_sealed = describe_absent_body(fact), fact.space is not None
-    return AbsentBody(key, seq, fact.id, fact.kind, tuple(fact.refs), found, is_sealed, fact.body_size, fact.body_hash)
+    description, is_sealed = describe_absent_body(fact), fact.space is not None
+    return AbsentBody(
+        key, seq, fact.id, fact.kind, tuple(fact.refs), description, is_sealed, fact.body_size, fact.body_hash
+    )
 
 
 def describe_absent_body(fact: Facts) -> TranslatableMessage:
@@ -183,5 +185,5 @@ def _encode_hole(hole: AbsentBody) -> bytes:
 def _decode_hole(raw: bytes) -> AbsentBody:
     key, seq, entry_id, is_sealed, body_size, body_hash, kind = _HOLE.unpack_from(raw)
     refs = tuple(EntryId(raw[start : start + _ID_BYTES]) for start in range(_HOLE.size, len(raw), _ID_BYTES))
-    found = _describe(body_size, body_hash)
-    return AbsentBody(key, seq, entry_id, kind.decode(), refs, found, is_sealed, body_size, body_hash)
+    description = _describe(body_size, body_hash)
+    return AbsentBody(key, seq, entry_id, kind.decode(), refs, description, is_sealed, body_size, body_hash)

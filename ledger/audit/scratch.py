@@ -147,10 +147,10 @@ class ScratchList(Generic[_Value]):
 
     def filtered(self, is_kept: Callable[[_Value], bool]) -> "ScratchList[_Value]":
         """Return a new list of the values for which `is_kept` is true."""
-        kept = ScratchList(self._scratch, self._encode, self._decode)
+        kept_items = ScratchList(self._scratch, self._encode, self._decode)
         for value in filter(is_kept, self):
-            kept.append(value)
-        return kept
+            kept_items.append(value)
+        return kept_items
 
     def __iter__(self) -> Iterator[_Value]:
         return map(self._decode, _follow_chain(self._scratch, self._first))

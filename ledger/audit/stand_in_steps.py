@@ -102,15 +102,17 @@ def _is_vacant(
 ) -> bool:
     """Return whether nobody holds the post in the smallest view of the acts that the step's writer can have had."""
     holds_post, fact = _make_post_check(people, step, predecessor), signed.fact
-    known = [*signed.named_acts, predecessor.entry.id]
+    known_act_ids = [*signed.named_acts, predecessor.entry.id]
     if step.step == "end":
         ended_ms = _find_end_time_ms(step, fact)
         officers = (officer for career in careers.by_key.values() for officer in career if holds_post(officer))
-        known += [officer.entry.id for officer in officers if officer.time_ms <= ended_ms]
+        known_act_ids += [officer.entry.id for officer in officers if officer.time_ms <= ended_ms]
     while True:
-        view, departures = _close(careers, known), list[EntryId]()
+        view, departures = _close(careers, known_act_ids), list[EntryId]()
         for key, career in careers.by_key.items():
-            place = max((place for place, shown in enumerate(career) if shown.entry.id in view), default=None)
+            place = max(
+                (place for place, certificate in enumerate(career) if certificate.entry.id in view), default=None
+            )
             if place is None or not holds_post(career[place]):
                 continue
             ways_out = _list_ending_acts(people, careers, key)
@@ -122,7 +124,7 @@ def _is_vacant(
                 departures.append(timely[0][1])
         if not departures:
             return True
-        known += departures
+        known_act_ids += departures
 
 
 def _find_end_time_ms(step: Step, fact: Facts) -> int:

@@ -63,11 +63,13 @@ def read_postings(people: Readership, logs: Logs) -> list[AuditedPosting]:
     careers = AuditedCareers(people, keys, logs)
     postings: list[AuditedPosting] = []
     latest: dict[PublicKey, AuditedPosting] = {}
-    known: dict[PublicKey, int] = {}  # the place in its career of the best certificate that each key has shown
+    known_positions: dict[
+        PublicKey, int
+    ] = {}  # the place in its career of the best certificate that each key has shown
     for key, seq, fact in counting_entries(logs, [key for key, career in careers.by_key.items() if len(career) > 1]):
         career = careers.by_key[key]
-        known[key] = max([known.get(key, -1), *(careers.best_shown(key, ref) for ref in fact.refs)])
-        place = known[key] if known[key] >= 0 else careers.first[key]
+        known_positions[key] = max([known_positions.get(key, -1), *(careers.best_shown(key, ref) for ref in fact.refs)])
+        place = known_positions[key] if known_positions[key] >= 0 else careers.first[key]
         if key not in latest or latest[key].certificate != career[place].entry.id:
             unit = careers.unit_of(key, place)
             latest[key] = AuditedPosting(key, seq, fact.id, career[place].entry.id, unit, place == len(career) - 1)
@@ -86,7 +88,7 @@ class AuditedCareers:
         self.acts: dict[EntryId, HeldAct] = {}
         self.dates: dict[EntryId, int] = {}  # of those acts
         self._corrections: list[tuple[PublicKey, Sequence[EntryId]]] = []
-        found: dict[PublicKey, list[AuditedCertificate]] = {}
+        certificates_by_key: dict[PublicKey, list[AuditedCertificate]] = {}
         certifiers = [key for key, standing in judgement.standing.items() if standing.rank in ("agency", "admin")]
         for signer, seq, fact in counting_entries(logs, certifiers):
             if fact.kind == "correction":
@@ -95,9 +97,10 @@ class AuditedCareers:
                 entry = self.acts[fact.id] = HeldAct(signer, seq, fact.id, tuple(fact.refs), fact.plain or b"")
                 act, self.dates[fact.id] = parse_held_act(entry), fact.time_ms
                 if isinstance(act, Certify) and act.subject in keys and self._may_give(signer, act):
-                    found.setdefault(act.subject, []).append(AuditedCertificate(entry, act, fact.time_ms))
+                    certificates_by_key.setdefault(act.subject, []).append(AuditedCertificate(entry, act, fact.time_ms))
         self.by_key: Mapping[PublicKey, Sequence[AuditedCertificate]] = {
-            key: sorted(career, key=self._precedence) if len(career) > 1 else career for key, career in found.items()
+            key: sorted(career, key=self._precedence) if len(career) > 1 else career
+            for key, career in certificates_by_key.items()
         }
         self.first = {key: self._find_first(career) if len(career) > 1 else 0 for key, career in self.by_key.items()}
 
@@ -106,7 +109,10 @@ class AuditedCareers:
         named = self.acts.get(ref)
         if named is None:
             return -1
-        return max((place for place, shown in enumerate(self.by_key[key]) if _precedes(shown.entry, named)), default=-1)
+        return max(
+            (place for place, certificate in enumerate(self.by_key[key]) if _precedes(certificate.entry, named)),
+            default=-1,
+        )
 
     def unit_of(self, key: PublicKey, place: int) -> str:
         """Return the unit of a key's certificate, or that of the one which corrects it."""
@@ -142,8 +148,8 @@ class AuditedCareers:
 
         def follows_another(own: HeldAct) -> bool:
             refs = {ref for act in self.acts.values() if _precedes(act, own) for ref in act.refs}
-            shown = [own, *(self.acts[ref] for ref in refs & self.acts.keys())]
-            return any(_precedes(other.entry, act) for other in career if other.entry != own for act in shown)
+            shown_acts = [own, *(self.acts[ref] for ref in refs & self.acts.keys())]
+            return any(_precedes(other.entry, act) for other in career if other.entry != own for act in shown_acts)
 
         return next(place for place, certificate in enumerate(career) if not follows_another(certificate.entry))
 

@@ -44,12 +44,12 @@ class Careers:
             signer = authority.of(entry.key)
             if signer and signer.counts(entry.seq):
                 self.acts[entry.id] = entry
-        found = defaultdict(list)
+        careers_by_key = defaultdict(list)
         for entry, act, certificate in list_certificates(authority, self.acts.values()):
-            found[certificate.key].append((entry, act, certificate))
+            careers_by_key[certificate.key].append((entry, act, certificate))
         self._staff: dict[str, Sequence[Standing]] = {}
         self._certificates: dict[PublicKey, tuple[Standing, ...]] = {}
-        for key, rows in found.items():
+        for key, rows in careers_by_key.items():
             if len(rows) > 1:
                 present = authority.standings[key]
                 rows.sort(key=lambda row: row[0].seq)
@@ -137,9 +137,9 @@ class Careers:
         starts, best_known = {0: self._find_first(entries)}, -1
         for act_id, seq in mentions.items():
             if (named := self.acts.get(act_id)) is not None:
-                known = [index for index, entry in enumerate(entries) if _is_shown_by(entry, named)]
-                if known and known[-1] > best_known:
-                    best_known = known[-1]
+                known_indexes = [index for index, entry in enumerate(entries) if _is_shown_by(entry, named)]
+                if known_indexes and known_indexes[-1] > best_known:
+                    best_known = known_indexes[-1]
                     if best_known != starts[max(starts)]:
                         starts[seq] = best_known
         replacements = self.replacements(key, corrections)

@@ -32,8 +32,8 @@ def find_wrongly_closed(ledger: Ledger) -> list[EntryId]:
         stored = dict(list_named_texts(view))
     ordered = {key[len(GONE) :] for key, status in scratch.states.items() if len(status) > 1 and status[:1] != NAMED}
     hidden = [entry_id for entry_id, state in stored.items() if state == CLOSED and entry_id not in ordered]
-    shown = [EntryId(entry_id) for entry_id in ordered if stored.get(EntryId(entry_id), NAMED) == NAMED]
-    return sorted([*hidden, *shown])
+    shown_ids = [EntryId(entry_id) for entry_id in ordered if stored.get(EntryId(entry_id), NAMED) == NAMED]
+    return sorted([*hidden, *shown_ids])
 
 
 class _WithoutErasureStates(Undamaged):

@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from keys.errors import FormatError, StorageError
 from keys.signing import PublicKey
-from ledger.authority.evaluate import Standing
+from keys.workplace import workplace_of
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import log_of, seqs_back
 from ledger.storage import Reader
@@ -41,10 +41,10 @@ def lacking(
     `node_versions` replaces `versions(ledger)`, for a caller that has newer information from its peers.
     """
     standings = ledger.authority.standings
-    workplaces = {_get_workplace(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
+    workplaces = {workplace_of(standings[key]) for key in keys if key in standings and standings[key].rank != "node"}
 
     def is_concerned(node: PublicKey) -> bool:
-        return node in keys or _get_workplace(standings[node]) in workplaces
+        return node in keys or workplace_of(standings[node]) in workplaces
 
     stated = node_versions or versions(ledger)
     return {node: version for node, version in stated.items() if word not in version.can and is_concerned(node)}
@@ -62,11 +62,6 @@ def find_nodes_lacking_any(
     """
     node_versions = {**(node_versions or versions(ledger)), **({} if own_key is None else {own_key: THIS})}
     return {node: version for node, version in node_versions.items() if not set(capabilities) <= set(version.can)}
-
-
-def _get_workplace(standing: Standing) -> str:
-    """Return the code of the key's unit, or of its agency if it has no unit."""
-    return standing.unit or standing.agency
 
 
 def _read_last_version(view: Reader, key: PublicKey, size: int) -> Version | None:

@@ -226,7 +226,7 @@ def _read_listed_value(text: str, plain: str) -> TargetReading | None:
 
     Earlier versions took the whole text for one number. Those forms stay, for the targets that they have kept.
     """
-    whole, bare = _read_phone_or_number(text, plain), drop_line_number(plain)
+    whole_reading, bare = _read_phone_or_number(text, plain), drop_line_number(plain)
     kind, value = split_label(bare)
     if kind in ("", "number") and (document := isolate_document(value)):
         forms, (numbers, is_certain) = _make_literal_forms(document), read_phone(document)
@@ -236,8 +236,10 @@ def _read_listed_value(text: str, plain: str) -> TargetReading | None:
         reading = _read_plate(text, bare) or _read_phone_or_number(text, bare)
     else:  # unknown letters beside a passport may or may not be part of the number
         passports = [form for number in _PASSPORT.findall(value) for form in _make_literal_forms(number)]
-        return whole and whole._replace(spare=[*whole.spare, *passports])
-    return reading and reading._replace(spare=[*reading.spare, *(whole.selector().forms if whole else ())])
+        return whole_reading and whole_reading._replace(spare=[*whole_reading.spare, *passports])
+    return reading and reading._replace(
+        spare=[*reading.spare, *(whole_reading.selector().forms if whole_reading else ())]
+    )
 
 
 def _read_phone_or_number(text: str, plain: str) -> TargetReading | None:

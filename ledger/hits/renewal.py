@@ -30,7 +30,8 @@ def list_undecided(papers: HitMessages, targets: Iterable[OwnTarget]) -> list[tu
         )
 
     rests = (
-        (target, [one for one in target.body.selectors if not is_taken_over(target, one)]) for target in candidates
+        (target, [selector for selector in target.body.selectors if not is_taken_over(target, selector)])
+        for target in candidates
     )
     return [(target, selectors) for target, selectors in rests if selectors]
 

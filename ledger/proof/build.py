@@ -233,13 +233,13 @@ class _CheckpointSearch:
         first = self._find_earliest(nodes, frozenset({0}))
         if first is None:
             return []
-        found, covered = [first], first.covers
+        covering, covered = [first], first.covers
         covered_sets = (self._find_covered(last) for node in nodes if (last := latest(self._reader, node)) is not None)
         for indexes in sorted(covered_sets, key=len, reverse=True):
             if not indexes <= covered and (later := self._find_earliest(nodes, indexes)) is not None:
-                found.append(later)
+                covering.append(later)
                 covered |= later.covers
-        return found
+        return covering
 
     def _find_earliest(self, nodes: Sequence[PublicKey], indexes: frozenset[int]) -> _CoveringCheckpoint | None:
         """Return the earliest checkpoint of `nodes` that covers the entries at `indexes` and has a correct root.

@@ -12,7 +12,7 @@ from ledger.proof.signers import ProofSigners
 from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement
 from ledger.records.document import Operation
 from ledger.records.exhibit_accounts import ACCOUNT, RESULT
-from ledger.records.exhibits import Handover, compare_handover, compare_with_last
+from ledger.records.exhibits import ExhibitHandover, compare_exhibit_handover, compare_with_last
 from ledger.records.holder_statements import BEFORE, LATER, HolderStatement
 from ledger.records.view import plain
 from ledger.search.exhibit_state import ExhibitState, trace_custody
@@ -52,19 +52,21 @@ def describe_custody(
     attested_state = state if len(attested) == len(steps) else trace_custody(creation, attested, signers)
     rows = {row["id"]: row for row in _Chain(creation, attested, attested_state, signers, describe_key).list_rows()}
     apart_rows = []
-    for whole in _Chain(creation, steps, state, signers, describe_key).list_rows():
-        row = rows.get(whole["id"])
+    for whole_row in _Chain(creation, steps, state, signers, describe_key).list_rows():
+        row = rows.get(whole_row["id"])
         if row is None:
-            apart_rows.append(whole)
+            apart_rows.append(whole_row)
             continue
-        row["has_any_take"] = whole.get("is_taken", False)
-        unsettled = _list_differing_findings(row, whole)
+        row["has_any_take"] = whole_row.get("is_taken", False)
+        unsettled = _list_differing_findings(row, whole_row)
         for name in unsettled:
             row.pop(name, None)
         row["depends_on_unattested"] = bool(unsettled)
         # An attested answer is repeated under a handover that is not attested, to which it belongs.
-        if unsettled or (whole["give"] is not None and whole["give"] not in attested_hex):
-            apart_rows.append({name: whole[name] for name in whole if name not in _FINDINGS or name in unsettled})
+        if unsettled or (whole_row["give"] is not None and whole_row["give"] not in attested_hex):
+            apart_rows.append(
+                {name: whole_row[name] for name in whole_row if name not in _FINDINGS or name in unsettled}
+            )
     all_rows: list[Value] = [
         row | {"is_apart": is_apart, "is_attested": bytes.fromhex(str(row["id"])) in attested_ids}
         for is_apart, part in ((False, [*rows.values()]), (True, apart_rows))
@@ -134,7 +136,7 @@ class _Chain:
     def _is_sure(self, statement: HolderStatement) -> bool:
         return statement.receipt is not None and self._signers.is_surely_holder(statement.step, statement.receipt)
 
-    def _describe_give(self, handover: Handover) -> Row:
+    def _describe_give(self, handover: ExhibitHandover) -> Row:
         give, state = handover.give, self._state
         row = self._make_row(give) | {
             "gap": self._signers.find_gap(give, give),
@@ -151,7 +153,7 @@ class _Chain:
         """Describe how a `give`, `result` or `account` differs from the statement before it, if it does."""
         if (comparison := self._state.comparisons.get(step.id)) is None:
             return {}
-        between = [step, *(said.step for statements in comparison.stated_by.values() for said in statements)]
+        between = [step, *(statement.step for statements in comparison.stated_by.values() for statement in statements)]
         statements = (other for other in between if other.step in _OWN_FIELDS)
         if not all(self._signers.is_surely_holder(other, comparison.source) for other in statements):
             return {"may_differ": True}
@@ -161,12 +163,14 @@ class _Chain:
         }
         differences = comparison.stated_by.items()
         return {
-            "differences": [self._describe_difference(name, said, comparison.compared) for name, said in differences],
+            "differences": [
+                self._describe_difference(name, difference, comparison.compared) for name, difference in differences
+            ],
             "alternatives": uncertain,
             "lacks_steps": comparison.source is self._creation and not is_complete,
         }
 
-    def _describe_answer(self, handover: Handover, answer: Operation) -> Row:
+    def _describe_answer(self, handover: ExhibitHandover, answer: Operation) -> Row:
         give = handover.give
         effective = (
             handover.take,
@@ -182,7 +186,7 @@ class _Chain:
         }
         if not any(answer is take for take in (handover.take, *handover.repeated_takes)):
             return row
-        grams, seal_differs = compare_handover(give.fields, answer.fields)
+        grams, seal_differs = compare_exhibit_handover(give.fields, answer.fields)
         differences: list[Value] = [
             self._describe_difference(name, [read_statement(give, name)], answer.fields)
             for name, differs in (("seal_no", seal_differs), ("net_mass_g", grams))
@@ -192,13 +196,13 @@ class _Chain:
 
     def _describe_difference(self, name: str, earlier: Sequence[Statement], later: Mapping[str, object]) -> Row:
         """Describe how a step differs from each statement that may be the last before it. "grams" is set if certain."""
-        amounts = {compare_with_last({name: said.text}, later)[0] for said in earlier}
+        amounts = {compare_with_last({name: statement.text}, later)[0] for statement in earlier}
         grams = amounts.pop() if len(amounts) == 1 else None
         return {
             "field": name,
             "compared": str(later.get(name) or ""),
             "grams": None if grams is None else f"{grams:f}",
-            "earlier": [self._describe_signature(said.step) | {"value": said.text} for said in earlier],
+            "earlier": [self._describe_signature(statement.step) | {"value": statement.text} for statement in earlier],
         }
 
     def _find_early_steps(self) -> set[EntryId]:
@@ -206,12 +210,14 @@ class _Chain:
         state = self._state
         pairs = [(move.give, move.take) for move in state.handovers if move.take is not None]
         if not (state.open_ids or state.possession.doubts):
-            taken = (step for pair in pairs for step in pair)
+            paired_steps = (step for pair in pairs for step in pair)
             pending = (move.give for move in state.handovers if move.is_pending)
-            pairs = [*pairwise([self._creation, *taken, *pending])]
-        for said in state.statements:
-            if said.give is not None and said.timing in (BEFORE, LATER):
-                pairs.append((said.step, said.give) if said.timing == BEFORE else (said.give, said.step))
+            pairs = [*pairwise([self._creation, *paired_steps, *pending])]
+        for statement in state.statements:
+            if statement.give is not None and statement.timing in (BEFORE, LATER):
+                pairs.append(
+                    (statement.step, statement.give) if statement.timing == BEFORE else (statement.give, statement.step)
+                )
         return {later.id for step, later in pairs if later.time_ms // _MINUTE_MS < step.time_ms // _MINUTE_MS}
 
     def _describe_signature(self, op: Operation) -> Row:

@@ -136,7 +136,7 @@ def _find_needed_retractions(
     all_retractions = (step for step in steps if step.step == "retract")
     retractions = [step for step in all_retractions if not (step.apart or is_proposal(step))]
     standing = fold(creation, retractions).slots.get(RETRACTED, {})
-    standing_ids = {step_id for step_id, said in standing.items() if said.value}
+    standing_ids = {step_id for step_id, slot_value in standing.items() if slot_value.value}
     needed = [step for step in retractions if step.id in chosen_ids or step.id in standing_ids]
     others = {step.id: step for step in retractions}
     for step in needed:

@@ -16,7 +16,7 @@ from ledger.proof.acts import ProofActs
 from ledger.proof.verdict import Proved
 from ledger.records.document import Operation
 from ledger.records.exhibit_accounts import ACCOUNT, RESULT
-from ledger.records.exhibits import RECALL, HandoverRights
+from ledger.records.exhibits import RECALL, ExhibitHandoverRights
 from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.search.language.folding import fold
 from protocol.body import Step, parse_step
@@ -29,7 +29,7 @@ STAND_IN: Final = "stand_in"  # it depends on whether a unit had no officers
 _UNKNOWN: Final = "?"  # begins the name of a place that the proof cannot name. No unit's code has it
 
 
-class ProofSigners(HandoverRights):
+class ProofSigners(ExhibitHandoverRights):
     """The rights of a proof's signers, as far as its certificates show them. `entries` begin with the registration."""
 
     def __init__(self, acts: ProofActs, entries: Sequence[Proved]) -> None:

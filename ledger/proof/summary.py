@@ -63,7 +63,9 @@ def proof_view(verdict: Verdict, charter: Charter) -> dict[str, Value]:
         step_rows = chain.reorder(step_rows, lambda row: str(row["id"]))
         missing = _describe_missing(acts, chain.missing_ids, [proved.entry for proved, _state in bodiless_steps])
     handlings = [  # a mark protects before it is attested
-        plain(said.value) for state in (document, with_unattested) for said in state.slots.get(_HANDLING, {}).values()
+        plain(slot_value.value)
+        for state in (document, with_unattested)
+        for slot_value in state.slots.get(_HANDLING, {}).values()
     ]
     return {
         "verdict": verdict.verdict,
@@ -163,7 +165,9 @@ def signed_text(verdict: Verdict) -> dict[str, Value]:
         (attested if op.id in attested_ids else not_attested).append(row)
     return {
         "type": record.type,
-        "fields": {name: [plain(said.value) for said in values] for name, values in document.standing(FIELD)},
+        "fields": {
+            name: [plain(slot_value.value) for slot_value in values] for name, values in document.standing(FIELD)
+        },
         "is_retracted": document.retracted is not None,
         "attested": attested,
         "not_attested": not_attested,

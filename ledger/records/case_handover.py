@@ -46,7 +46,7 @@ class CaseHandover:
     continued_by: tuple[EntryId, ...] = ()  # the continuing cases that stand. With any, the case is handed over
 
 
-def compute_handover(
+def compute_case_handover(
     case: Document,
     steps: Iterable[Operation],
     voices: Voices,

@@ -80,18 +80,18 @@ class ConditionHistory:
             stated = to_compared_fields(step.step, step.fields, statement.used_g if statement else Decimal(0))
             earlier = {name: self._list_statements(step, name, receipts, latest) for name in stated}
             changed = [name for name in stated if not _list_agreeing(name, earlier[name], stated)]
-            for name, shown in changes.get(receipt_ids, {}).items():
+            for name, change in changes.get(receipt_ids, {}).items():
                 # A loss is shown once, also if its handover is withdrawn and then written again.
-                if name in changed and _list_agreeing(name, [shown], step.fields):
-                    earlier[name], stated[name] = [shown], shown.text
+                if name in changed and _list_agreeing(name, [change], step.fields):
+                    earlier[name], stated[name] = [change], change.text
             comparison = _compare(stated, receipts[0], earlier)
             if comparison.last_recorded or comparison.alternatives:
                 comparisons[step.id] = comparison
             if statement is None:
                 changes[receipt_ids] = {name: read_statement(step, name) for name in changed}
             elif statement.is_in_sequence:
-                said = (name for name in CONDITION_FIELDS if step.fields.get(name) not in (None, ""))
-                latest[receipts[0].id] |= {name: read_statement(step, name) for name in said}
+                stated_names = (name for name in CONDITION_FIELDS if step.fields.get(name) not in (None, ""))
+                latest[receipts[0].id] |= {name: read_statement(step, name) for name in stated_names}
                 changes.get(receipt_ids, {}).pop("net_mass_g", None)
         return comparisons
 
@@ -120,7 +120,7 @@ class ConditionHistory:
         seen_ids = tuple(seen)
         if seen_ids not in self._values_by_seen:
             self._values_by_seen[seen_ids] = self._read_record(seen)
-        values = {name: [*known] for name, known in self._values_by_seen[seen_ids].items()}
+        values = {name: [*known_values] for name, known_values in self._values_by_seen[seen_ids].items()}
         if give.saw is None:  # an earlier release wrote it, and did not say what it saw
             for correction in self._list_unordered(give, set(seen_ids)):
                 for name, value in correction.after.items():
@@ -133,7 +133,8 @@ class ConditionHistory:
         values = {name: [Statement("", self._creation)] for name in CONDITION_FIELDS}
         for name in standing.keys() & values.keys():
             values[name] = [
-                Statement(str(said.value or ""), corrections.get(said.op, self._creation)) for said in standing[name]
+                Statement(str(statement.value or ""), corrections.get(statement.op, self._creation))
+                for statement in standing[name]
             ]
         return values
 
@@ -203,7 +204,7 @@ def _list_corrections(creation: Operation, steps: Sequence[Operation]) -> list[C
         correction = CorrectedCondition(step, {}, {})
         for slot, value, old_values in changes:
             if (name := slot.removeprefix(FIELD)) in CONDITION_FIELDS:
-                correction.before[name] = [said.value for said in old_values]
+                correction.before[name] = [statement.value for statement in old_values]
                 correction.after[name] = value
         corrections.append(correction)
     return corrections

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from ledger.records.document import Operation
-from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_with_last
+from ledger.records.exhibits import ANSWER_STEPS, ExhibitHandover, compare_with_last
 from protocol.entry import EntryId
 from protocol.limits import CUSTODY_RECEIPTS_MAX, CUSTODY_TRIALS_MAX
 
@@ -24,15 +24,15 @@ _TRIALS_PER_STEP: Final = 4  # added to the limit, so that a long chain without 
 class CustodyOrder:
     """The order of an exhibit's handovers. A receipt is the registration, or a `take` that completes a handover."""
 
-    handovers: list[Handover]  # in a possible order; of several, one with the fewest differences
+    handovers: list[ExhibitHandover]  # in a possible order; of several, one with the fewest differences
     sources: Mapping[EntryId, list[Operation]]  # for each `give`, the receipts that may be its place's last before it
     open_ids: frozenset[EntryId]  # the `give` steps whose position is not certain
     last_receipts: list[Operation]  # those that may be the last of their places
 
 
-def order_handovers(
+def order_exhibit_handovers(
     creation: Operation,
-    handovers: Sequence[Handover],
+    handovers: Sequence[ExhibitHandover],
     place_of: Callable[[Operation], str],
     reclaimed: Container[EntryId] = (),
 ) -> CustodyOrder:
@@ -48,7 +48,7 @@ def order_handovers(
 class CustodyLogs:
     """The `give` steps, their completing `take` steps and any `statements` by writer, and what each follows."""
 
-    def __init__(self, handovers: Sequence[Handover], statements: Sequence[Operation] = ()) -> None:
+    def __init__(self, handovers: Sequence[ExhibitHandover], statements: Sequence[Operation] = ()) -> None:
         steps = sorted([*_list_steps(handovers), *statements], key=lambda step: (step.author, step.seq, step.id))
         ordered_ids = {step.id for move in handovers for step in (move.give, move.take) if step is not None}
         ordered_ids.update(statement.id for statement in statements)
@@ -97,7 +97,7 @@ class CustodyLogs:
         return self._positions[step.id] < self._pasts[later.id][self._numbers[step.author]]
 
 
-def _list_steps(handovers: Sequence[Handover]) -> Iterator[Operation]:
+def _list_steps(handovers: Sequence[ExhibitHandover]) -> Iterator[Operation]:
     for handover in handovers:
         yield handover.give
         yield from handover.answers
@@ -130,7 +130,7 @@ class _Search:
     def __init__(
         self,
         creation: Operation,
-        handovers: Sequence[Handover],
+        handovers: Sequence[ExhibitHandover],
         place_of: Callable[[Operation], str],
         reclaimed: Container[EntryId],
     ) -> None:
@@ -146,8 +146,8 @@ class _Search:
             for step in (*self._receipts.values(), *(handover.give for handover in handovers))
         }
         self._received = Counter(self._places[receipt_id] for receipt_id in self._receipts)
-        given = Counter(self._places[give_id] for give_id in self._counted_ids)
-        self._overdrawn = set(given - self._received)  # they gave it more often than they received it
+        give_counts = Counter(self._places[give_id] for give_id in self._counted_ids)
+        self._overdrawn = set(give_counts - self._received)  # they gave it more often than they received it
         shelves = (_Shelf(creation.id, 1, 1), *[_Shelf()] * (len(numbers) - 1))
         self._start = _Point(self._logs.start, shelves)
         self._step_count = len(handovers) + len(self._gives_by_take)

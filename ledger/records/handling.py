@@ -49,8 +49,8 @@ def is_weaker(mark: str, other: str) -> bool:
 
 def keep_mark(handling: Value, mark: str, named_parts: Container[str]) -> Value:
     """Return a `handling` value with the level and the codes of `mark`, unless that part is among `named_parts`."""
-    kept = " ".join(word for word in mark.split() if ("tlp" if word in _TLP else "codes") not in named_parts)
-    return with_mark(handling, kept) if is_weaker(handling_level(handling), kept) else handling
+    kept_words = " ".join(word for word in mark.split() if ("tlp" if word in _TLP else "codes") not in named_parts)
+    return with_mark(handling, kept_words) if is_weaker(handling_level(handling), kept_words) else handling
 
 
 def list_stated_parts(handling: Value) -> frozenset[str]:

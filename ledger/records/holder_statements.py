@@ -13,7 +13,7 @@ from typing import Final
 from ledger.records.custody_order import CustodyLogs
 from ledger.records.document import Operation, fold_steps
 from ledger.records.exhibit_accounts import ACCOUNT, GONE, RESULT, may_use_up
-from ledger.records.exhibits import ANSWER_STEPS, Handover, compare_with_last
+from ledger.records.exhibits import ANSWER_STEPS, ExhibitHandover, compare_with_last
 from ledger.records.field_values import decimal
 from ledger.records.withdrawals import is_withdrawn
 from protocol.entry import EntryId
@@ -70,7 +70,7 @@ class CustodyChain:
     """What `trace_custody` has found out about the handovers."""
 
     creation: Operation
-    handovers: Sequence[Handover]  # in their order
+    handovers: Sequence[ExhibitHandover]  # in their order
     place_of: Callable[[Operation], str]
     past_holders: Container[str]  # the present ones too
     reclaimed: Container[EntryId] = ()

@@ -38,8 +38,8 @@ def tagged(words: str, qualifiers: Collection[str]) -> str:
 
 def in_order(qualifiers: Iterable[Value]) -> list[str]:
     """Return each known qualifier among these once, in the order in which they are shown."""
-    given = [*qualifiers]
-    return [qualifier for qualifier in QUALIFIED_PARTS if qualifier in given]
+    given_qualifiers = [*qualifiers]
+    return [qualifier for qualifier in QUALIFIED_PARTS if qualifier in given_qualifiers]
 
 
 def qualifiers_of_item(fields: Mapping[str, Value], index: int) -> list[str]:
@@ -68,17 +68,17 @@ def add_qualifiers(item: dict[str, Value], qualifiers: Collection[str]) -> dict[
 
 def with_qualifiers(fields: Mapping[str, Value]) -> dict[str, Value]:
     """Return a record's fields for showing or editing: an item lists its qualifiers, and a time ends with its own."""
-    shown, items = dict(fields), fields.get(_ITEMS)
+    shown_fields, items = dict(fields), fields.get(_ITEMS)
     if isinstance(items, list) and _ITEM_WORDS in fields:
-        shown[_ITEMS] = [
+        shown_fields[_ITEMS] = [
             add_qualifiers(dict(item), qualifiers_of_item(fields, index)) if isinstance(item, dict) else item
             for index, item in enumerate(items)
         ]
     for name in QUALIFIED_TIMES:
         time = fields.get(name)
         if isinstance(time, str) and "approximate" in split_tag(fields.get(name + AS_WRITTEN))[1]:
-            shown[name] = tagged(time, ["approximate"])
-    return shown
+            shown_fields[name] = tagged(time, ["approximate"])
+    return shown_fields
 
 
 def store_qualifiers(fields: dict[str, Value]) -> dict[str, Value]:
@@ -113,5 +113,5 @@ def _without_qualifiers(item: Value) -> Value:
 def list_requalified(before: Mapping[str, Value], after: Mapping[str, Value]) -> list[str]:
     """Return the fields that keep their value from one version of a record to another, but not their qualifiers."""
     shown_before, shown_after = with_qualifiers(before), with_qualifiers(after)
-    kept = [name for name in (_ITEMS, *QUALIFIED_TIMES) if before.get(name) == after.get(name)]
-    return [name for name in kept if shown_before.get(name) != shown_after.get(name)]
+    unchanged_names = [name for name in (_ITEMS, *QUALIFIED_TIMES) if before.get(name) == after.get(name)]
+    return [name for name in unchanged_names if shown_before.get(name) != shown_after.get(name)]

@@ -260,8 +260,8 @@ def _follow_in_rounds(
             for later in connected.followers.get(earlier_id, ()):
                 if later.is_retracted or later.record == left_out or later.record in later_alerts:
                     continue
-                known = this_round.get(later.record)
-                order_ms = max(later.time_ms, earlier_ms + 1, known.order_ms if known else 0)
+                known_alert = this_round.get(later.record)
+                order_ms = max(later.time_ms, earlier_ms + 1, known_alert.order_ms if known_alert else 0)
                 this_round[later.record] = LaterAlert(later, later.agency == agency, order_ms)
         later_alerts |= this_round
         last_round = {record: later.order_ms for record, later in this_round.items() if later.is_binding}

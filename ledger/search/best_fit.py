@@ -238,8 +238,8 @@ def _leave_one_out(clues: Sequence[_Clue]) -> list[tuple[_Clue, ...]]:
     single = [clue for clue in clues if clue.weight != _INITIAL_WEIGHT]
     short_names = [clue for clue in single if _is_short_name(clue)]
     single = [clue._replace(term=_make_term(f'"{clue.text}"')) if clue in short_names else clue for clue in single]
-    whole = tuple(clue for clue in single if clue.term)
-    groups = [whole, *combinations(whole, len(whole) - 1)] if len(single) > 1 and whole else []
+    all_clues = tuple(clue for clue in single if clue.term)
+    groups = [all_clues, *combinations(all_clues, len(all_clues) - 1)] if len(single) > 1 and all_clues else []
     groups = [group for group in groups if group]
     return sorted(groups, key=_rank_group, reverse=True)
 

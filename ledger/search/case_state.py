@@ -6,8 +6,8 @@ from typing import Final
 
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
-from ledger.records.case_handover import PASSING_CAUSES, CaseHandover, compute_handover, find_continued_case
-from ledger.records.case_words import CONTINUES, HANDED_OVER, HANDOVER_STEPS
+from ledger.records.case_handover import PASSING_CAUSES, CaseHandover, compute_case_handover, find_continued_case
+from ledger.records.case_words import CASE_HANDOVER_STEPS, CONTINUES, HANDED_OVER
 from ledger.records.document import Document
 from ledger.search.index import Index
 from ledger.search.operations import entry_at, find_cause_of_absence, list_uncounted, step_operations
@@ -17,9 +17,9 @@ from protocol.entry import EntryId
 _AFFECTED_STATUSES: Final = frozenset({"open", "suspended", HANDED_OVER})
 
 
-def load_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
+def load_case_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
     """Return where the handover of a case stands. One that was never transferred costs one query."""
-    step_ids = index.steps_named(case.record, HANDOVER_STEPS)
+    step_ids = index.steps_named(case.record, CASE_HANDOVER_STEPS)
     if not step_ids:
         return CaseHandover()
     steps = step_operations(ledger, step_ids)
@@ -29,7 +29,7 @@ def load_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
         partial(_find_cause, ledger, index),
         partial(_find_successors, ledger, index, case.record),
     )
-    return compute_handover(case, steps, index.voices(ledger), find_cause, uncounted, find_successors)
+    return compute_case_handover(case, steps, index.voices(ledger), find_cause, uncounted, find_successors)
 
 
 def _find_successors(ledger: Ledger, index: Index, first_id: EntryId, middle_id: EntryId) -> list[EntryId]:
@@ -56,11 +56,11 @@ def _list_next_cases(ledger: Ledger, index: Index, case_id: EntryId) -> list[tup
         )
         cases = [case for _type, _entry, case in linked if find_continued_case(case) == case_id]
         return [(case.record, find_cause(case.record, case.agency)) for case in cases]
-    steps = step_operations(ledger, index.steps_named(case_id, HANDOVER_STEPS))
+    steps = step_operations(ledger, index.steps_named(case_id, CASE_HANDOVER_STEPS))
     transfers = (
         transfer
         for case in cases
-        for transfer in compute_handover(case, steps, index.voices(ledger), find_cause).transfers
+        for transfer in compute_case_handover(case, steps, index.voices(ledger), find_cause).transfers
     )
     return [(answer.case, answer.cause) for transfer in transfers for answer in transfer.answers if answer.case]
 
@@ -88,7 +88,7 @@ def with_handed_over(ledger: Ledger, index: Index, query: Query) -> Query:
     if statuses.isdisjoint(_AFFECTED_STATUSES) or not may_find_cases:
         return query
     cases = [case for _type, _entry, case in index.documents(ledger, index.transferred_cases())]
-    handed_over = (case.record for case in cases if load_handover(ledger, index, case).continued_by)
+    handed_over = (case.record for case in cases if load_case_handover(ledger, index, case).continued_by)
     return replace(query, handed_over=frozenset(handed_over))
 
 

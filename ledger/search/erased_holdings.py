@@ -119,16 +119,16 @@ class ErasedHoldings:
         """Return who holds the exhibit after readable steps that an order did not see; None unless that is plain."""
         for step in unseen:
             place = self._receivers.workplace(self._receivers.signer(step))
-            held, awaited = ([other for role, other in custodies if role == name] for name in ("held", "awaited"))
-            if len(held) != 1:
+            holders, awaited = ([other for role, other in custodies if role == name] for name in ("held", "awaited"))
+            if len(holders) != 1:
                 return None
-            if step.step == "give" and held == [place] and not awaited:
+            if step.step == "give" and holders == [place] and not awaited:
                 addressees = sorted(self._receivers.find_addressees(step))
                 custodies = [*custodies, *(Custody("awaited", addressee) for addressee in addressees)]
             elif step.step == "take" and awaited == [place]:
                 custodies = [Custody("held", place)]
-            elif len(awaited) == 1 and (step.step, place) in ((RECALL, held[0]), (REJECT, awaited[0])):
-                custodies = [Custody("held", held[0])]
+            elif len(awaited) == 1 and (step.step, place) in ((RECALL, holders[0]), (REJECT, awaited[0])):
+                custodies = [Custody("held", holders[0])]
             else:
                 return None
         return custodies

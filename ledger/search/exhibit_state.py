@@ -5,10 +5,18 @@ from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from ledger.records.conditions import ConditionComparison, ConditionHistory, CorrectedCondition, came_before
-from ledger.records.custody_order import order_handovers
+from ledger.records.custody_order import order_exhibit_handovers
 from ledger.records.document import Operation
 from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK
-from ledger.records.exhibits import RECALL, Handover, HandoverRights, Possession, Receivers, compute_possession, custody
+from ledger.records.exhibits import (
+    RECALL,
+    ExhibitHandover,
+    ExhibitHandoverRights,
+    Possession,
+    Receivers,
+    compute_possession,
+    custody,
+)
 from ledger.records.holder_statements import CustodyChain, HolderStatement, place_statements
 from ledger.records.missing_steps import list_missing_ids, list_stray_answers
 from ledger.search.operations import step_operations
@@ -19,7 +27,7 @@ _Row = TypeVar("_Row")
 
 @dataclass(frozen=True, slots=True)
 class ExhibitState:
-    handovers: list[Handover]  # in their order, which no clock decides
+    handovers: list[ExhibitHandover]  # in their order, which no clock decides
     possession: Possession
     corrections: list[CorrectedCondition] = field(default_factory=list)
     # Only of the steps `give`, `result` and `account` that differ, or may differ, from the statement before them.
@@ -33,7 +41,11 @@ class ExhibitState:
     @property
     def end(self) -> HolderStatement | None:
         """The statement that the exhibit is gone for good, if its only holder has made one and not handed it on."""
-        ends = (said for said in self.statements if said.says_gone and said.is_in_sequence and said.give is None)
+        ends = (
+            statement
+            for statement in self.statements
+            if statement.says_gone and statement.is_in_sequence and statement.give is None
+        )
         return next(ends, None) if len(self.possession.holders) == 1 else None
 
     def list_returns(self) -> dict[EntryId, HolderStatement]:
@@ -43,10 +55,14 @@ class ExhibitState:
             for move in self.handovers
             if move.take is None and move.called_off and all(step.step == RECALL for step in move.called_off)
         }
-        accounts = (said for said in self.statements if said.step.step == ACCOUNT and said.is_in_sequence)
-        endings = (said for said in accounts if said.says_gone or said.step.fields.get("what") == CAME_BACK)
-        named = ((recalled.get(str(said.step.fields.get("give"))), said) for said in endings)
-        return {give_id: said for give_id, said in named if give_id is not None}
+        accounts = (
+            statement for statement in self.statements if statement.step.step == ACCOUNT and statement.is_in_sequence
+        )
+        endings = (
+            statement for statement in accounts if statement.says_gone or statement.step.fields.get("what") == CAME_BACK
+        )
+        named = ((recalled.get(str(statement.step.fields.get("give"))), statement) for statement in endings)
+        return {give_id: statement for give_id, statement in named if give_id is not None}
 
     def find_next_give(self, correction: CorrectedCondition) -> Operation | None:
         """Return the first `give` that a correction came before. Without one, it belongs at the end."""
@@ -88,7 +104,7 @@ def compute_exhibit_state(
     return ExhibitState(handovers, compute_possession(receivers.author(registrar, record), handovers, receivers))
 
 
-def trace_custody(creation: Operation, steps: Sequence[Operation], rights: HandoverRights) -> ExhibitState:
+def trace_custody(creation: Operation, steps: Sequence[Operation], rights: ExhibitHandoverRights) -> ExhibitState:
     """Return the state of an exhibit, from its registration and the steps that count."""
     handovers = custody(steps, rights)
     possession = compute_possession(rights.signer(creation), handovers, rights)
@@ -96,7 +112,7 @@ def trace_custody(creation: Operation, steps: Sequence[Operation], rights: Hando
     def place_of(step: Operation) -> str:
         return rights.workplace(possession.custodians.get(step.id) or rights.signer(step))
 
-    order = order_handovers(creation, handovers, place_of, possession.reclaimed)
+    order = order_exhibit_handovers(creation, handovers, place_of, possession.reclaimed)
     history = ConditionHistory(creation, steps)
     chain = CustodyChain(creation, order.handovers, place_of, possession.past_holders, possession.reclaimed)
     state = ExhibitState(

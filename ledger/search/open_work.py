@@ -58,7 +58,7 @@ class NewStep(NamedTuple):
     author: PublicKey
 
 
-class CardReader(NamedTuple):
+class AlarmCardReader(NamedTuple):
     """The officer for whose cards records are selected."""
 
     unit: str
@@ -140,22 +140,22 @@ class OpenWorkIndex(Protocol):
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""
 
-    def sent_alerts(self, reader: CardReader) -> list[EntryId]:
+    def sent_alerts(self, reader: AlarmCardReader) -> list[EntryId]:
         """Return the alerts by a reader or their unit that may be in force, and those that these have replaced."""
 
-    def alert_signals(self, reader: CardReader, most: int) -> list[EntryId]:
+    def alert_signals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return each author's latest sightings, stops and urgent comments on each such alert from or to the unit.
 
         Of a marked alert without a purpose, they are the latest sightings and comments, whatever they say.
         """
 
-    def urgent_requests(self, reader: CardReader, most: int) -> list[EntryId]:
+    def urgent_requests(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return the newest requests that the unit must answer, and that are or were urgent."""
 
-    def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
+    def urgent_answers(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return the latest answers to the requests by a reader or their unit that are or were urgent."""
 
-    def latest_withdrawals(self, reader: CardReader, most: int) -> list[EntryId]:
+    def latest_withdrawals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return the latest steps `withdraw` on a reader's alerts and requests, and on records that are not here."""
 
     def stops_on(self, records: Collection[bytes]) -> list[EntryId]:

@@ -120,12 +120,14 @@ def _compare(before: Document, after: Document) -> Iterator[tuple[str, Value]]:
 
 def _list_values(document: Document) -> dict[str, dict[bytes, Value]]:
     """Return what a record shows in each slot, on any side of a conflict, by its encoding. Lists are taken apart."""
-    shown = [(FIELD + name, value) for name, value in document.fields().items()]
-    shown += [(FIELD + name, side.value) for name, sides in document.conflicts().items() if name for side in sides]
+    shown_values = [(FIELD + name, value) for name, value in document.fields().items()]
+    shown_values += [
+        (FIELD + name, side.value) for name, sides in document.conflicts().items() if name for side in sides
+    ]
     for prefix in (TAG, LINK, FILE):
-        shown += [(prefix + name, values[0].value) for name, values in document.members(prefix).items()]
+        shown_values += [(prefix + name, values[0].value) for name, values in document.members(prefix).items()]
     values: dict[str, dict[bytes, Value]] = {RETRACTED: {b"": document.retracted}} if document.retracted else {}
-    for slot, value in shown:
+    for slot, value in shown_values:
         if value is not None and not slot.endswith("_as_written"):
             elements = value if isinstance(value, list) else [value]
             values.setdefault(slot, {}).update((encode(element), element) for element in elements)

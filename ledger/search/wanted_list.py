@@ -146,7 +146,9 @@ class WantedList:
 
     def compare(self, sought: Iterable[Sought]) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
-        matches = [match for one in sought for match in self._compare_one(one)] if self._alerts else []
+        matches = (
+            [match for sought_value in sought for match in self._compare_one(sought_value)] if self._alerts else []
+        )
         surest: dict[str, WantedMatch] = {}
         for match in sorted(matches, key=lambda match: match.rank, reverse=True):
             surest.setdefault(match.alert, match)
@@ -266,9 +268,9 @@ class WantedList:
     @cached_property
     def _initials_in_texts(self) -> Mapping[_Place, list[tuple[str, str]]]:
         return {
-            _Place(position, ""): found
+            _Place(position, ""): initials
             for position, alert in enumerate(self._alerts)
-            if (found := [short for text in alert.texts for short in find_initials(text)])
+            if (initials := [short for text in alert.texts for short in find_initials(text)])
         }
 
     @cached_property
@@ -321,12 +323,12 @@ def list_name_words(person: PersonDescription) -> list[str]:
 def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
     """Return a query for the alerts that may want one of these, by the keys that the list itself goes by."""
     terms: list[str] = []
-    for one in sought:
-        if one.kind == "name":
-            terms += map(make_sound_term, list_name_words(describe_suspect(one.value)))
+    for sought_value in sought:
+        if sought_value.kind == "name":
+            terms += map(make_sound_term, list_name_words(describe_suspect(sought_value.value)))
         else:
-            exact, parts, is_beginning = list_number_keys(one)
-            terms += (f'"{token}"' for token in (*exact, *_list_tokens_within(one)))
+            exact, parts, is_beginning = list_number_keys(sought_value)
+            terms += (f'"{token}"' for token in (*exact, *_list_tokens_within(sought_value)))
             terms += (f'"{part}"{" *" * is_beginning}' for part in parts)
     return replace(query, exact=_NO_WORD, coarse=any_of(terms) or _NO_WORD)  # only `coarse` is matched with all keys
 
@@ -357,9 +359,9 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
 def _list_long_numbers(text: str) -> Iterator[Sought]:
     """Yield the phones and numbers in a text. Where one ends is a guess, so each that may stand alone counts too."""
     numbers = (number for number in find_numbers(text) if number.kind != "plate")
-    found = [Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value)]
-    yield from found
-    values = "; ".join(one.value for one in found if one.kind == "phone")
+    long_numbers = [Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value)]
+    yield from long_numbers
+    values = "; ".join(number.value for number in long_numbers if number.kind == "phone")
     yield from (Sought("number", number.upper()) for number in _SOLID_NUMBER.findall(text) if number not in values)
     for written in _NATIONAL_PHONE.findall(text):
         phone = f"+{HOME_CODE}{re.sub('[^0-9]', '', written)}"
@@ -375,7 +377,10 @@ def _with_foreign_doubles(phone: Sought) -> list[Sought]:
 
 def list_all_sought(fields: Mapping[str, object]) -> list[Sought]:
     """Return everything in a record that is compared with the list."""
-    return [*(one for _text, readings in list_sought(fields) for one in readings), *list_sought_in_texts(fields)]
+    return [
+        *(sought_value for _text, readings in list_sought(fields) for sought_value in readings),
+        *list_sought_in_texts(fields),
+    ]
 
 
 def read_sought(words: str) -> list[Sought]:
@@ -384,7 +389,9 @@ def read_sought(words: str) -> list[Sought]:
     sought = [Sought(kind, value) for kind, value in reading.numbers]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
-    if _BARE_DIGITS.fullmatch(words) and all(one.kind == "phone" for one in sought):  # a Tajik passport has nine
+    if _BARE_DIGITS.fullmatch(words) and all(
+        sought_value.kind == "phone" for sought_value in sought
+    ):  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
 

@@ -6,6 +6,7 @@ from typing import cast
 from ledger.search.language.folding import fold
 from node.api.calls.rows import Author, RecordRow
 from node.api.calls.teamwork import AlertRow, CustodyMove, CustodyStep, ExhibitRow, RfiRow
+from node.api.row_state import has_answered, workplace_in
 
 
 def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
@@ -15,7 +16,7 @@ def units_owing(row: RecordRow, *, marked_too: bool = True) -> list[str]:
     Without `marked_too`, the content of marked records is not used to decide that.
     """
     if row["type"] == "rfi":
-        return [unit["unit"] for unit in cast("RfiRow", row)["units"] if unit["state"] not in ("replied", "refused")]
+        return [unit["unit"] for unit in cast("RfiRow", row)["units"] if not has_answered(unit)]
     if row.get("lapsed_ms") or (row.get("ended_ms") and (marked_too or not row["marked"])):
         return []
     if "end" in row and not any(later["binding"] for later in row.get("followed_by") or ()):
@@ -83,7 +84,7 @@ def holding_units(row: ExhibitRow) -> list[str]:
         return row["held_by"]
     if "maybe_held_by" in row:  # each of them must keep it on its lists
         return row["maybe_held_by"]
-    return [*dict.fromkeys(author["unit"] or author["agency"] for author in holders(row["author"], row["moves"]))]
+    return [*dict.fromkeys(workplace_in(author) for author in holders(row["author"], row["moves"]))]
 
 
 def is_held_by(row: ExhibitRow, unit: str) -> bool:

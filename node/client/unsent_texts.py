@@ -41,17 +41,17 @@ def _forget_answers(node: Node, path: Path) -> None:
         return
     if not isinstance(saved, dict):
         return
-    kept = {}
+    kept_texts = {}
     for name, answers in saved.items():
         ids = re.findall(r" ([0-9a-f]{6,64})$", name)
         if isinstance(answers, dict) and isinstance(basis := answers.get(BASED_ON), dict):
             ids += _ID.findall(json.dumps(basis.get("live")))
         if not _is_any_erased(node, ids):
-            kept[name] = answers
-    if not kept:
+            kept_texts[name] = answers
+    if not kept_texts:
         delete_durably(path)
-    elif kept != saved:
-        replace_file(path, json.dumps(kept, ensure_ascii=False, indent=1).encode())
+    elif kept_texts != saved:
+        replace_file(path, json.dumps(kept_texts, ensure_ascii=False, indent=1).encode())
 
 
 def _is_any_erased(node: Node, prefixes: Sequence[str]) -> bool:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from keys.errors import StorageError
 from ledger.entries.ledger import Ledger
-from node.app.reading.store import damage_notices
+from node.app.core.store import damage_notices
 from node.app.tables.column_formats import cleaned, is_total_label, number_in
 from node.app.tables.import_rows import plan_rows, show_preview, sign_plan
 from node.app.tables.importing.checked_rows import RowChecker

@@ -151,12 +151,12 @@ def open_quota(home: Home, disk: Disk, index: Projection, me: PublicKey | None) 
 
 def save_held(home: Home, quota: DiskQuota) -> None:
     """Note which logs are held back, so that answers say so after a restart too. A full disk is only logged."""
-    held, path = quota.held, home.path / _FILE_NAME
-    if held == _load_held(home):
+    held_runs, path = quota.held, home.path / _FILE_NAME
+    if held_runs == _load_held(home):
         return
     try:
-        if held:
-            replace_file(path, (json.dumps([[run.key.hex(), *run[1:]] for run in held.values()]) + "\n").encode())
+        if held_runs:
+            replace_file(path, (json.dumps([[run.key.hex(), *run[1:]] for run in held_runs.values()]) + "\n").encode())
         else:
             delete_durably(path)
     except OSError as error:

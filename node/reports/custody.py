@@ -131,18 +131,20 @@ def summarise_differences(view: _Row, _: Translate) -> list[str]:
     """Return a sentence for each change of the seal or the mass, with its amount and both people who signed."""
     lines = []
     for position, row in enumerate(view["custody"]):
-        found = [_describe_difference(row, difference, _) for difference in row.get("differences", ())]
-        if found and _was_taken_back(row, islice(view["custody"], position + 1, None)):
-            found = [f"{line} {_('That handover was then withdrawn or declined.')}" for line in found]
+        difference_lines = [_describe_difference(row, difference, _) for difference in row.get("differences", ())]
+        if difference_lines and _was_taken_back(row, islice(view["custody"], position + 1, None)):
+            difference_lines = [
+                f"{line} {_('That handover was then withdrawn or declined.')}" for line in difference_lines
+            ]
         if row.get("is_withdrawn"):
-            found = [f"{line} {_('That statement was then withdrawn.')}" for line in found]
+            difference_lines = [f"{line} {_('That statement was then withdrawn.')}" for line in difference_lines]
         if row.get("differs_from_handover"):
-            found.append(_name_step(row, _(DIFFERS_FROM_HANDOVER), _))
+            difference_lines.append(_name_step(row, _(DIFFERS_FROM_HANDOVER), _))
         if "corrected" in row:
             changes = "; ".join(describe_condition_correction(row["replaced"], row["corrected"]))
             text = _("CORRECTED by {who} on {time}: {changes}")
-            found.append(text.format(who=who(row, _), time=when_of(row["time_ms"]), changes=changes))
-        lines += [_label_unattested(line, row, _) for line in found]
+            difference_lines.append(text.format(who=who(row, _), time=when_of(row["time_ms"]), changes=changes))
+        lines += [_label_unattested(line, row, _) for line in difference_lines]
     return _flatten(lines)
 
 

@@ -152,12 +152,12 @@ def _figures_html(report: ReportContent) -> str:
         f"<li>{escaped(name.capitalize())}<strong>{escaped(figure)}</strong>{escaped(change)}</li>"
         for (name, figure), change in zip(figures, changes, strict=True)
     )
-    left = section(
+    left_column = section(
         _("Substances"), _totals_table(report["substances"], before.get("substance"), list_limits.SHEET_ROWS)
     )
-    left += section(_("Agencies"), _totals_table(agencies, before.get("agency")))
+    left_column += section(_("Agencies"), _totals_table(agencies, before.get("agency")))
     right = section(_("By team"), _totals_table(report["units"], before.get("unit"))) if report["units"] else ""
-    return f'<ul class="figures">{items}</ul>\n<div class="pair"><div>{left}</div><div>{right}</div></div>'
+    return f'<ul class="figures">{items}</ul>\n<div class="pair"><div>{left_column}</div><div>{right}</div></div>'
 
 
 def _describe_changes(now: Sequence[ReportTotals], before: Sequence[ReportTotals]) -> tuple[str, str]:

@@ -30,8 +30,8 @@ from node.reports.proof_answers import (
     NOT_CERTIFIED,
     ProofAnswer,
     Sentence,
+    answer_case_handover,
     answer_custody,
-    answer_handover,
     answer_omissions,
     answer_origin,
     answer_standing,
@@ -146,7 +146,7 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
     custody = answer_custody(view, _)
     (custody or confirmed).append(answer_times(view, _))
     stated = [*answer_omissions(view, _), *answer_origin(view, _), *answer_units(view, _)]
-    groups = {BY_BOTH: [*confirmed, *answer_handover(view, _)], BY_HAMKOR: custody, BY_NEITHER: stated}
+    groups = {BY_BOTH: [*confirmed, *answer_case_handover(view, _)], BY_HAMKOR: custody, BY_NEITHER: stated}
     if custody and any(step["may_be_custody"] for step in view.get("omitted", ())):
         groups = {BY_NEITHER: stated} | groups  # what is left out of a chain of custody comes first
     return f"<h1>{escaped(title)}</h1>\n{render_answers(groups, _)}"
@@ -286,11 +286,11 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
     """Return a table of the record's fields, with notes on conflicts, proposals, tags, files and links."""
     rows = []
     fields = sorted(view["fields"], key=_field_order(view["type"]))
-    shown = with_qualifiers(_list_agreed_fields(view))
+    shown_fields = with_qualifiers(_list_agreed_fields(view))
     for field in fields:
         name = field["field"]
         for version in field["values"]:
-            value = page_lines(name, shown.get(name, version["value"]))
+            value = page_lines(name, shown_fields.get(name, version["value"]))
             authors = value_authors(field, version, _)
             rows.append((escaped(label(name)), escaped(value), escaped(authors), when_of(version["time_ms"])))
     notes = [

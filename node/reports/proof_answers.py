@@ -32,7 +32,7 @@ BY_NEITHER: Final = noted("Stated by the maker of this page: no part of the proo
 NOT_CERTIFIED: Final = noted(
     "The agencies have certified these signatures themselves. They are not certified by a national authority."
 )
-_HANDOVER_SENTENCES: Final = {
+_CASE_HANDOVER_SENTENCES: Final = {
     "transfer": noted("On {time}, {who} handed the case over to {to}."),
     "takeover": noted("On {time}, {who} signed for taking it over."),
     "recall": noted("On {time}, {who} signed a withdrawal of the handover."),
@@ -113,13 +113,13 @@ def _answer_changes(view: _View, _: Translate, *, is_complete: bool) -> list[Sen
     return [*alarms, *map(Sentence, lines)]
 
 
-def answer_handover(view: _View, _: Translate) -> list[ProofAnswer]:
+def answer_case_handover(view: _View, _: Translate) -> list[ProofAnswer]:
     """Return what the steps of a case say of its being handed over; nothing for another record."""
     sentences = []
     for step in view["steps"] if view["type"] == "case" else ():
-        if step.get("step") in _HANDOVER_SENTENCES:
+        if step.get("step") in _CASE_HANDOVER_SENTENCES:
             facts = {"who": who(step, _), "time": when_of(step["time_ms"]), "to": value_text(step["fields"].get("to"))}
-            sentences.append(" ".join(_(_HANDOVER_SENTENCES[step["step"]]).format(**facts).split()))
+            sentences.append(" ".join(_(_CASE_HANDOVER_SENTENCES[step["step"]]).format(**facts).split()))
     for relation, _colon, earlier_id in (link.partition(":") for link in view["links"]):
         if relation == "continues_case" and view["type"] == "case":
             sentences.append(_("It says that it continues the case {id}.").format(id=earlier_id[:SHORT_ID_CHARS]))
@@ -131,10 +131,10 @@ def answer_origin(view: _View, _: Translate) -> list[ProofAnswer]:
     answers = []
     if lines := view.get("contradictions"):
         answers.append(ProofAnswer(_("What has a laboratory reported?"), _alarms(lines)))
-    if made := view.get("made"):
+    if maker := view.get("made"):
         text = _("On {time}, at the node {node}. Later entries are not in it.")
-        text = text if "key" in made else _("On {time}, from a bundle or a copy. Entries that it lacks are not in it.")
-        line = text.format(time=when_of(made["time_ms"]), node=who(made, _) if "key" in made else "")
+        text = text if "key" in maker else _("On {time}, from a bundle or a copy. Entries that it lacks are not in it.")
+        line = text.format(time=when_of(maker["time_ms"]), node=who(maker, _) if "key" in maker else "")
         answers.append(ProofAnswer(_("When and where was it made?"), [Sentence(line)]))
     return answers
 
@@ -153,7 +153,7 @@ def answer_times(view: _View, _: Translate) -> ProofAnswer:
 def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
     """Return what the page's maker says about steps that the proof does not have, without their content."""
     steps = sorted(view.get("omitted", ()), key=lambda step: step["counts"])
-    shown = cut_list([step for step in steps if not step["counts"] or step["removed_by"]], list_limits.STATUS_ROWS)
+    listing = cut_list([step for step in steps if not step["counts"] or step["removed_by"]], list_limits.STATUS_ROWS)
     steps = [step for step in steps if step["counts"] and not step["removed_by"]]
     text = _("The step {id} ({step}) of {time}, signed by {who}, is {reason}.")
     sentences = _alarms(
@@ -164,9 +164,9 @@ def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
             who=who(step, _),
             reason=reason_text(step["reason"]) + _name_removers(step, _),
         )
-        for step in shown.rows
+        for step in listing.rows
     )
-    sentences += _alarms(shown.lines())
+    sentences += _alarms(listing.lines())
     for reason in dict.fromkeys(step["reason"] for step in steps):
         listed = cut_list([step for step in steps if step["reason"] == reason], list_limits.DETAIL_ROWS)
         names = [f"{step['id'][:SHORT_ID_CHARS]} ({_name_step(step, _)})" for step in listed.rows]

@@ -75,8 +75,11 @@ def read_elsewhere(ledger: Ledger, request: Request) -> Elsewhere:
 def add_elsewhere(request: Request, more: Mapping[str, Any]) -> dict[str, Value]:
     """Return the request with these lists added to its argument "elsewhere". What it has already takes precedence."""
     raw = request.get("elsewhere")
-    given = {name: rows for name, rows in raw.items() if isinstance(rows, list)} if isinstance(raw, dict) else {}
-    return {**request, "elsewhere": {name: [*more.get(name, ()), *given.get(name, ())] for name in {*more, *given}}}
+    given_rows = {name: rows for name, rows in raw.items() if isinstance(rows, list)} if isinstance(raw, dict) else {}
+    return {
+        **request,
+        "elsewhere": {name: [*more.get(name, ()), *given_rows.get(name, ())] for name in {*more, *given_rows}},
+    }
 
 
 def _load(ledger: Ledger, entry_id: Value, kind: str) -> Entry | None:

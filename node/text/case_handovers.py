@@ -23,7 +23,7 @@ _LOST_SOURCES: Final = {
 }
 
 
-class HandoverFact(NamedTuple):
+class CaseHandoverFact(NamedTuple):
     """One thing that has happened in a handover."""
 
     text: str
@@ -33,7 +33,7 @@ class HandoverFact(NamedTuple):
     is_alarm: bool = False
 
 
-def list_handover_facts(case: "Validity", reasons: Mapping[str, str]) -> list[HandoverFact]:
+def list_case_handover_facts(case: "Validity", reasons: Mapping[str, str]) -> list[CaseHandoverFact]:
     """Return what has happened in a case's handover, the oldest first. `reasons` has its steps' texts by their ids."""
     if "handover" not in case:
         return []
@@ -46,16 +46,16 @@ def list_handover_facts(case: "Validity", reasons: Mapping[str, str]) -> list[Ha
     if len(handover["continued_by"]) > 1:
         ids = ", ".join(case_id[:7] for case_id in handover["continued_by"])
         text = _("The case was taken over more than once, as {ids}. Keep one of these cases, and retract the others.")
-        facts.append(HandoverFact(text.format(ids=ids), f"twice {ids}", "both", is_alarm=True))
+        facts.append(CaseHandoverFact(text.format(ids=ids), f"twice {ids}", "both", is_alarm=True))
     return facts
 
 
 def describe_handed_over(case: "Validity") -> list[str]:
     """Return the sentence that stands above a case that is handed over; nothing for any other record."""
-    taken = list_transfers(case, "taken")
-    if not taken:
+    taken_transfers = list_transfers(case, "taken")
+    if not taken_transfers:
         return []
-    units = ", ".join(dict.fromkeys(transfer["to"] for transfer in taken))
+    units = ", ".join(dict.fromkeys(transfer["to"] for transfer in taken_transfers))
     ids = ", ".join(case_id[:7] for case_id in case["handover"]["continued_by"])
     return [_("HANDED OVER to {unit}, and continued as {id}").format(unit=units, id=ids)]
 
@@ -81,21 +81,21 @@ def describe_offer(transfer: "TransferRow", reasons: Mapping[str, str]) -> str:
     return _with_reason(text, reasons.get(transfer["id"], ""))
 
 
-def _describe_source(source: "ContinuedCase") -> HandoverFact:
+def _describe_source(source: "ContinuedCase") -> CaseHandoverFact:
     short, cause = source["id"][:7], source["cause"]
     if not cause and source.get("is_retracted"):
         cause = "retracted"
     if not cause:
-        return HandoverFact(_("This case continues case {id}.").format(id=short))
+        return CaseHandoverFact(_("This case continues case {id}.").format(id=short))
     void_text = _("Case {id}, which this one continues, no longer counts. This case stays.")
     text = _(_LOST_SOURCES[cause]) if cause in _LOST_SOURCES else void_text
-    return HandoverFact(text.format(id=short), f"{source['id']} {cause}", "giver", is_alarm=True)
+    return CaseHandoverFact(text.format(id=short), f"{source['id']} {cause}", "giver", is_alarm=True)
 
 
 def _describe_transfer(
     transfer: "TransferRow", reasons: Mapping[str, str], *, is_open_again: bool
-) -> Iterator[HandoverFact]:
-    yield HandoverFact(describe_offer(transfer, reasons), transfer=transfer)
+) -> Iterator[CaseHandoverFact]:
+    yield CaseHandoverFact(describe_offer(transfer, reasons), transfer=transfer)
     is_taken = bool(list_takeovers(transfer))
     for answer in transfer["answers"]:
         if answer["step"] != TAKEOVER:
@@ -104,32 +104,34 @@ def _describe_transfer(
             yield _describe_lapse(transfer, answer, is_open_again=is_open_again)
         else:
             text = _("{who} took the case over. It continues as {id}.")
-            yield HandoverFact(text.format(who=who_of(answer), id=answer["case"][:7]), answer["id"], "giver", transfer)
+            yield CaseHandoverFact(
+                text.format(who=who_of(answer), id=answer["case"][:7]), answer["id"], "giver", transfer
+            )
     if transfer["state"] == "waiting":
-        yield HandoverFact(describe_wait(transfer), transfer=transfer, is_alarm="obstacle" in transfer)
+        yield CaseHandoverFact(describe_wait(transfer), transfer=transfer, is_alarm="obstacle" in transfer)
 
 
 def _describe_refusal(
     transfer: "TransferRow", answer: "TransferAnswerRow", reasons: Mapping[str, str], *, is_taken: bool
-) -> HandoverFact:
+) -> CaseHandoverFact:
     """Describe a step that declines or withdraws a transfer."""
     is_declined = answer["step"] == REJECT
     template = _("{who} declined the case") if is_declined else _("{who} withdrew the handover of the case")
     text = _with_reason(template.format(who=who_of(answer)), reasons.get(answer["id"], ""))
     if not is_taken:
-        return HandoverFact(text, answer["id"], "giver" if is_declined else "taker", transfer)
+        return CaseHandoverFact(text, answer["id"], "giver" if is_declined else "taker", transfer)
     outcome = _("{unit} has taken it over all the same, and the takeover counts.").format(unit=transfer["to"])
-    return HandoverFact(f"{text.rstrip('.')}. {outcome}", f"{answer['id']} beaten", "both", transfer, is_alarm=True)
+    return CaseHandoverFact(f"{text.rstrip('.')}. {outcome}", f"{answer['id']} beaten", "both", transfer, is_alarm=True)
 
 
-def _describe_lapse(transfer: "TransferRow", takeover: "TransferAnswerRow", *, is_open_again: bool) -> HandoverFact:
+def _describe_lapse(transfer: "TransferRow", takeover: "TransferAnswerRow", *, is_open_again: bool) -> CaseHandoverFact:
     cause = takeover["cause"]
     void_text = _("Case {id}, in which {agency} continued this one, no longer counts.")
     template = _(_LAPSES[cause]) if cause in _LAPSES else void_text
     sentences = [template.format(id=takeover["case"][:7], agency=takeover["author"]["agency"] or transfer["to"])]
     if is_open_again:
         sentences.append(_("This case is open again."))
-    return HandoverFact(" ".join(sentences), f"{takeover['id']} {cause}", "giver", transfer, is_alarm=True)
+    return CaseHandoverFact(" ".join(sentences), f"{takeover['id']} {cause}", "giver", transfer, is_alarm=True)
 
 
 def _with_reason(text: str, reason: str) -> str:

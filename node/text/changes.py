@@ -189,10 +189,10 @@ def caveat_text(caveat: str) -> str:
 
 
 def describe_take_differences(step: "EntryView | NewsStep") -> list[str]:
-    """Return `describe_handover_differences` for a "take" step that has the "give" step under "given"."""
+    """Return `describe_exhibit_handover_differences` for a "take" step that has the "give" step under "given"."""
     give_fields = step.get("given") if step["type"] == "take" else None
     return (
-        describe_handover_differences(give_fields, step["fields"])
+        describe_exhibit_handover_differences(give_fields, step["fields"])
         if isinstance(give_fields, dict) and give_fields
         else []
     )
@@ -241,11 +241,11 @@ def describe_condition_correction(before: "Fields", after: "Fields") -> list[str
     return lines
 
 
-def describe_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
+def describe_exhibit_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
     """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
-    from ledger.records.exhibits import compare_handover  # imported late: `find` has to start fast
+    from ledger.records.exhibits import compare_exhibit_handover  # imported late: `find` has to start fast
 
-    grams, seal_differs = compare_handover(given, taken)
+    grams, seal_differs = compare_exhibit_handover(given, taken)
     lines = []
     if seal_differs:
         line = _("the seal differs: given {given}, taken {taken}")

@@ -5,6 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.translatable import deserialize_message
+from node.api.row_state import has_answered
 from node.text.i18n import _, translate
 from node.text.prompter import current_prompter
 from protocol.zone import written
@@ -95,7 +96,7 @@ def obstacle_text(addressee: "AlertUnit | CustodyMove | RfiUnit | TransferRow") 
 
 def time_left(unit: "RfiUnit", now_ms: int) -> str:
     """Say how long a unit still has to answer a question, or how late it is; "" once it has answered."""
-    if unit["state"] in ("replied", "refused"):
+    if has_answered(unit):
         return ""
     if obstacle := obstacle_text(unit):
         return obstacle

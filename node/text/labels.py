@@ -544,8 +544,8 @@ def describe_item(item: Value) -> str:
     if not isinstance(item, dict):
         return str(item)
     is_unknown = item.get("form") == "unspecified" and not shows_codes()
-    shown = item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item
-    return item_text(shown, keeps_own_code=shows_codes())
+    shown_item = item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item
+    return item_text(shown_item, keeps_own_code=shows_codes())
 
 
 def stated_mass_text(drug: Mapping[str, Value]) -> str:
@@ -606,8 +606,8 @@ def _part_text(name: str, text: Value) -> str:
 
 def gist(fields: Mapping[str, Value]) -> str:
     """Join the values of a record's GIST fields into one line; "" if it has none of them."""
-    shown = with_qualifiers(fields)
-    return "; ".join(value_text(shown[name]) for name in GIST if fields.get(name))
+    shown_fields = with_qualifiers(fields)
+    return "; ".join(value_text(shown_fields[name]) for name in GIST if fields.get(name))
 
 
 def code_text(field: str, code: str) -> str:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
+from node.api.row_state import workplace_in
 from node.text.cut_list import CutList
 from node.text.entities import people_in
 from node.text.formatting import masked_text
@@ -126,7 +127,7 @@ def lead_text(operation: "OperationRow | OverlappingOperation") -> str:
 
 def stated_by_text(text: str, author: "Author") -> str:
     """Return the value of a field, followed by the unit or agency that has written it."""
-    return _("{value} (according to {unit})").format(value=text, unit=author["unit"] or author["agency"] or "?")
+    return _("{value} (according to {unit})").format(value=text, unit=workplace_in(author) or "?")
 
 
 def operation_text(row: "OperationRow") -> str:

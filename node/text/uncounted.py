@@ -40,8 +40,8 @@ def describe_left_out(step: "UncountedStep") -> str:
 
 def describe_uncounted(steps: Sequence["UncountedStep"] | None) -> list[str]:
     """Return a line for each step on a record that does not count."""
-    shown = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
-    return [*map(describe_left_out, shown.rows), *shown.lines()]
+    listing = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
+    return [*map(describe_left_out, listing.rows), *listing.lines()]
 
 
 def warn_of_missing(steps: Sequence["MissingStep"] | None) -> str:
@@ -51,9 +51,9 @@ def warn_of_missing(steps: Sequence["MissingStep"] | None) -> str:
 
 def describe_missing(steps: Sequence["MissingStep"] | None) -> list[str]:
     """Return the lines that begin a chain of custody which may lack steps; none if it is whole."""
-    shown = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
+    listing = cut_list(steps or (), list_limits.DETAIL_ROWS, "--json")
     heading = [_("THE CHAIN MAY LACK STEPS, so other holders and differences are possible:")] if steps else []
-    return [*heading, *map(_describe_missing_step, shown.rows), *shown.lines()]
+    return [*heading, *map(_describe_missing_step, listing.rows), *listing.lines()]
 
 
 def _describe_missing_step(step: "MissingStep") -> str:

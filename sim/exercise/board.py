@@ -16,7 +16,7 @@ from ledger.records.view import author_view, summary, writer_view
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.sqlite.sqlite_index import Search
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client.local_index import up_to_date
 from node.home import Home
 from protocol.acts import Certify, Revoke, parse_act

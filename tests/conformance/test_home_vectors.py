@@ -12,7 +12,7 @@ import pytest
 from keys.errors import UsageError
 from keys.signing import PublicKey, SigningKey
 from ledger.compartments.shared_node import find_hidden_spaces
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import write_sealed
 from node.client import open_node

@@ -14,9 +14,10 @@ from ledger.audit import audit_bundle
 from ledger.audit.run import Options
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import MemoryIndex
-from node.app.reading.sealed import note_reading, seal
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
+from node.app.reading.sealed import note_reading
 from node.app.records.erase import _group_into_orders
+from node.app.sealing.sealed_writing import seal
 from node.app.writing.exhibit_protection import share_records
 from node.client.sealed_access import fetch
 from node.requests.readings.journal import JournalLine, ReadingJournal

@@ -9,7 +9,7 @@ import pytest
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
-from ledger.search.case_state import load_handover
+from ledger.search.case_state import load_case_handover
 from ledger.search.current import CurrentStates
 from ledger.search.query import Query
 from ledger.search.reviews import review_ms
@@ -46,7 +46,7 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
         return bool(document_mark(document))
     if what == "handovers":
         with patch.object(MemoryIndex, "voices", Search.voices):  # as for plain records
-            handover = load_handover(ledger, index, document)
+            handover = load_case_handover(ledger, index, document)
         return [[transfer.state for transfer in handover.transfers], [*map(bytes.hex, handover.continued_by)]]
     if what == "causes":
         return CurrentStates(ledger, index, 0).of_document(type_name, document).cause

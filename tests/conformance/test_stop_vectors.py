@@ -13,7 +13,7 @@ from unittest.mock import patch
 import pytest
 
 from keys.signing import SigningKey
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.app.stick.statements import KnownWords
 from node.app.stick.sync import StickExchange
 from node.files.store import FileStore

@@ -11,7 +11,7 @@ from keys.errors import FormatError
 from ledger.authority import evaluate as authority
 from ledger.entries.ledger import create
 from ledger.search.sqlite.projection import Projection
-from node.app.reading.status import troubles
+from node.app.network.status import troubles
 from node.home.layout import create_home
 from node.home.lost_store import load_or_renew
 from node.home.settings import Settings

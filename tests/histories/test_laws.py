@@ -59,7 +59,7 @@ FAULTS = {
         "value",
     ),
     "the handover waits for all addressees": (
-        "node/app/teamwork/handover.py",
+        "node/app/teamwork/shift_handover.py",
         'unit in alert["to"] and unit not in owing_units',
         "not owing_units",
     ),

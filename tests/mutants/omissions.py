@@ -27,7 +27,7 @@ AREAS = {
     "alert cards": ("node/app/teamwork/alert*.py",),
     "rings": (
         "node/app/station/rings.py",
-        *(f"node/app/teamwork/{name}.py" for name in ("cards", "signals", "seizure_matches")),
+        *(f"node/app/teamwork/{name}.py" for name in ("alarm_cards", "signals", "seizure_matches")),
     ),
     "fetching": ("node/engine/sync.py",),
     "the copy during an erasure": ("ledger/storage/fresh_copy.py",),

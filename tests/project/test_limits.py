@@ -30,7 +30,7 @@ _MAY_LIMIT = "|".join(  # a numeric constant, a slice, an argument or a call
 
 
 def find_limits(source: str) -> set[str]:
-    """Return the constants that are named like a limit on a list, and the expressions that cut by a number."""
+    """Return the constants that are named like a limit on a list, and the bare numbers by which one is cut."""
     tree = parse_parts(f"\n{source}", _MAY_LIMIT)
     numbers = {
         ast.unparse(node.target if isinstance(node, ast.AnnAssign) else node.targets[0])
@@ -47,7 +47,7 @@ def find_limits(source: str) -> set[str]:
             elif (
                 isinstance(bound, ast.Constant) and type(bound.value) is int and bound.value > 1 and not _is_text(node)
             ):
-                limits.add(ast.unparse(node))
+                limits.add(str(bound.value))
     return limits
 
 
@@ -73,7 +73,7 @@ def _list_bounds(node: ast.AST) -> list[ast.expr | None]:
 
 def find_template_limits(source: str) -> set[str]:
     slices = (match for match in _TEMPLATE_SLICE.finditer(source) if int(match[2] or match[3]) > 1)
-    return {match[0] for match in slices if not _TEXT.search(match[1])}
+    return {match[2] or match[3] for match in slices if not _TEXT.search(match[1])}
 
 
 @pytest.fixture(scope="module")
@@ -129,4 +129,8 @@ def test_a_new_limit_is_noticed(source: str) -> None:
 
 
 def test_a_new_limit_in_a_template_is_noticed() -> None:
-    assert find_template_limits("{% for row in rows[:5] %}{{ row.id[:20] }}{% endfor %}") == {"rows[:5]"}
+    assert find_template_limits("{% for row in rows[:5] %}{{ row.id[:20] }}{% endfor %}") == {"5"}
+
+
+def test_renaming_a_variable_makes_no_new_limit() -> None:
+    assert find_limits("first = rows[:30]") == find_limits("first = seizures[:30]") != find_limits("first = rows[:31]")

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from node.app.reading.store import open_reader, write_bundle_file
+from node.app.core.store import open_reader, write_bundle_file
 from tests.support.cluster import Node
 
 

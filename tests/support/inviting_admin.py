@@ -10,8 +10,8 @@ from keys.keyfile import KeyOwner, load_key_file
 from node.api.calls.members import VisitRequest
 from node.api.request import send
 from node.app.admin.certify import certificate
+from node.app.core.store import open_reader
 from node.app.enrolment.invitation import invitation_of, own_hosts
-from node.app.reading.store import open_reader
 from node.client import open_node
 from node.home import Home
 from node.system.clock import wall_ms

@@ -8,7 +8,7 @@ from keys.mark import Mark, mark_path
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.ledger import load
 from node.api.submit import remember
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client import open_node
 from node.client.writing import write
 from node.home import open_home

@@ -10,7 +10,7 @@ from typing import Any
 
 from keys.signing import SigningKey
 from ledger.entries.ledger import load
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.cli import main
 from node.client import open_node
 from node.files.store import FileStore

@@ -122,16 +122,16 @@ def drop_birth_words(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]
     folded = ['"' if is_phrase else fold(word) for word, is_phrase in words]
     text = " ".join(folded)
     births = [birth for birth in list_possible_births(text) if birth.is_stated]
-    kept, end = list[tuple[str, bool]](), -1
+    kept_words, end = list[tuple[str, bool]](), -1
     for (word, is_phrase), folded_word in zip(words, folded, strict=True):
         start, end = end + 1, end + 1 + len(folded_word)
         if not any(birth.start < end and start < birth.end for birth in births):
-            kept.append((word, is_phrase))
+            kept_words.append((word, is_phrase))
         elif number := re.search(r"\d(?:[\d./-]*\d)?", word):  # «1979г.р.» is typed as one word
-            kept.append((word if MONTH.search(folded_word) else number[0], False))
-        elif MONTH.fullmatch(folded_word.strip(".,")) or _are_initials(word, kept):
-            kept.append((word, False))
-    return kept
+            kept_words.append((word if MONTH.search(folded_word) else number[0], False))
+        elif MONTH.fullmatch(folded_word.strip(".,")) or _are_initials(word, kept_words):
+            kept_words.append((word, False))
+    return kept_words
 
 
 def _are_initials(word: str, earlier: Sequence[tuple[str, bool]]) -> bool:

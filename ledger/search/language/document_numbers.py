@@ -58,8 +58,10 @@ def isolate_document(text: str) -> str | None:
     spans = [(start, end) for start in range(len(words)) for end in range(len(words), start, -1)]
     for shape in (_WITH_SERIES, _WITHOUT_SERIES):
         for start, end in spans:
-            number, beside = compact_number("".join(words[start:end])), [*words[:start], *words[end:]]
-            if shape.fullmatch(number) and all(_is_beside(word, has_series=shape is _WITH_SERIES) for word in beside):
+            number, other_words = compact_number("".join(words[start:end])), [*words[:start], *words[end:]]
+            if shape.fullmatch(number) and all(
+                _is_beside(word, has_series=shape is _WITH_SERIES) for word in other_words
+            ):
                 return None if number == compact_number(text) else number
     return None
 

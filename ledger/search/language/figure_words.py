@@ -34,15 +34,17 @@ def with_name_filters(text: str, find_other: Callable[[str], Filter | None], *, 
     """
     tokens = [part for token in split_tokens(text) for part in _split_at_commas(token)]
     names = _with_plural_ending([*_split_names(tokens, find_other)])
-    kinds = _find_listed_kinds(names) if only_lists else {found[0] for _words, found in names if found}
+    kinds = (
+        _find_listed_kinds(names) if only_lists else {named_filter[0] for _words, named_filter in names if named_filter}
+    )
     kinds -= {token.partition(":")[0].casefold() for token in tokens if ":" in token}
     filters: list[str] = []
     rest: list[str] = []
     follows_filter = False
-    for index, (words, found) in enumerate(names):
-        if found and found[0] in kinds:
+    for index, (words, named_filter) in enumerate(names):
+        if named_filter and named_filter[0] in kinds:
             check_neighbours([words for words, _found in names], index, index + 1)
-            filters.append(":".join(found))
+            filters.append(":".join(named_filter))
             while rest and is_connecting_word(rest[-1]):
                 rest.pop()
             follows_filter = True
@@ -63,10 +65,15 @@ def _split_at_commas(token: str) -> list[str]:
 def _with_plural_ending(names: Sequence[_Name]) -> list[_Name]:
     """Make «областях» part of the list of regions before it. Tashkent is then not the city."""
     joined: list[_Name] = []
-    for words, found in names:
+    for words, named_filter in names:
         last = joined[-1][1] if joined else None
-        if found or last is None or last[0] != "region" or not _REGIONS_WORD.fullmatch(fold(words).strip(".,;?")):
-            joined.append((words, found))
+        if (
+            named_filter
+            or last is None
+            or last[0] != "region"
+            or not _REGIONS_WORD.fullmatch(fold(words).strip(".,;?"))
+        ):
+            joined.append((words, named_filter))
             continue
         joined[-1] = f"{joined[-1][0]} {words}", last
         joined = [(text, other and (other[0], other[1].removeprefix(f"{_CAPITAL},"))) for text, other in joined]
@@ -76,10 +83,10 @@ def _with_plural_ending(names: Sequence[_Name]) -> list[_Name]:
 def _find_listed_kinds(names: Sequence[_Name]) -> set[str]:
     """Return the kinds of filter of which two are joined by a conjunction or a comma."""
     kinds, last_kind, is_joined = set[str](), "", False
-    for words, found in names:
-        if found:
-            kinds |= {last_kind} if is_joined and found[0] == last_kind else set()
-            last_kind, is_joined = found[0], words.endswith((",", ";"))
+    for words, named_filter in names:
+        if named_filter:
+            kinds |= {last_kind} if is_joined and named_filter[0] == last_kind else set()
+            last_kind, is_joined = named_filter[0], words.endswith((",", ";"))
         elif _CONJUNCTION.fullmatch(fold(words)):
             is_joined = True
         elif not is_connecting_word(words):
@@ -99,14 +106,17 @@ def _split_names(tokens: Sequence[str], find_other: Callable[[str], Filter | Non
     folded = ["", *(fold(token).strip(".,;") for token in tokens), ""]
     start = 0
     while start < len(tokens):
-        found: Filter | None = None
+        named_filter: Filter | None = None
         for end in range(min(len(tokens), start + _NAME_WORDS_MAX), start, -1):
             name = " ".join(tokens[start:end]).strip(",;")
             is_one_name = not re.search(rf'[:"{SIGNS}]', name.rstrip("?"))
-            if is_one_name and ((found := _find_filter(name, find_other)) or _find_concepts(name)):
+            if is_one_name and ((named_filter := _find_filter(name, find_other)) or _find_concepts(name)):
                 break
         is_other_name = _BEFORE_OTHER_NAME.fullmatch(folded[start]) or _AFTER_OTHER_NAME.fullmatch(folded[end + 1])
-        yield " ".join(tokens[start:end]), None if is_other_name and found and found[0] != "substance" else found
+        yield (
+            " ".join(tokens[start:end]),
+            None if is_other_name and named_filter and named_filter[0] != "substance" else named_filter,
+        )
         start = end
 
 

@@ -38,9 +38,9 @@ def read_finding(text: str) -> Finding:
     others = [word for word in words if not _DENIAL.fullmatch(word)]
     if len(others) == len(words):
         return "named"
-    known = [_GENERAL, _DRUG]
+    known_patterns = [_GENERAL, _DRUG]
     if any(map(_DRUG.fullmatch, others)):  # "modda aniqlanmadi" may say that the substance was not identified
-        known.append(_SUBSTANCE)
+        known_patterns.append(_SUBSTANCE)
     if any(re.fullmatch(_NEGATIVE, word) for word in words):  # "no result" is no finding
-        known.append(_RESULT)
-    return "none" if all(any(pattern.fullmatch(word) for pattern in known) for word in others) else "unclear"
+        known_patterns.append(_RESULT)
+    return "none" if all(any(pattern.fullmatch(word) for pattern in known_patterns) for word in others) else "unclear"

@@ -261,12 +261,12 @@ def _is_given_name_in(word: str, names: Sequence[str]) -> bool:
 
 def _list_lacking_names(person: PersonDescription, other: PersonDescription) -> list[str]:
     """Return the names that the other person has in no form: not as the father's, nor joined as in Ahmadshah."""
-    theirs = [*other.names, *(father.name for father in other.fathers)]
-    joined = [pair for pair in permutations(person.names, 2) if _is_among("".join(pair), theirs)]
+    other_names = [*other.names, *(father.name for father in other.fathers)]
+    joined = [pair for pair in permutations(person.names, 2) if _is_among("".join(pair), other_names)]
     return [
         word
         for word in person.names
-        if not any(compare_words(word, their) for their in theirs) and not any(word in pair for pair in joined)
+        if not any(compare_words(word, their) for their in other_names) and not any(word in pair for pair in joined)
     ]
 
 
@@ -276,13 +276,13 @@ def _compare_one_way(plain: PersonDescription, written: PersonDescription) -> It
         yield _compare_part(plain, written)
     if _lacks_only_surname(plain, written):
         yield PersonVerdict(Sameness.POSSIBLY, "part_of_name")
-    for ours, theirs in product(plain.readings, written.readings):
-        agreement = compare_names(ours, theirs)
+    for plain_reading, written_reading in product(plain.readings, written.readings):
+        agreement = compare_names(plain_reading, written_reading)
         if agreement == NameAgreement.SAME:
             yield PersonVerdict(Sameness.SAME)
         elif agreement == NameAgreement.WRITTEN_DECLINED:
-            yield _judge_case_ending(ours, theirs, written)
-        elif _has_polite_ending(ours, theirs):
+            yield _judge_case_ending(plain_reading, written_reading, written)
+        elif _has_polite_ending(plain_reading, written_reading):
             yield PersonVerdict(Sameness.POSSIBLY, "part_of_name")
 
 

@@ -70,15 +70,15 @@ def check_neighbours(tokens: Sequence[str], start: int, end: int) -> None:
 def drop_prepositions(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:
     """Return a query's (word, is it a phrase) without prepositions. Initials and the letters of a plate stay."""
     is_all_capitals = all(word == word.upper() for word, _is_phrase in words)
-    kept: list[tuple[str, bool]] = []
+    kept_words: list[tuple[str, bool]] = []
     for index, (word, is_phrase) in enumerate(words):
         following = words[index + 1][0] if index + 1 < len(words) else ""
         may_be_initial = word != word.lower() and index > 0 and not is_all_capitals
         is_before_word = len(following) > 3 and fold(following)[:2].isalpha()
         is_preposition = word.lower() in _PREPOSITIONS and is_before_word and not may_be_initial
-        if is_phrase or not (is_preposition or (kept and fold(word) in _POSTPOSITIONS)):
-            kept.append((word, is_phrase))
-    return kept
+        if is_phrase or not (is_preposition or (kept_words and fold(word) in _POSTPOSITIONS)):
+            kept_words.append((word, is_phrase))
+    return kept_words
 
 
 def types_named(word: str) -> list[str]:

@@ -59,8 +59,8 @@ def read_target(text: str) -> UnderstoodTarget:
     text = _spell_out_phones(text)
     if several := _read_several_numbers(text):
         return UnderstoodTarget(several, (), is_ambiguous=False)
-    if whole := _read_whole_number(text):
-        return UnderstoodTarget(whole, (), is_ambiguous=len(whole) > 1)
+    if whole_number := _read_whole_number(text):
+        return UnderstoodTarget(whole_number, (), is_ambiguous=len(whole_number) > 1)
     persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
     return UnderstoodTarget(
         find_numbers(text), tuple(person for person in persons if person.readings), is_ambiguous=False
@@ -104,18 +104,18 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the plates, phones and other numbers in a running text."""
     if not any(map(str.isdigit, text)):
         return ()
-    found = [NumberReading("number", number) for number in find_declarations(text)]
+    readings = [NumberReading("number", number) for number in find_declarations(text)]
     text = _spell_out_phones(DECLARATION.sub(",", text))
     found_plates = find_plates(text)
-    found += [NumberReading("plate", plate) for plate in found_plates]
+    readings += [NumberReading("plate", plate) for plate in found_plates]
     text = _PASSPORT.sub(r"; \g<0>;", _drop_plates(text, found_plates))  # no number runs on into its neighbour
-    found += [NumberReading("phone", phone) for phone in phones(text)]
-    known = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in found]
+    readings += [NumberReading("phone", phone) for phone in phones(text)]
+    known_values = [reading.value.replace("KG", "").replace("0", "O").lstrip("+") for reading in readings]
     for number in _find_other_numbers(separate_numbers(text)):
         spelling = number.replace("KG", "").replace("0", "O")
-        if not any(spelling in value or value in spelling for value in known):
-            found.append(NumberReading("number", number))
-    return tuple(dict.fromkeys(found))
+        if not any(spelling in value or value in spelling for value in known_values):
+            readings.append(NumberReading("number", number))
+    return tuple(dict.fromkeys(readings))
 
 
 def _spell_out_phones(text: str) -> str:
@@ -156,13 +156,13 @@ def find_declarations(text: str) -> list[str]:
 def find_plates(text: str) -> list[str]:
     """Return the plates in a text, also those that have the letter O for a zero, or KG beside them."""
     kyrgyz = {compact_number(match[1] or match[2]) for match in _KYRGYZ_LETTERS.finditer(text.upper())}
-    found = [
+    found_plates = [
         read for plate in plates(text) for read in (read_wanted_plates(f"KG{plate}") if plate in kyrgyz else [plate])
     ]
     for piece in (*_CLAUSE_END.split(text), *text.split()) if _LETTER_O.search(text) else ():
         if len(piece) <= _NUMBER_CHARS_MAX and _LETTER_O.search(piece) and (plate := read_plate(piece)):
-            found += [] if plate in kyrgyz else [plate]
-    return found
+            found_plates += [] if plate in kyrgyz else [plate]
+    return found_plates
 
 
 def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:

@@ -219,13 +219,17 @@ class BoardTables(SignalTables):
     def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:
         with self.connection() as db:
             selector = _Selector(db, {"type": "evidence", "unit": unit})
-            kept = selector.select_of_unit(f"{_OF_UNIT} AND u.waits = 0", most)
-            records = {*kept.records, *selector.rows(f"{_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1", _NEWEST_FIRST)}
+            settled_rows = selector.select_of_unit(f"{_OF_UNIT} AND u.waits = 0", most)
+            records = {
+                *settled_rows.records,
+                *selector.rows(f"{_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1", _NEWEST_FIRST),
+            }
             if not with_marked:
-                return Shortlist(sorted(records), kept.unlisted)
+                return Shortlist(sorted(records), settled_rows.unlisted)
             own_marked = selector.marked_exhibits("AND " + _CONCERNS_UNIT.format(""))
             return Shortlist(
-                sorted(records.union(selector.marked_exhibits())), max(0, kept.unlisted - len({*own_marked} - records))
+                sorted(records.union(selector.marked_exhibits())),
+                max(0, settled_rows.unlisted - len({*own_marked} - records)),
             )
 
     def named_by_erasures(self) -> list[tuple[EntryId, EntryId]]:

@@ -7,7 +7,7 @@ urgent have `PRESSING_WORD` among their words.
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ledger.search.open_work import CardReader
+from ledger.search.open_work import AlarmCardReader
 from ledger.search.sqlite.news_tables import NewsTables
 from ledger.search.sqlite.work_rows import IS_SUPERSEDED, NOTABLE, RETRACTED
 from protocol.entry import EntryId
@@ -81,19 +81,19 @@ _NEW_SEIZURES_SQL: Final = (
 class SignalTables(NewsTables):
     """The queries for cards. `OpenWorkIndex` specifies them."""
 
-    def sent_alerts(self, reader: CardReader) -> list[EntryId]:
+    def sent_alerts(self, reader: AlarmCardReader) -> list[EntryId]:
         return self._select_ids(_SENT_ALERTS_SQL, _bind(reader))
 
-    def alert_signals(self, reader: CardReader, most: int) -> list[EntryId]:
+    def alert_signals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_ALERT_STEPS_SQL, {**_bind(reader), "most": most})
 
-    def urgent_requests(self, reader: CardReader, most: int) -> list[EntryId]:
+    def urgent_requests(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_OWED_REQUESTS_SQL, {**_bind(reader), "most": most})
 
-    def urgent_answers(self, reader: CardReader, most: int) -> list[EntryId]:
+    def urgent_answers(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_ANSWERS_SQL, {**_bind(reader), "most": most})
 
-    def latest_withdrawals(self, reader: CardReader, most: int) -> list[EntryId]:
+    def latest_withdrawals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_WITHDRAWALS_SQL, {**_bind(reader), "most": most})
 
     def stops_on(self, records: Collection[bytes]) -> list[EntryId]:
@@ -120,6 +120,6 @@ class SignalTables(NewsTables):
             return [EntryId(row[-1]) for row in db.execute(sql, values)]
 
 
-def _bind(reader: CardReader) -> dict[str, object]:
+def _bind(reader: AlarmCardReader) -> dict[str, object]:
     # A unit without a name concerns nobody, and NULL is equal to nothing.
     return {"unit": reader.unit or None, "key": reader.key, "now": reader.now_ms, "purpose": reader.has_purpose}

@@ -25,8 +25,8 @@ class WordCheck:
         """Return whether a record with one of these sets of fields would match."""
         self._db.execute("DELETE FROM words")
         self._db.executemany("INSERT INTO words VALUES (?, ?)", (record_words("", fields) for fields in versions))
-        found = (self._db.execute("SELECT 1 FROM words WHERE words MATCH ?", (match,)) for match in self._matches)
-        return any(rows.fetchall() for rows in found)
+        cursors = (self._db.execute("SELECT 1 FROM words WHERE words MATCH ?", (match,)) for match in self._matches)
+        return any(rows.fetchall() for rows in cursors)
 
     def close(self) -> None:
         self._db.close()

@@ -296,7 +296,7 @@ def _has_gone_wrong(state: ExhibitState) -> bool:
         is_taken_anyway = move.take and move.called_off
         if sides_differ or is_taken_anyway or move.other_takes:
             return True
-    if any(said.contradicts_handover or not said.has_held for said in state.statements):
+    if any(statement.contradicts_handover or not statement.has_held for statement in state.statements):
         return True
     return any((state.possession.doubts, state.comparisons, state.open_ids, state.corrections, state.missing_ids))
 

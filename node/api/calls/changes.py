@@ -6,9 +6,9 @@ from typing import Annotated, Literal, NotRequired, TypedDict, final
 from node.api.arguments import LIMIT_MAX, AnyText, RowLimit
 from node.api.calls.rows import (
     Author,
+    CaseHandoverRow,
     Fields,
     FieldVersion,
-    HandoverRow,
     HeldLog,
     IncomingEntries,
     LinkRow,
@@ -45,7 +45,7 @@ class ChangedRecord(TypedDict):
     until_ms: NotRequired[int]  # it will then expire or be closed to searches, and will come again
     counted_as: NotRequired[str]  # for a second report of a seizure: the report that statistics count
     results: NotRequired[list[ResultSummary]]  # of an exhibit, if it has any
-    handover: NotRequired[HandoverRow]  # of a case. The feed leaves it out, since it changes with other records
+    handover: NotRequired[CaseHandoverRow]  # of a case. The feed leaves it out, since it changes with other records
     # Only for an alert in force that a look-up has found: see `SearchMatch`.
     wanted: NotRequired[str]
     comparison: NotRequired[str]

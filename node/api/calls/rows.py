@@ -107,7 +107,7 @@ class ContinuedCase(TypedDict):
     is_retracted: NotRequired[bool]
 
 
-class HandoverRow(TypedDict):
+class CaseHandoverRow(TypedDict):
     """Where the handover of a case stands (SPEC.md 11.7). It has no text, and a masked row has it too."""
 
     transfers: list[TransferRow]  # the oldest first
@@ -137,7 +137,7 @@ class Validity(TypedDict, total=False):
     end: AlertEndRow
     rivals: list[str]  # other updates of the same alert, which are in force too
     unattended: bool  # an alert is in force or has lapsed, and its agency was removed or can no longer read it
-    handover: HandoverRow  # of a case that was ever transferred, or that continues another
+    handover: CaseHandoverRow  # of a case that was ever transferred, or that continues another
     stops: list[StopRow]  # only in a search and on the board of alerts: the latest stop of each target of its chain
 
 

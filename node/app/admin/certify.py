@@ -25,8 +25,8 @@ from node.app.admin.departures import LeftBehind, find_left_behind
 from node.app.core.files import read_card, read_cards
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.enrolment.new_key import roles_of
-from node.app.reading.store import open_reader
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.client import open_node
 from node.home import Home
@@ -71,7 +71,7 @@ def _is_card_file(word: Path) -> bool:
     return is_file or word == Path("-") or word.suffix == ".card" or len(word.parts) > 1
 
 
-def find_cards(people: People, words: Sequence[Path]) -> list[Card]:
+def find_key_cards(people: People, words: Sequence[Path]) -> list[Card]:
     """Return the cards in these files. For a name or a key's digits, the present certificate stands in for the card."""
     cards = []
     for word in words:

@@ -16,10 +16,10 @@ from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import stored_id
+from node.app.bundles.logged_export import logged_export
 from node.app.core.session import Session
-from node.app.reading.logged_export import logged_export
-from node.app.reading.settled_store import settled_view
-from node.app.reading.store import open_reader
+from node.app.core.settled_store import settled_view
+from node.app.core.store import open_reader
 from node.client.holdings import count_missing_from
 from node.files.store import FileStore
 from node.home import Home

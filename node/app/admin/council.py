@@ -21,9 +21,9 @@ from node.app.admin.cutoffs import wait_for_logs, warn_of_unseen_losses
 from node.app.core.files import read_card
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
-from node.app.reading.returning import describe_voiding, request_for_voiding
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.app.teamwork.alerts import describe_alerts_left
+from node.app.writing.returning import describe_voiding, request_for_voiding
 from node.requests.views.key_lookup import one_standing
 from node.requests.views.rows import author_row
 from node.text.notices import Notice

@@ -21,10 +21,10 @@ from ledger.entries.shortfall import PeerHolding, count_lacking, measure_shortfa
 from ledger.entries.what_counts import end_of
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.enrolment.new_home import own_key
 from node.app.reading.doubts import keeping_coverage
 from node.app.reading.gaps import add_node_faults
-from node.app.reading.store import open_reader
 from node.client.holdings import fetch_holdings
 from node.home import Home
 from node.home.command_lines import command_for

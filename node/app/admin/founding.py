@@ -16,8 +16,8 @@ from node.app.admin.certify import certify_own_node
 from node.app.core.files import card_path, check_folder_of, write_key
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.enrolment.new_home import own_key, take_in
-from node.app.reading.store import open_reader
 from node.client.writing import lock_key_file
 from node.home import Home
 from node.home.bundle_export import write_bundle

@@ -37,10 +37,10 @@ from node.app.admin.acts import (
 from node.app.admin.cutoffs import wait_for_logs, warn_of_unseen_losses
 from node.app.admin.departures import LeftBehind, find_left_behind
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.reading.purpose import consult
-from node.app.reading.returning import describe_voiding, request_for_voiding
-from node.app.reading.store import open_reader
 from node.app.sealing.exposure import ExposedRecord
+from node.app.writing.returning import describe_voiding, request_for_voiding
 from node.client.local_index import up_to_date
 from node.requests.views.rows import entry_row, standing_row
 from node.system.clock import wall_ms
@@ -198,9 +198,9 @@ def plan_loss(
     still_open = [lost for lost in keys if lost not in closing and lost.ended is None]
     with session.node() as node:
         left_behind = find_left_behind(node, before, after, closing)
-    for left in left_behind:  # the officers get new keys, and nothing more will come from the lost machine
-        left["dissolved"] = False
-        left["not_heard"] = [row for row in left["not_heard"] if row["name"] != keys[0].name]
+    for left_work in left_behind:  # the officers get new keys, and nothing more will come from the lost machine
+        left_work["dissolved"] = False
+        left_work["not_heard"] = [row for row in left_work["not_heard"] if row["name"] != keys[0].name]
     unseen = warn_of_unseen_losses(session, before, after)
     warnings = [*unseen, *describe_voiding(session, voiding)]
     return LossPlan(acts, closing, still_open, could_read, effects, left_behind, warnings, bool(unseen))

@@ -10,7 +10,7 @@ from node.api.calls.operating import ReindexRequest
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.app.core.interaction import progress
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client import open_node
 from node.home import Home
 from node.home.layout import is_alive

@@ -23,9 +23,9 @@ from node.app.admin.council import is_unanimous
 from node.app.core.files import card_path, check_folder_of, read_card, write_key
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.enrolment.new_home import NO_PASSPHRASE_COST
 from node.app.enrolment.new_key import roles_of
-from node.app.reading.store import open_reader
 from node.client.sealed_access import fetch_keys
 from node.home import Home
 from node.home.addresses import dialable
@@ -257,11 +257,11 @@ def _find_last_signed(home: Home | None, old_key: PublicKey, mark_file: Path) ->
         mark.check(mark.seq + 1, mark.id)
     except MarkError:
         return None
-    held: list[tuple[int, EntryId]] = []
+    held_entries: list[tuple[int, EntryId]] = []
     if home is not None:
         with suppress(HamkorError), open_reader(home) as ledger:
-            held = ledger.ids_at(old_key, [mark.seq, mark.seq + 1])
-    return LastSigned(mark.seq, mark.id) if held in ([], [(mark.seq, mark.id)]) else None
+            held_entries = ledger.ids_at(old_key, [mark.seq, mark.seq + 1])
+    return LastSigned(mark.seq, mark.id) if held_entries in ([], [(mark.seq, mark.id)]) else None
 
 
 def hand_over_keys(session: Session, old_path: Path, path: Path) -> list[EntryId]:

@@ -22,9 +22,9 @@ from ledger.entries.ledger import create
 from ledger.search.sqlite.import_notes import NOTES_FILE
 from node.app.admin.copy import UnfetchedFiles, inspect_home
 from node.app.core.session import Session
+from node.app.core.store import open_reader, write_bundle_file
 from node.app.enrolment.existing import find_existing_home
 from node.app.enrolment.new_home import NewNodeKey, NodePlan, create_node_key
-from node.app.reading.store import open_reader, write_bundle_file
 from node.files.store import FileStore
 from node.home import Home, open_home
 from node.home.bundle_import import commit_bundle
@@ -154,8 +154,8 @@ def _fill_home(source: Home, home: Home, key: NewNodeKey) -> tuple[int, list[str
     """Create a home with the copy's entries and files, and with the new key. Return what `_import_entries` does."""
     try:
         with filling(home) as new_parts:
-            if taken := next((part for part in list_parts(home) if part not in new_parts), None):
-                raise HomeError("{path} exists already; nothing was changed", path=taken)
+            if existing_part := next((part for part in list_parts(home) if part not in new_parts), None):
+                raise HomeError("{path} exists already; nothing was changed", path=existing_part)
             if not group_of(home.path):
                 home.path.chmod(0o700)
             entries, warnings = _import_entries(source, home)

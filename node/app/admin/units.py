@@ -22,7 +22,7 @@ from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, wit
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client.local_index import up_to_date
 from node.client.sealed_access import fetch, fetch_people, team_words
 from node.text.i18n import _

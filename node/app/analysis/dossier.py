@@ -15,7 +15,6 @@ from node.app.analysis.connections import Connections
 from node.app.analysis.lookup import MatchList, look_up
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches, require_all
-from node.app.reading.near_alerts import find_near_alerts
 from node.app.records.find import SearchResult, search
 from node.app.subjects.associates import Associate, count_associates, describe_subject
 from node.app.subjects.events import RecordEvent, describe_event, event_time_ms, is_sighting
@@ -31,6 +30,7 @@ from node.app.subjects.identity import (
     read_subject,
 )
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
+from node.app.subjects.near_alerts import find_near_alerts
 from node.app.subjects.other_names import FollowedNames
 from node.app.subjects.sightings import judge_sightings, load_sightings
 from node.app.subjects.wanted import grade_match, label_alert
@@ -189,9 +189,11 @@ def _list_matches(
     subject: Subject, updates_max: int | None, session: Session, node: Node, _words: str
 ) -> MatchList[SearchResult]:
     """Return all matches of the subject's own query. Which of them are shown is decided later."""
-    found = search(session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True, updates_max=updates_max)
-    require_all(found.answer)
-    return MatchList(listing=found, rows=(), all_matches=AllMatches(subject.query, found.matches))
+    search_result = search(
+        session, node, subject.query, limit=MATCHES_MAX, partly=False, links=True, updates_max=updates_max
+    )
+    require_all(search_result.answer)
+    return MatchList(listing=search_result, rows=(), all_matches=AllMatches(subject.query, search_result.matches))
 
 
 def names_person(words: str, records: Iterable[EntryView]) -> bool:

@@ -14,18 +14,20 @@ from protocol import list_limits
 def list_every_record(session: Session, node: Node, query: str) -> MatchList[list[StateRow]]:
     """Return what `load_selected` does, with the partial matches that the terminal shows."""
     phrase_query = find_phrase_query(node, query, session.purpose())
-    found = None
+    search_result = None
     if " " in query.strip():  # a single word has no parts
-        found = search(session, node, query, limit=list_limits.FIND_ROWS, total=False, phrase_query=phrase_query)
+        search_result = search(
+            session, node, query, limit=list_limits.FIND_ROWS, total=False, phrase_query=phrase_query
+        )
     # Only with filters can statistics, and so a selection, take a record that a search does not.
-    is_surely_empty = found is not None and not found.matches and ":" not in query + phrase_query
+    is_surely_empty = search_result is not None and not search_result.matches and ":" not in query + phrase_query
     states = [] if is_surely_empty else load_selected(session, node, query, phrase_query)
-    is_empty = not states and not (found and found.matches)
+    is_empty = not states and not (search_result and search_result.matches)
     return MatchList(
         listing=states,
         rows=states,
         all_matches=AllMatches(query, states),
-        search=found,
+        search=search_result,
         phrase_query=phrase_query,
         empty_query=(phrase_query or query) if is_empty else "",
     )

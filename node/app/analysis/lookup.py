@@ -73,19 +73,24 @@ def look_up(
     absent_words = _list_absent_words(query, matches)
     why_empty = _explain_empty(session, node, matches, absent_words)
     connections = _load_connections(session, node, query, matches, absent_words)
-    found = [*matches.rows, *(matches.all_matches.rows if matches.all_matches else ()), *partial_matches, *older_alerts]
-    found += matches.search.matches if matches.search else ()
+    found_rows = [
+        *matches.rows,
+        *(matches.all_matches.rows if matches.all_matches else ()),
+        *partial_matches,
+        *older_alerts,
+    ]
+    found_rows += matches.search.matches if matches.search else ()
     wanting: Sequence[WantingAlert] = ()
-    if _may_be_wanted(query, found):
+    if _may_be_wanted(query, found_rows):
         from node.app.analysis.connections import add_own_alerts  # imported late: see `_FILTER`
         from node.app.analysis.wanted_alerts import compare_look_up, respell_as_wanted
 
-        wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found))
+        wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found_rows))
         is_missed = own_alerts and not matches.rows and '"' not in query  # words in quotes are meant as they are
         if may_respell and is_missed and (respelt := respell_as_wanted(wanting)):
             return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
-    if " " in matches.empty_query and not (wanting or connections or any(row["type"] == "alert" for row in found)):
+    if " " in matches.empty_query and not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):
         from ledger.search.language.misread_words import refuse_misread_words  # imported late: see `_FILTER`
 
         refuse_misread_words(query)
@@ -114,16 +119,16 @@ def list_latest(
     """Return the latest matches of both readings of a query. A person's list is not filled up with old updates."""
     phrase_query = find_phrase_query(node, query, session.purpose())
     updates_max = limit if is_for_person and not phrase_query else None
-    found = search(session, node, query, limit=limit, phrase_query=phrase_query, updates_max=updates_max)
-    replaced_count = sum(len(match.get("replaced_updates", ())) for match in found.matches)
-    is_whole = len(found.matches) + replaced_count >= found.listed.total
+    search_result = search(session, node, query, limit=limit, phrase_query=phrase_query, updates_max=updates_max)
+    replaced_count = sum(len(match.get("replaced_updates", ())) for match in search_result.matches)
+    is_whole = len(search_result.matches) + replaced_count >= search_result.listed.total
     return MatchList(
-        listing=found,
-        rows=found.matches,
-        all_matches=AllMatches(query, found.matches) if is_whole else None,
-        search=found,
+        listing=search_result,
+        rows=search_result.matches,
+        all_matches=AllMatches(query, search_result.matches) if is_whole else None,
+        search=search_result,
         phrase_query=phrase_query,
-        empty_query="" if found.matches else phrase_query or query,
+        empty_query="" if search_result.matches else phrase_query or query,
         rows_max=limit,
     )
 

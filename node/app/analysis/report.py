@@ -19,7 +19,7 @@ from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, Stat
 from node.api.calls.status import StatusAnswer, StatusRequest
 from node.api.incomplete import REASONS, Claim
 from node.api.request import Purpose, send
-from node.api.row_state import is_standing
+from node.api.row_state import has_answered, is_standing
 from node.app.analysis.figures import name_of
 from node.app.analysis.periods import words_for_period_before
 from node.app.core.officer_files import officer_of
@@ -487,7 +487,7 @@ def _conflict_row(record: ConflictRow, field: str) -> ReportConflict:
 
 
 def _rfi_row(rfi: RfiRow) -> ReportRfi:
-    open_states = (unit["state"] for unit in rfi["units"] if unit["state"] not in ("replied", "refused"))
+    open_states = (unit["state"] for unit in rfi["units"] if not has_answered(unit))
     return {
         "id": rfi["id"],
         "short": rfi["short"],

@@ -16,8 +16,8 @@ from node.app.analysis.lookup import MatchList
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.reading.linked import load_linked
-from node.app.reading.local_cleanup import note_subjects
 from node.app.records.find import SearchResult, search, search_alerts
+from node.app.records.local_cleanup import note_subjects
 from node.client import Node
 from node.client.searches import find_either, find_phrase_query
 from node.system.clock import wall_ms
@@ -159,14 +159,14 @@ def _load_without_search(session: Session, node: Node, query: str, answer: Match
         or any(match["rank"] > 1 for match in matches)
     ):
         return None
-    found = search_alerts(session, node, query)
-    if found.older_alerts and "type:" in query:
+    search_result = search_alerts(session, node, query)
+    if search_result.older_alerts and "type:" in query:
         return None
     rows = _load_rows(session, node, matches, ())
     if len(rows) < len(matches):
         return None
     note_subjects(session, query, cast("list[SearchMatch]", rows))
-    return _build_table(query, answer, found, rows)
+    return _build_table(query, answer, search_result, rows)
 
 
 def _build_table(query: str, answer: MatchTableAnswer, found: SearchResult, rows: Sequence[EntryView]) -> SearchTable:

@@ -36,8 +36,8 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     words = " ".join(word for word, _is_phrase in parts)
     found_alerts = [row for row in found if row["type"] == "alert" and is_in_force(row) and not row.get("masked")]
     has_filters = len(filters) > len(selectors)
-    sought = [one for selector in selectors for one in _read_selector(selector)] + read_sought(words)
-    is_certain = bool(selectors) or any(_is_surely_meant(one) for one in sought)
+    sought = [sought_value for selector in selectors for sought_value in _read_selector(selector)] + read_sought(words)
+    is_certain = bool(selectors) or any(_is_surely_meant(sought_value) for sought_value in sought)
     if not sought or ((has_filters or not is_certain) and not found_alerts):
         return WantedAnswer([], [])
     with open_discreet_search(session, node) as search:
@@ -69,12 +69,14 @@ def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
     """Return whether words that are no whole name or number are in a target. The list says nothing about those."""
     targets = list_alert_targets(alert)
     target_words = words_of(fold(" ".join(targets)))
-    for one in sought:
-        if one.kind != "name":
-            if not plates(one.value) and any(one.value in compact_number(target) for target in targets):
+    for sought_value in sought:
+        if sought_value.kind != "name":
+            if not plates(sought_value.value) and any(
+                sought_value.value in compact_number(target) for target in targets
+            ):
                 return True
             continue
-        person = describe_suspect(one.value)
+        person = describe_suspect(sought_value.value)
         is_whole_name = person.born or person.fathers or any(map(is_given_name, person.names))
         if not is_whole_name and any(compare_words(word, other) for word in person.names for other in target_words):
             return True
@@ -84,7 +86,9 @@ def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
 def _read_selector(selector: str) -> list[Sought]:
     """After "plate:", a number of any shape is a plate."""
     kind, _colon, value = selector.partition(":")
-    return [one._replace(kind="plate") if kind == "plate" else one for one in read_sought(value)]
+    return [
+        sought_value._replace(kind="plate") if kind == "plate" else sought_value for sought_value in read_sought(value)
+    ]
 
 
 def _is_surely_meant(sought: Sought) -> bool:

@@ -98,8 +98,8 @@ class AnswerCheck:
         if self._found.exists():
             index = "outdated" if not is_current_index(self._found) else self._compare(ledger, findings)
         for entry_id in find_wrongly_closed(ledger):
-            found = translatable("whether this text is closed does not follow from the orders to erase")
-            _report(findings, ledger, entry_id, found, translatable("the node's internal tables are wrong"))
+            finding_text = translatable("whether this text is closed does not follow from the orders to erase")
+            _report(findings, ledger, entry_id, finding_text, translatable("the node's internal tables are wrong"))
         faults, _notes = findings.named(lambda key: _name_owner(ledger, key))
         return CheckedAnswers(digest, record_count, index, faults, findings.fault_count)
 
@@ -112,15 +112,17 @@ class AnswerCheck:
             except (StorageError, FormatError, TypeError) as error:  # the last: a row that must exist is missing
                 damage = str(error)
         if damage:
-            found = translatable("the structure of the search index is wrong ({detail})", detail=damage[:200])
-            _report(findings, ledger, None, found, means)
+            finding_text = translatable("the structure of the search index is wrong ({detail})", detail=damage[:200])
+            _report(findings, ledger, None, finding_text, means)
             return "differs"
         tables_by_entry: dict[EntryId | None, set[str]] = {}
         for table, entry_id in find_differences(derived, self._found):
             tables_by_entry.setdefault(entry_id, set()).add(table)
         for entry_id, tables in tables_by_entry.items():
-            found = translatable("the index differs from the entries ({tables})", tables=", ".join(sorted(tables)))
-            _report(findings, ledger, entry_id, found, means)
+            finding_text = translatable(
+                "the index differs from the entries ({tables})", tables=", ".join(sorted(tables))
+            )
+            _report(findings, ledger, entry_id, finding_text, means)
         return "differs" if tables_by_entry else "agrees"
 
 

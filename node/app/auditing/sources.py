@@ -18,7 +18,7 @@ from ledger.storage.layout import FORMAT, FORMAT_ERASED
 from ledger.storage.lmdb_store import open_lmdb, open_untouched, was_copied_open
 from node.app.auditing.answers import can_check_answers, prepare_check
 from node.app.core.interaction import progress
-from node.app.reading.settled_store import settled_view
+from node.app.core.settled_store import settled_view
 from node.home import Home
 from node.home.bundle_import import DAMAGED
 from node.home.copies import newest_backup

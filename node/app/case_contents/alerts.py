@@ -53,5 +53,5 @@ def find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> I
 
 def _find_wanting(search: DiscreetSearch, records: Sequence[StateRow], *, is_secret: bool) -> list[SearchMatch]:
     """Return the alerts that want what these records name, or possibly do."""
-    sought = {one for row in records for one in list_all_sought(row["fields"])}
+    sought = {sought_value for row in records for sought_value in list_all_sought(row["fields"])}
     return [alert.row for alert in load_wanted(search, sought, is_secret=is_secret).compare(sought)]

@@ -59,8 +59,8 @@ class CaseContents:
 
     def list_exhibits_not_at(self, unit: str) -> list[ExhibitRow]:
         """Who holds a masked exhibit is not known."""
-        kept = (exhibit for exhibit in self.exhibits if not exhibit.get("masked") and "gone" not in exhibit)
-        return [exhibit for exhibit in kept if not is_held_by(exhibit, unit)]
+        present_exhibits = (exhibit for exhibit in self.exhibits if not exhibit.get("masked") and "gone" not in exhibit)
+        return [exhibit for exhibit in present_exhibits if not is_held_by(exhibit, unit)]
 
 
 def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:

@@ -13,7 +13,11 @@ from node.api.row_state import is_withdrawn
 from node.app.case_contents.contents import CaseContents
 from node.app.subjects.events import describe_event
 from node.text.case_handovers import describe_wait
-from node.text.changes import describe_condition_changes, describe_handover_differences, describe_uncertain_condition
+from node.text.changes import (
+    describe_condition_changes,
+    describe_exhibit_handover_differences,
+    describe_uncertain_condition,
+)
 from node.text.cut_list import cut_list
 from node.text.holder_statements import describe_differences, list_statements
 from node.text.i18n import _
@@ -105,7 +109,7 @@ def _list_unexplained(move: CustodyMove, commented_ids: set[str]) -> list[str]:
         differences += describe_condition_changes(move.get("last_recorded"), give)
         differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
     if take is not None and not (take.get("remark") or take["id"] in commented_ids):
-        differences += describe_handover_differences(give, take)
+        differences += describe_exhibit_handover_differences(give, take)
     return differences
 
 

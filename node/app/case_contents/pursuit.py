@@ -38,8 +38,8 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
         alert["id"]: alert for alert in (*contents.tied_alerts, *retracted) if alert["fields"].get("kind") != "cancel"
     }
     with open_discreet_search(session, node) as search:
-        found: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
-        others = {alert["id"]: alert for alert in found if alert["id"] not in tied and _has_wanted(alert)}
+        found_alerts: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
+        others = {alert["id"]: alert for alert in found_alerts if alert["id"] not in tied and _has_wanted(alert)}
         named = _select_named_targets(others.values(), records)
         wanting = [alert for alert in others.values() if not named.isdisjoint(list_alert_targets(alert))]
         own_alerts = [*filter(_has_wanted, tied.values())]
@@ -81,7 +81,7 @@ def _find_naming(search: DiscreetSearch, type_name: str, sources: Sequence[Entry
 def _select_named_targets(alerts: Iterable[CaseAlert], records: Sequence[EntryView]) -> set[str]:
     """Return those targets of the alerts that the records surely name."""
     targets = {target for alert in alerts for target in list_alert_targets(alert)}
-    sought = (one for row in records for one in list_all_sought(row["fields"]))
+    sought = (sought_value for row in records for sought_value in list_all_sought(row["fields"]))
     matches = WantedList(WantedAlert(target, [target]) for target in targets).compare(sought)
     return {match.target for match in matches if not match.doubt}
 

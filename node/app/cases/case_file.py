@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, cast
 
-from ledger.records.case_words import HANDOVER_STEPS
+from ledger.records.case_words import CASE_HANDOVER_STEPS
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, TransferRow
 from node.api.calls.states import StateRow
@@ -27,8 +27,8 @@ from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import describe_holder, move_doubts
 from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
-from node.text.case_handovers import HandoverFact, list_handover_facts
-from node.text.changes import describe_handover_differences, with_caveat
+from node.text.case_handovers import CaseHandoverFact, list_case_handover_facts
+from node.text.changes import describe_exhibit_handover_differences, with_caveat
 from node.text.holder_statements import (
     describe_use_and_timing,
     is_timing_doubtful,
@@ -62,7 +62,7 @@ class CaseFile:
     gaps: Sequence[str]  # sentences on the members that are not shown
     alerts: Sequence[CaseAlert]  # in force
     earlier_cases: Sequence[ShowAnswer]  # that it continues, the nearest first
-    handover: Sequence[HandoverFact]  # of the case that it continues, and then its own
+    handover: Sequence[CaseHandoverFact]  # of the case that it continues, and then its own
     staying_exhibits: Sequence[ExhibitRow]  # that have not followed the case to its receiver
     pursuit: Pursuit
     has_results: bool  # something was seized, stopped or answered
@@ -103,7 +103,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         gaps=[*_describe_gaps(contents)],
         alerts=contents.alerts,
         earlier_cases=contents.members.earlier_cases,
-        handover=[*_describe_handover(contents), *_describe_second_thoughts(session, node, contents)],
+        handover=[*_describe_case_handover(contents), *_describe_second_thoughts(session, node, contents)],
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
 
@@ -132,7 +132,7 @@ def _list_events(contents: CaseContents, pursuit: Pursuit) -> Iterator[RecordEve
         yield from _file_events(earlier)
     for exhibit in contents.exhibits:
         if exhibit["id"] in contents.full_views:
-            yield from _handover_events(exhibit, contents.full_views[exhibit["id"]])
+            yield from _exhibit_handover_events(exhibit, contents.full_views[exhibit["id"]])
             yield from _statement_events(exhibit, contents.full_views[exhibit["id"]])
 
 
@@ -163,7 +163,7 @@ def _step_events(record: ShowAnswer) -> Iterator[RecordEvent]:
             yield RecordEvent(row, step["time_ms"], step_label(step["type"]), text, details, is_step=True)
 
 
-def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
+def _exhibit_handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[RecordEvent]:
     for move in exhibit["moves"]:
         give, take = move["give"], move["take"]
         names = {"exhibit": exhibit["exhibit_no"], "giver": sender_name(give), "taker": give.get("to")}
@@ -180,7 +180,7 @@ def _handover_events(exhibit: ExhibitRow, record: ShowAnswer) -> Iterator[Record
             text, differences = _("{giver} gave {exhibit} to {taker}, who has not accepted it yet").format(**names), []
         else:
             text = _("{taker} accepted {exhibit} from {giver}").format(**names)
-            differences = describe_handover_differences(give, take)
+            differences = describe_exhibit_handover_differences(give, take)
         differences += move_doubts(move)
         last = take or give
         details = " · ".join(filter(None, (last["author"]["name"], value_text(last.get("remark") or ""))))
@@ -222,49 +222,49 @@ def _list_bringing_transfers(contents: CaseContents) -> list[TransferRow]:
     return [transfer for transfer in transfers if any(answer["case"] == case_id for answer in transfer["answers"])]
 
 
-def _describe_handover(contents: CaseContents) -> list[HandoverFact]:
+def _describe_case_handover(contents: CaseContents) -> list[CaseHandoverFact]:
     """A case that continues another says how it came about, and whether there is a second one like it."""
     case, members = contents.case, contents.members
-    facts = list_handover_facts(case, _list_reasons(case))
+    facts = list_case_handover_facts(case, _list_reasons(case))
     if not continued_case_id(case):
         return facts
     source, *own_facts = facts
     if members.earlier_cases:
         earlier, bringing = members.earlier_cases[0], _list_bringing_transfers(contents)
-        earlier_facts = list_handover_facts(earlier, _list_reasons(earlier))
+        earlier_facts = list_case_handover_facts(earlier, _list_reasons(earlier))
         return [source, *(fact for fact in earlier_facts if _concerns_later_case(fact, bringing)), *own_facts]
     if members.unread_case_id or source.is_alarm:
         return facts
     if case.get("sealed"):  # the key of that step may not have come yet
-        return [source, HandoverFact(_("No takeover that you can read names this case.")), *own_facts]
-    return [source, HandoverFact(_("No takeover of that case names this one."), is_alarm=True), *own_facts]
+        return [source, CaseHandoverFact(_("No takeover that you can read names this case.")), *own_facts]
+    return [source, CaseHandoverFact(_("No takeover of that case names this one."), is_alarm=True), *own_facts]
 
 
-def _describe_second_thoughts(session: Session, node: Node, contents: CaseContents) -> Iterator[HandoverFact]:
+def _describe_second_thoughts(session: Session, node: Node, contents: CaseContents) -> Iterator[CaseHandoverFact]:
     """Say why an earlier case was retracted, and which records were taken out of one."""
     for earlier in contents.members.earlier_cases:
         if earlier["retracted"]:
             text = _("Case {id} was retracted: {reason}")
-            yield HandoverFact(
+            yield CaseHandoverFact(
                 text.format(id=earlier["short"], reason=" ".join(earlier["retracted"].split())), is_alarm=True
             )
         for id_ in find_removed_ids(session, node, earlier):
             text = _("{id} was removed from the earlier case {case}.").format(id=id_[:7], case=earlier["short"])
             if id_ in contents.members.ids:
-                yield HandoverFact(
+                yield CaseHandoverFact(
                     f"{text} {_('It is still in this one: check whether it belongs here.')}", is_alarm=True
                 )
             else:
-                yield HandoverFact(text)
+                yield CaseHandoverFact(text)
 
 
-def _concerns_later_case(fact: HandoverFact, bringing: Sequence[TransferRow]) -> bool:
+def _concerns_later_case(fact: CaseHandoverFact, bringing: Sequence[TransferRow]) -> bool:
     """The others would call the earlier case "this one", or are about another receiver."""
     return fact.news_for == "both" or (fact.transfer in bringing and not fact.news_for)
 
 
 def _list_reasons(case: ShowAnswer) -> dict[str, str]:
-    steps = (step for step in case["steps"] if step["type"] in HANDOVER_STEPS)
+    steps = (step for step in case["steps"] if step["type"] in CASE_HANDOVER_STEPS)
     return {step["id"]: value_text(step["fields"].get("reason", "")) for step in steps}
 
 

@@ -95,7 +95,7 @@ def _is_made_or_closed(path: Path) -> bool:
         return True
 
 
-def find_waiting_card(session: Session) -> tuple[Path, Card] | None:
+def find_waiting_key_card(session: Session) -> tuple[Path, Card] | None:
     """Return the first card here that is not certified yet, the node's before any officer's, and its file."""
     if not has_node(session):
         return None

@@ -13,7 +13,7 @@ from keys.signing import PublicKey
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from node.app.core.files import read_card
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.home import Home
 from node.home.addresses import announced, as_typed, host_and_port, peer_id, reachable_at, whole_address
 from node.home.bundle_export import write_bundle

@@ -103,8 +103,8 @@ def _to_degrees(angle: str, side: str) -> str | None:
         return None
     sign = "-" if angle[0] == "-" or side in ("S", "W") else ""
     if not parts:
-        whole, point, decimals = degrees.partition(".")
-        return f"{sign}{int(whole)}{point}{decimals[:_DECIMALS_MAX]}"
+        whole_degrees, point, decimals = degrees.partition(".")
+        return f"{sign}{int(whole_degrees)}{point}{decimals[:_DECIMALS_MAX]}"
     value = Decimal(degrees) + sum(Decimal(part) / 60**power for power, part in enumerate(parts, 1))
     return f"{sign}{round(value, 6).normalize():f}"
 
@@ -112,13 +112,13 @@ def _to_degrees(angle: str, side: str) -> str | None:
 def _read_link(link: str, host: str) -> tuple[str, str]:
     """Return the point in a link. Its other numbers, such as the zoom, belong to the map."""
     markers, view = next((patterns for hosts, patterns in _LINKS.items() if re.search(hosts, host)), ([], "(?!)"))
-    found = [match for pattern in markers for match in re.finditer(pattern, link)]
-    if not found and not _NAMED_PLACE.search(link):
-        found = [*re.finditer(view, link)]
-    points = {(Decimal(match["a"]), Decimal(match["b"])) for match in found}
+    matches = [match for pattern in markers for match in re.finditer(pattern, link)]
+    if not matches and not _NAMED_PLACE.search(link):
+        matches = [*re.finditer(view, link)]
+    points = {(Decimal(match["a"]), Decimal(match["b"])) for match in matches}
     if len(points) != 1 or _ROUTE.search(link):
         raise UsageError("this link has no coordinates of one point; open it, and copy those that the map shows")
-    return str(_to_degrees(found[0]["a"], "")), str(_to_degrees(found[0]["b"], ""))
+    return str(_to_degrees(matches[0]["a"], "")), str(_to_degrees(matches[0]["b"], ""))
 
 
 def _unreadable_error(text: str) -> UsageError:

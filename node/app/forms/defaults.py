@@ -3,6 +3,7 @@
 from datetime import datetime
 from typing import Final, cast
 
+from keys.workplace import workplace_of
 from ledger.records.field_values import time_ms
 from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.members import UnitsRequest
@@ -53,7 +54,7 @@ def _own_defaults(session: Session, answers: Answers) -> dict[str, str]:
     defaults = {name: str(value) for name, value in fill_record(answers.type, {}, owner, 0).items()}
     if answers.type in _NUMBER_FIELDS:
         began = datetime.fromtimestamp(answers.began_ms // 1000, ZONE)
-        defaults[_NUMBER_FIELDS[answers.type]] = f"{owner.unit or owner.agency}/{began:%y%m%d/%H%M%S}"
+        defaults[_NUMBER_FIELDS[answers.type]] = f"{workplace_of(owner)}/{began:%y%m%d/%H%M%S}"
     return defaults
 
 
@@ -96,8 +97,8 @@ def _find_recent_seizures(session: Session) -> list[SearchMatch]:
     owner_filter = f"unit:{owner.unit}" if owner.unit else f"agency:{owner.agency}"
     matches: list[SearchMatch] = []
     for period in ("since:30d", "since:365d", ""):  # `find` does not sort by the time of the seizure
-        found = find_all(session, FindRequest(words=f"type:seizure {owner_filter} {period}"))["hits"]
-        matches = [match for match in found if _may_be_offered(match)]
+        seizures = find_all(session, FindRequest(words=f"type:seizure {owner_filter} {period}"))["hits"]
+        matches = [match for match in seizures if _may_be_offered(match)]
         if len(matches) >= list_limits.OFFERED_SEIZURES:
             break
     return sorted(matches, key=_seized_ms, reverse=True)[: list_limits.OFFERED_SEIZURES]

@@ -21,8 +21,8 @@ class StrayNumberError(UsageError):
 
 def check_numbers(text: str, accounted: Iterable[object], example: str) -> None:
     """Raise StrayNumberError unless each number in a text is also in one of the `accounted` texts or numbers."""
-    known = Counter(number for part in accounted for number in _list_numbers(str(part)))
-    if strays := Counter(_list_numbers(text)) - known:
+    accounted_numbers = Counter(number for part in accounted for number in _list_numbers(str(part)))
+    if strays := Counter(_list_numbers(text)) - accounted_numbers:
         raise StrayNumberError(
             "{text}: it is not clear what «{digits}» means here; an accepted form is: {example}",
             text=text[:200],

@@ -113,8 +113,8 @@ def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
     if product_words:
         codes = [_PRODUCTS[codes[0], _product_of(product_words[0])]]
         unused = [word for word in unused if word != product_words[0]]
-    elif whole := _find_whole_name(words, others):
-        codes, others = [whole[0]], whole[1]
+    elif whole_name := _find_whole_name(words, others):
+        codes, others = [whole_name[0]], whole_name[1]
         unused = [word for word in others if not form_of(word)]
     forms = [*filter(None, map(form_of, others))] or [*filter(None, map(form_of, words))]
     if len(codes) != 1:

@@ -34,9 +34,9 @@ def unit_code(text: str, units: Mapping[str, str]) -> str:
         return re.findall(r"[^\W\d_]+|\d+", fold(name.replace("№", " ")))
 
     typed, parts = text.strip().lower(), parts_of(text)
-    known = [
+    matching_units = [
         unit for unit, title in units.items() if sorted(parts) in map(sorted, map(parts_of, (unit, title or unit)))
     ]
-    if len(known) == 1:
-        return known[0]
+    if len(matching_units) == 1:
+        return matching_units[0]
     return typed if re.fullmatch("[a-z0-9-]*", typed) else "-".join(parts) or typed

@@ -97,12 +97,12 @@ def _find_targets(session: Session, node: Node, text: str) -> KeptTargets:
 
 def renew_targets(session: Session, node: Node, kept: KeptTargets) -> WriteResult:
     """Keep these targets for another term from today, if the person confirms it."""
-    opened = open_targets(session, node)
-    if opened is None:
+    opened_targets = open_targets(session, node)
+    if opened_targets is None:
         return DECLINED
-    papers, ids = opened.clerk.papers, {bytes.fromhex(row["id"]) for row in kept.rows}
+    papers, ids = opened_targets.clerk.papers, {bytes.fromhex(row["id"]) for row in kept.rows}
     targets = [target for target in papers.targets.values() if target.id in ids]
-    undecided = [*opened.records.list_undecided(papers, targets)]
+    undecided = [*opened_targets.records.list_undecided(papers, targets)]
     room = count_room(papers, session.officer.name, kept.now_ms)
     changes = renew(papers, undecided, room, kept.now_ms)
     # A node that cannot read a record would go on listing what the record no longer names.
@@ -163,7 +163,9 @@ def _plan_drop(session: Session, node: Node, kept: KeptTargets) -> TargetChanges
         return target.id not in ids or (any(map(is_named, target.body.selectors)) and not is_named(selector))
 
     room = count_room(papers, session.officer.name, kept.now_ms)
-    ended = [one for one in papers.targets.values() if one.id in ids and papers.until_ms(one) <= kept.now_ms]
+    ended = [
+        target for target in papers.targets.values() if target.id in ids and papers.until_ms(target) <= kept.now_ms
+    ]
     return withdraw(papers, [*ended, *list_standing(papers, kept.now_ms)], is_wanted, room)
 
 

@@ -7,7 +7,7 @@ from ledger.hits.forms import TargetMeaning, group_by_text, list_compared, list_
 from ledger.search.wanted_list import read_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.app.reading.all_matches import find_all
-from node.app.reading.near_alerts import find_near_alerts
+from node.app.subjects.near_alerts import find_near_alerts
 from node.app.subjects.wanted import load_unmarked_wanted
 from node.client import Node
 from node.text.i18n import _
@@ -31,7 +31,7 @@ class OnRecord:
 
 def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
-    sought = [one for text in list_texts(selectors) for one in read_sought(text)]
+    sought = [sought_value for text in list_texts(selectors) for sought_value in read_sought(text)]
     compared = load_unmarked_wanted(node, sought).compare(sought)
     matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}
     near_alerts = {row["id"]: row for row, _match in compared}

@@ -28,8 +28,9 @@ from node.api.calls.writing import PrepareRequest
 from node.api.request import as_value, send
 from node.app.core.input_errors import as_usage_error
 from node.app.core.officer_files import officer_of, public_key_of
+from node.app.core.sealed_signing import help_newcomers, sign_drafts
 from node.app.core.session import Session
-from node.app.reading.sealed import help_newcomers, note_reading, sign_drafts
+from node.app.reading.sealed import note_reading
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch, fetch_keys, parse_valid_entries
 from node.requests.sealed.hit_records import SourceRecords

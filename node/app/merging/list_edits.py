@@ -106,8 +106,8 @@ def requalify(
     """
     wanted = {**target.values, **with_words(target, dict(given))}
     if isinstance(words := wanted.get(ITEM_WORDS), list) and ITEMS in given:
-        kept = [_without_old_qualifiers(index, each, given, assigned) for index, each in enumerate(words)]
-        wanted[ITEM_WORDS] = kept if any(kept) else None
+        kept_wordings = [_without_old_qualifiers(index, each, given, assigned) for index, each in enumerate(words)]
+        wanted[ITEM_WORDS] = kept_wordings if any(kept_wordings) else None
     reached = {**target.values, **changed}
     # The value is set too, although it is the same: a step that sets only words says too little, and may be lost.
     requalified = [*list_requalified(reached, wanted), *list_requalified(target.values, wanted)]

@@ -45,16 +45,16 @@ class ThreeWayMerge:
 
     def _apply_to_list(self, old: list[Value], new: list[Value], current: list[Value]) -> Value:
         before = {(encode(element), index): element for index, element in enumerate(old)}
-        theirs, ours = _by_id(before, new), _by_id(before, current)
-        additions = [key for key in ours if key not in before]
-        for key in [key for key in theirs if key not in before]:  # what both sides added must not count twice
-            twins = [other for other in additions if self._is_twin(ours[other], theirs[key])]
+        incoming_by_id, current_by_id = _by_id(before, new), _by_id(before, current)
+        additions = [key for key in current_by_id if key not in before]
+        for key in [key for key in incoming_by_id if key not in before]:  # what both sides added must not count twice
+            twins = [other for other in additions if self._is_twin(current_by_id[other], incoming_by_id[key])]
             if twins:
                 additions.remove(twin := key if key in twins else twins[0])
-                theirs[twin] = theirs.pop(key)
+                incoming_by_id[twin] = incoming_by_id.pop(key)
         merged: list[Value] = []
-        for key in ours | theirs:
-            element = self.apply("", before.get(key), theirs.get(key), ours.get(key))
+        for key in current_by_id | incoming_by_id:
+            element = self.apply("", before.get(key), incoming_by_id.get(key), current_by_id.get(key))
             if element is not None and (substance_and_amount(element) or element not in merged):
                 merged.append(element)
         return merged or None

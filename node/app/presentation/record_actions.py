@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Final, TypeAlias
 
 from keys.keyfile import KeyOwner
+from keys.workplace import workplace_of
 from node.api.calls.members import UnitsRequest
 from node.api.calls.records import ShowAnswer
 from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
@@ -77,8 +78,8 @@ def _is_not_on_its_way(situation: RecordSituation) -> bool:
 
 def _has_just_received(situation: RecordSituation) -> bool:
     """Any unit may be a laboratory, so each that has taken an exhibit over may be about to report on it."""
-    held = (row for row in situation.exhibits if is_held_by(row, situation.unit) and not pending_gives(row))
-    return any(move["take"] for row in held for move in row["moves"])
+    held_exhibits = (row for row in situation.exhibits if is_held_by(row, situation.unit) and not pending_gives(row))
+    return any(move["take"] for row in held_exhibits for move in row["moves"])
 
 
 def _lacks_own_exhibit(situation: RecordSituation) -> bool:
@@ -155,18 +156,18 @@ def offer_actions(session: Session, situation: RecordSituation) -> OfferedAction
     others = [*_list_own_actions(situation), *_list_following_records(record), *_list_common_actions(record)]
     own_rows = () if record["retracted"] else _MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES)
     rows = [row for row in (*_REPAIRS, *own_rows, *_LAST_RESORTS) if row[0] in (*steps, *others)]
-    beside = ["result"] if "result" in steps and _has_just_received(situation) else []
+    further_actions = ["result"] if "result" in steps and _has_just_received(situation) else []
     main = next(name for name, is_due in rows if is_due(situation))
     if _is_being_worked(situation) and main != "takeover":
-        beside = [name for name in ("task", "new-alert") if name != main]
-    return OfferedActions(main, steps, others, beside)
+        further_actions = [name for name in ("task", "new-alert") if name != main]
+    return OfferedActions(main, steps, others, further_actions)
 
 
 def _judge_custody_steps(session: Session, exhibit: ExhibitRow) -> dict[str, bool]:
     """Return for each step of a handover whether the officer can take it now."""
     return {
         "give": can_give(session, exhibit),
-        "account": is_held_by(exhibit, session.officer.unit or session.officer.agency),
+        "account": is_held_by(exhibit, workplace_of(session.officer)),
         "take": bool(takeable_gives([exhibit])),
         "reclaim": any(move.get("may_reclaim") for move in exhibit.get("moves") or ()),
         "recall": bool(list_gives_to_call_off(exhibit, "recall")),

@@ -21,12 +21,12 @@ from node.api.calls.rows import UncountedStep
 from node.app.core.files import check_own, check_target
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.proving.await_proof import await_proof
 from node.app.proving.contradictions import list_contradictions
 from node.app.proving.sealed_proof import Shown, confirm_disclosure, find_sealed_steps, shown_by_key
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
-from node.app.reading.store import open_reader
 from node.client.local_index import up_to_date
 from node.reports.proof import render_proof
 from node.requests.views.rows import writer_row
@@ -114,8 +114,8 @@ def write_proof_file(
     contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []
     with open_reader(home) as ledger:
         node_key = read_owner(home.key_path).public if home.key_path.exists() else None  # a bundle or a copy has none
-        made = (plain_map(author_view(ledger.authority, node_key)) if node_key else {}) | {"time_ms": wall_ms()}
-        view = result.view | {"contradictions": contradictions, "made": made}
+        maker = (plain_map(author_view(ledger.authority, node_key)) if node_key else {}) | {"time_ms": wall_ms()}
+        view = result.view | {"contradictions": contradictions, "made": maker}
         raw = write_proof(_render_page(ledger, view, selection, output.name), proof)
         left_out = [_describe_left_out(ledger, step) for step in selection.omitted]
     _require_valid(verify_file(raw, charter))

@@ -59,8 +59,8 @@ def find_sealed_steps(session: Session, record: EntryId) -> dict[EntryId, Seal]:
             return {}
         session.guard_memory()
         reader_view = complete_threads(node, nearby.open(key), [record])
-    opened, sealed = reader_view.opened.ledger, reader_view.sealed
-    steps = [item.entry for item in sealed.entries if _record_of(opened.entry(item.entry.id)) == record]
+    opened_ledger, sealed = reader_view.opened.ledger, reader_view.sealed
+    steps = [item.entry for item in sealed.entries if _record_of(opened_ledger.entry(item.entry.id)) == record]
     return {step.id: seal_of(sealed.held, reader_view.ring, step) for step in steps}
 
 
@@ -73,8 +73,8 @@ def confirm_disclosure(session: Session, shown: Shown) -> bool:
     if shown.decrypted is None or not (mark := shown.decrypted.opened.mark(shown.record)):
         return True
     if limits_sharing(mark):
-        opened = shown.decrypted.opened
-        author = writer_row(opened.ledger, opened.records.items[shown.record].entry.key, shown.record)
+        decrypted_index = shown.decrypted.opened
+        author = writer_row(decrypted_index.ledger, decrypted_index.records.items[shown.record].entry.key, shown.record)
         text = _(
             "{id} is marked {mark}, and anyone who gets the proof can read it. Share the proof only if {agency} "
             "agrees, or the law requires it."

@@ -10,9 +10,9 @@ from ledger.entries.in_memory import InMemory
 from ledger.search.sqlite.projection import MemoryIndex
 from node.api.masking import content_rows, hide_or_collect
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.reading.purpose import log_reading, reader
 from node.app.reading.sealed import note_or_hide
-from node.app.reading.store import open_reader
 from node.client import Node
 from node.client.local_index import open_node_index
 from node.client.sealed_access import DecryptedView, fetch

@@ -115,7 +115,7 @@ def _split_parts(query: str, *, joins_words: bool = False) -> list[_QueryPart]:
 
 
 def _join(parts: Sequence[_QueryPart], omitted: Collection[_QueryPart] = ()) -> str:
-    kept = [part for part in parts if part not in omitted]
-    words = (word for part in kept for word in part.words)
-    filters = (pair for part in kept for pair in part.filters)
+    kept_parts = [part for part in parts if part not in omitted]
+    words = (word for part in kept_parts for word in part.words)
+    filters = (pair for part in kept_parts for pair in part.filters)
     return join_query(words, filters)

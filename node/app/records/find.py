@@ -18,8 +18,8 @@ from node.app.core.officer_files import saved_searches
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.gaps import nothing_notice
-from node.app.reading.local_cleanup import forget_subjects, note_subjects
 from node.app.reading.reader import add_awaited
+from node.app.records.local_cleanup import forget_subjects, note_subjects
 from node.client import Node
 from node.client.searches import find_either
 from node.home import Home

@@ -15,7 +15,7 @@ from node.client import Node
 from node.text.changes import (
     change_lines,
     describe_condition_changes,
-    describe_handover_differences,
+    describe_exhibit_handover_differences,
     describe_uncertain_condition,
     with_caveat,
 )
@@ -63,7 +63,7 @@ def missing_entry_sentences(row: HistoryRow) -> list[str]:
     return [text.format(id=entry_id[:12]) for entry_id in row.get("not_here") or ()]
 
 
-def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
+def exhibit_handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
     """Return, by the id of each step on an exhibit, how its seal and mass differ from before."""
     gives = {step["id"]: step["fields"] for step in steps if step["type"] == "give"}
     changes = {
@@ -75,7 +75,7 @@ def handover_warnings(steps: Sequence[EntryView]) -> dict[str, list[str]]:
         changes[step["id"]] = [*describe_differences(step["last_recorded"], step["compared"]).values()]
     for take in (step for step in steps if step["type"] == "take"):
         if give_fields := gives.get(str(take["fields"].get("give"))):
-            changes[take["id"]] = describe_handover_differences(give_fields, take["fields"])
+            changes[take["id"]] = describe_exhibit_handover_differences(give_fields, take["fields"])
     return changes
 
 
@@ -119,5 +119,7 @@ def _describe_changes(row: HistoryRow) -> list[str]:
         after[name] = value
     # The words that were typed for a code change together with that code.
     words_fields = {name + AS_WRITTEN for name in after}
-    shown = {name: value for name, value in with_qualifiers(after).items() if name not in words_fields}
-    return [*tie_lines, *change_lines(with_qualifiers(before), shown)] or [step_sentence(row["step"], row["fields"])]
+    shown_fields = {name: value for name, value in with_qualifiers(after).items() if name not in words_fields}
+    return [*tie_lines, *change_lines(with_qualifiers(before), shown_fields)] or [
+        step_sentence(row["step"], row["fields"])
+    ]

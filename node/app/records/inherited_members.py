@@ -59,7 +59,7 @@ def write_ties(session: Session, case_id: str) -> None:
 
 def _list_continuing_ids(session: Session, ids: Sequence[str], *, has_sealed: bool) -> list[str]:
     later_ids: list[str] = []
-    # A broken index must not stop an erasure. `describe_ending_handovers` says that nothing was checked.
+    # A broken index must not stop an erasure. `describe_ending_case_handovers` says that nothing was checked.
     with suppress(HamkorError), session.node() as plain_node:
         node = ReadingNode(session, plain_node, opens_key=has_sealed)
         for id_ in ids:

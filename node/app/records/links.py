@@ -49,8 +49,8 @@ def find_gone_id(session: Session, prefix: str) -> str:
 
 def find_remaining_end(session: Session, prefix: str, other: str) -> tuple[Target, str] | None:
     """If one of two records is gone, return the other with its links, and the id of the one that is gone."""
-    for remaining, gone in ((prefix, other), (other, prefix)):
-        if gone_id := find_gone_id(session, gone):
+    for remaining, gone_prefix in ((prefix, other), (other, prefix)):
+        if gone_id := find_gone_id(session, gone_prefix):
             return target_of(session, remaining, content=True), gone_id
     return None
 

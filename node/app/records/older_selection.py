@@ -5,9 +5,9 @@ from node.api.calls.states import PlainRecordsRequest, SealedRecordsRequest
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
-from node.app.reading.store import open_reader
 from node.client import Node
 from node.client.local_index import up_to_date
 from node.home.layout import is_closed

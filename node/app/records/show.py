@@ -52,7 +52,7 @@ def load_entry(
         entry["gone"] = _load_later_erasure(home.past, entry["id"])
     _note_stored_files(home, entry)
     if entry["kind"] == "record" and entry["type"] == "operation":
-        from node.app.reading.overlaps import load_overlaps_of  # imported late: few records are operations
+        from node.app.operations.overlaps import load_overlaps_of  # imported late: few records are operations
 
         entry["meets"], entry["meets_total"] = load_overlaps_of(node, entry["id"])
     notices = [*clock_notices(entry), *exposure_notices(entry), *review_notices(entry), *fault_notices(entry)]
@@ -75,7 +75,7 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
 
 def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:
     """Say that no entry was found, which nodes are not heard from, and which ids are similar."""
-    from node.app.reading.suggestions import nearest_ids  # imported late: it is rarely needed
+    from node.app.ids.suggestions import nearest_ids  # imported late: it is rarely needed
 
     notices = not_found_notices(node)
     if similar_ids := nearest_ids(node, id_prefix):

@@ -92,18 +92,18 @@ def _find_sealed_statement(session: Session, id_: str) -> Target | None:
         if answer is None or "record" in answer:
             return None
         step_id = EntryId(bytes.fromhex(answer["sealed"]))
-        mine = decrypt_thread(session, node, step_id)
-    records = mine.opened.records if mine is not None else None
-    if mine is None or records is None or records.record_of(step_id) in (step_id, *records.items):
+        decrypted = decrypt_thread(session, node, step_id)
+    records = decrypted.opened.records if decrypted is not None else None
+    if decrypted is None or records is None or records.record_of(step_id) in (step_id, *records.items):
         return None
     record, arrived = records.record_of(step_id), records.items[step_id]
-    ledger, index = mine.desk.ledger, mine.desk.index
+    ledger, index = decrypted.desk.ledger, decrypted.desk.index
     sealed_steps = fold_steps("", step_operations(ledger, index.steps_of(record)))
     step = describe_named_step(ledger, index, arrived.entry, sealed_steps)
     if step["type"] not in statement_steps():
         return None
-    readers = mine.sealed.held.definitions[Space(arrived.space or b"")]
+    readers = decrypted.sealed.held.definitions[Space(arrived.space or b"")]
     plain = target_of(session, record.hex())
     slot = WITHDRAWN + step_id.hex()
     live = {slot: [value.op.hex() for value in sealed_steps.slots.get(slot, {}).values()]}
-    return replace(plain, named=step_id.hex(), step=step, live=live, mine=mine, readers=readers, saw=None)
+    return replace(plain, named=step_id.hex(), step=step, live=live, mine=decrypted, readers=readers, saw=None)

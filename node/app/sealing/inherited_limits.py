@@ -54,15 +54,15 @@ class _SealedSource(NamedTuple):
 
 def _list_sealed_sources(session: Session, view: DecryptedView, record: EntryId) -> Iterator[_SealedSource]:
     """Yield the sealed sources that a record has or had, and their sources in turn."""
-    made, seen_ids = [(view, record)], {record}
-    for made_view, made_id in made:  # the list grows
+    derived_records, seen_ids = [(view, record)], {record}
+    for made_view, made_id in derived_records:  # the list grows
         for source_id in _list_own_source_ids(made_view, made_id):
             if source_id in seen_ids:
                 continue
             seen_ids.add(source_id)
             if (source := _load_source(session, made_view, made_id, source_id)) is not None:
                 yield source
-                made += [(source.view, source.id)] if source.read_as == source.id else []
+                derived_records += [(source.view, source.id)] if source.read_as == source.id else []
 
 
 def _list_own_source_ids(view: DecryptedView, record: EntryId) -> list[EntryId]:

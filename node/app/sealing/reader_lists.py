@@ -23,9 +23,10 @@ from node.app.core.files import read_card
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import can_ask, confirmed, notify
 from node.app.core.results import WriteResult
+from node.app.core.sealed_signing import help_newcomers
 from node.app.core.session import Session
-from node.app.reading.sealed import grantees_text, help_newcomers
 from node.app.sealing.parse_readers import Directory, build_directory, find_lists_by_name
+from node.app.sealing.reader_text import grantees_text
 from node.app.sealing.seal import unconfirmed_readers_error
 from node.client.sealed_access import fetch, fetch_keys
 from node.requests.sealed.key_reports import crossing_rows

@@ -19,8 +19,9 @@ from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.hits.auto_watch import SealedRecord, keep_record_targets
-from node.app.reading.sealed import describe_readers, seal
 from node.app.sealing.parse_readers import Directory, build_directory
+from node.app.sealing.reader_text import describe_readers
+from node.app.sealing.sealed_writing import seal
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch_keys
 from node.requests.views.reader_names import list_text, reader_text

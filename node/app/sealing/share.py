@@ -19,12 +19,14 @@ from node.api.request import send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
 from node.app.core.interaction import YesOrNo, can_ask, confirmed, notify
 from node.app.core.results import WriteResult
+from node.app.core.sealed_signing import sign_drafts
 from node.app.core.session import Session
-from node.app.reading.sealed import cannot_decrypt_error, note_reading, share_step_keys, sign_drafts
-from node.app.reading.suggestions import no_such
+from node.app.ids.suggestions import no_such
+from node.app.reading.sealed import cannot_decrypt_error, note_reading
 from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
+from node.app.sealing.sealed_writing import share_step_keys
 from node.app.sealing.shown_ties import describe_shown_ties
 from node.client import Node
 from node.client.sealed_access import DecryptedView

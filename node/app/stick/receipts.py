@@ -51,12 +51,12 @@ def words_request(ledger: Ledger, words: Mapping[PublicKey, Word], *, met: bool)
         for key, (size, _) in word.holding().items():
             held_sizes[key] = max(held_sizes.get(key, 0), min(size, ledger.heads.get(key).size))
     heard_ms = {node: word.time_ms for node, word in words.items()}
-    whole = [
+    complete_nodes = [
         node
         for node, word in words.items()
         if not any(count_lacking(ledger, key, size) for key, (size, _) in word.holding().items())
     ]
-    return StickRequest(met=met, whole=[*whole], heard=_pack_by_key(heard_ms), held=_pack_by_key(held_sizes))
+    return StickRequest(met=met, whole=[*complete_nodes], heard=_pack_by_key(heard_ms), held=_pack_by_key(held_sizes))
 
 
 def _pack_by_key(numbers: Mapping[PublicKey, int]) -> bytes:

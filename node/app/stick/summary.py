@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from node.app.reading.store import damage_notices
+from node.app.core.store import damage_notices
 from node.app.stick.sync import ExchangeReport
 from node.system.clock import wall_ms
 from node.system.suggested_commands import for_this_node

@@ -29,7 +29,7 @@ from node.api.calls.imports import StickKeyRequest, StickRequest
 from node.api.calls.writing import SentRequest
 from node.api.errors import not_understood
 from node.api.request import send
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.app.stick.attached import Attached, attached_files, note_holders
 from node.app.stick.fill import StickFiller, WrittenCounts
 from node.app.stick.folder import discard, find_stick_files, finish, has_our_name, is_unfinished, new_file, room_bytes

@@ -7,6 +7,7 @@ from typing import Final, Generic, TypeVar
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import send
+from node.api.row_state import is_standing
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch
 from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
@@ -162,7 +163,7 @@ def find_linked_records(
         for start in range(0, len(part), _BATCH_TARGETS):
             batch = part[start : start + _BATCH_TARGETS]
             records += _find_alerts(search, batch, filters, is_secret=is_secret)
-            for row in () if only_alerts else filter(_is_standing, _find_candidates(search, batch, filters)):
+            for row in () if only_alerts else filter(_is_linkable, _find_candidates(search, batch, filters)):
                 records += _match_leads(row, batch)
     return keep_best(records)
 
@@ -211,9 +212,9 @@ def _find_candidates(search: DiscreetSearch, leads: Sequence[SubjectLead], filte
     return answer["hits"]
 
 
-def _is_standing(row: SearchMatch) -> bool:
+def _is_linkable(row: SearchMatch) -> bool:
     """Return whether a match stands, and is no alert: only the wanted list answers for those."""
-    return row["type"] != "alert" and is_current_match(row) and row.get("retracted") is None
+    return row["type"] != "alert" and is_current_match(row) and is_standing(row)
 
 
 def _match_leads(row: SearchMatch, leads: Sequence[SubjectLead]) -> Iterator[LinkedRecord[SearchMatch]]:

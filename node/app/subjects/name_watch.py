@@ -68,9 +68,9 @@ class _OtherNamesWatch:
         if not self._has_anything_happened():
             return
         records = self._look_up()
-        known, self._known = self._known, {_identify(record) for record in records}
+        known_records, self._known = self._known, {_identify(record) for record in records}
         changes = self._watched.find_changes(self._load_states(self._watched.all_ids(), self._session.purpose()))
-        new_records = [record for record in reversed(records) if _identify(record) not in known]
+        new_records = [record for record in reversed(records) if _identify(record) not in known_records]
         self._watched.add_matches(record.row for record in new_records)
         self._causes = self._load_public_causes()
         yield from changes

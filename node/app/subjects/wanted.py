@@ -59,7 +59,7 @@ class WantedReader:
 
     def load(self, search: DiscreetSearch, sought: Collection[Sought], *, is_secret: bool = False) -> LoadedAlerts:
         """Return the alerts that may want these. `is_secret` says that the node must not learn them."""
-        purpose, packed = search.session.purpose(), [*dict.fromkeys(one.pack() for one in sought)]
+        purpose, packed = search.session.purpose(), [*dict.fromkeys(sought_value.pack() for sought_value in sought)]
         if not packed:
             return LoadedAlerts(())
         if len(packed) > list_limits.SOUGHT_BY_WORDS:
@@ -93,7 +93,7 @@ def load_wanted(search: DiscreetSearch, sought: Collection[Sought], *, is_secret
 
 def load_unmarked_wanted(node: RequestTarget, sought: Collection[Sought]) -> LoadedAlerts:
     """Return the alerts that may want these, for a command that reads nothing marked and keeps no value secret."""
-    packed = [*dict.fromkeys(one.pack() for one in sought)]
+    packed = [*dict.fromkeys(sought_value.pack() for sought_value in sought)]
     if not packed:
         return LoadedAlerts(())
     answer = _ask(node, packed if len(packed) <= list_limits.SOUGHT_BY_WORDS else (), {})

@@ -17,7 +17,7 @@ def map_for_header(first: HeaderColumns, names: Sequence[str]) -> Map | None:
     A column that the first table has too is read, or left out, as it is there. Its unit comes from its own name.
     """
     matches = matching_columns(first.names, names)
-    known = set(matches.values())
+    matched_fields = set(matches.values())
     left_out = {new for old, new in matches.items() if old not in first.read}
     proposal = proposed(first.type, names, hidden=left_out)
     if _is_of_another_type(first, names, matches):
@@ -33,12 +33,12 @@ def map_for_header(first: HeaderColumns, names: Sequence[str]) -> Map | None:
             sources[source.field] = replace(source, columns=columns, grams=moved(source.grams))
     item_units = _units_of_carried_items(first, names, matches, sources)
     new = HeaderColumns("", list(names), proposal.map, first.type)
-    if item_units is None or new.of_items - known:
+    if item_units is None or new.of_items - matched_fields:
         sources = _with_proposed_items(sources, proposal)
     else:
         sources |= item_units
     for plan in new.plans:
-        if set(plan.indexes) - known:
+        if set(plan.indexes) - matched_fields:
             sources[plan.source.field] = plan.source
     if _relies_on_a_guess(sources, proposal):
         return None

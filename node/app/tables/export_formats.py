@@ -17,7 +17,7 @@ from ledger.records.handling import strictest
 from ledger.records.workflow import position
 from node.app.tables.cells import cell_text
 from node.app.tables.export_i2 import write_i2
-from node.app.tables.export_rows import HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
+from node.app.tables.export_rows import CASE_HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
 from node.app.tables.export_unodc import write_unodc
 from node.app.tables.write_workbook import Rows, text_into, write_excel, write_fields, write_xlsx
 from node.text.formatting import bytes_as_hex
@@ -158,7 +158,7 @@ def _select_columns(rows: Rows, options: ExportOptions) -> Rows:
 
 def _without_state(row: Mapping[str, Any]) -> dict[str, Any]:
     fields = {name: value for name, value in row["fields"].items() if name not in _NEWER_FIELDS}
-    newer_columns = (*STATE_COLUMNS, RESULTS_COLUMN, HANDOVER_COLUMN)
+    newer_columns = (*STATE_COLUMNS, RESULTS_COLUMN, CASE_HANDOVER_COLUMN)
     return {name: value for name, value in row.items() if name not in newer_columns} | {"fields": fields}
 
 

@@ -10,9 +10,9 @@ from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from node.api.calls.rows import (
     Author,
+    CaseHandoverRow,
     Fields,
     FieldVersion,
-    HandoverRow,
     LinkRow,
     RelatedAlert,
     ResultSummary,
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 # These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
 RESULTS_COLUMN: Final = "results"  # only in the rows of exhibits that a laboratory has examined. An import skips it
-HANDOVER_COLUMN: Final = "handover"  # likewise, of cases that were transferred or continue another
+CASE_HANDOVER_COLUMN: Final = "handover"  # likewise, of cases that were transferred or continue another
 
 
 class ExportedState(TypedDict):
@@ -50,7 +50,7 @@ class ExportedState(TypedDict):
     retracted: NotRequired[str | None]
     counted_as: NotRequired[str]
     results: NotRequired[list[ResultSummary]]
-    handover: NotRequired[HandoverRow]
+    handover: NotRequired[CaseHandoverRow]
     sealed: NotRequired[bool | SealedAccess | None]
     masked: NotRequired[bool]
 
@@ -122,7 +122,7 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
     if results := state.get("results"):
         row[RESULTS_COLUMN] = results
     if handover := state.get("handover"):
-        row[HANDOVER_COLUMN] = {
+        row[CASE_HANDOVER_COLUMN] = {
             "status": "" if state.get("masked") and not handover["continued_by"] else case_status(state),
             "continued_by": " ".join(handover["continued_by"]),
             "continues": handover["continues"]["id"] if "continues" in handover else "",

@@ -11,8 +11,8 @@ from ledger.search.current import CurrentStates
 from node.api.calls.rows import RelatedAlert
 from node.api.calls.states import PlainStatesRequest, StatesRequest
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.reading.reader import open_reading
-from node.app.reading.store import open_reader
 from node.app.records.selection import RecordSelection, fetch_states
 from node.app.tables.export_rows import ExportedState, read_plain
 from node.client.local_index import is_indexer_stalled, up_to_date

@@ -12,8 +12,8 @@ from node.api.arguments import MATCHES_MAX
 from node.app.core.files import check_target
 from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
+from node.app.core.store import damage_notices
 from node.app.reading.reader import open_reading
-from node.app.reading.store import damage_notices
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
 from node.app.records.selection import (

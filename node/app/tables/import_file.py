@@ -271,10 +271,10 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
 def _needs_another_look(table: Table, choice: MapChoice, preview: ImportPreview) -> bool:
     """Return whether a person should confirm a map again: answers have changed it, or the table has a surprise."""
     # The unit is asked for each time, so that answer is no change.
-    kept = (
+    kept_sources = (
         source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
     )
-    is_changed = replace(table.map, sources=tuple(kept)) != choice.map
+    is_changed = replace(table.map, sources=tuple(kept_sources)) != choice.map
     return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences)
 
 

@@ -95,8 +95,8 @@ class Table:
     def _scan(self) -> None:
         """Read all rows once, to sort and count them, and to find repeated rows and each column's format."""
         kept_rows, room = [], _KEPT_CELLS_MAX if self.sheet.path.stat().st_size <= _KEPT_FILE_BYTES_MAX else -1
-        for shown, columns in self.sorter.sort(self._shown_rows()):
-            row = shown.row
+        for shown_row, columns in self.sorter.sort(self._shown_rows()):
+            row = shown_row.row
             self.rows += 1
             if self.rows > COUNTED_ROWS_MAX:
                 self._ids.note(row.cells, columns.key_of(row.cells))
@@ -104,10 +104,10 @@ class Table:
                     self._ids_0_1.note(row.cells)
             room -= len(row.cells)
             if room >= 0:
-                kept_rows.append((shown, columns))
+                kept_rows.append((shown_row, columns))
             if row.line in self.hidden_lines or columns.problem:
                 continue
-            self.unread_marking = self.unread_marking or columns.unread_marking(shown.cells)
+            self.unread_marking = self.unread_marking or columns.unread_marking(shown_row.cells)
             for plan in columns.all_plans:
                 if plan.column is not None and not is_empty(text := cell_at(row.cells, plan.indexes[0])):
                     plan.column.see(text)
@@ -124,8 +124,8 @@ class Table:
             texts += [(row.line, [row.text]) for row in listed if row.kind != "header"]
         stamps = [stamp for line, cells in texts for stamp in find_stamps(line, cells)]
         for index in self.columns.unread:
-            if (beside := find_stamps(self.header, [self.names[index]])) and index not in self.first_values:
-                stamps += beside
+            if (header_stamps := find_stamps(self.header, [self.names[index]])) and index not in self.first_values:
+                stamps += header_stamps
         return stamps
 
     def _columns_for(self, names: list[str]) -> HeaderColumns:
@@ -234,11 +234,11 @@ class Table:
             yield from self._kept_rows
             return
         sorter, columns, above = self.sorter, self.columns, list[str]()
-        for shown in self._shown_rows():
-            if shown.row.line in sorter.parts:
-                columns, above = sorter.parts[shown.row.line], []
-            elif sorter.kinds.get(shown.row.line, "unclear") == "unclear":
-                resolved = without_dittos(shown, above) if sorter.has_dittos else shown
+        for shown_row in self._shown_rows():
+            if shown_row.row.line in sorter.parts:
+                columns, above = sorter.parts[shown_row.row.line], []
+            elif sorter.kinds.get(shown_row.row.line, "unclear") == "unclear":
+                resolved = without_dittos(shown_row, above) if sorter.has_dittos else shown_row
                 above = resolved.cells
                 yield resolved, columns
 
@@ -251,17 +251,17 @@ class Table:
             self._ids_0_1.begin()
         pending: ImportedRow | None = None
         group, pending_columns = "", self.columns
-        for shown, columns in self.data_rows():
-            name = "" if columns.group is None else cell_at(shown.cells, columns.group)
+        for shown_row, columns in self.data_rows():
+            name = "" if columns.group is None else cell_at(shown_row.cells, columns.group)
             is_in_group = columns.group is not None and name in ("", group)
-            is_continued = is_in_group or (shown.merged_columns and _continues(shown, columns))
-            if pending and is_continued and columns is pending_columns and shown.row.line not in self.sorter.kinds:
-                self._join(pending, shown, columns, is_merged=not is_in_group)
-                self.sorter.left_out_keys += filter(None, [columns.key_of(shown.row.cells)])
+            is_continued = is_in_group or (shown_row.merged_columns and _continues(shown_row, columns))
+            if pending and is_continued and columns is pending_columns and shown_row.row.line not in self.sorter.kinds:
+                self._join(pending, shown_row, columns, is_merged=not is_in_group)
+                self.sorter.left_out_keys += filter(None, [columns.key_of(shown_row.row.cells)])
                 continue
             if pending is not None:
                 yield self._completed(pending, pending_columns)
-            pending, group, pending_columns = self._first_row(shown, columns), name, columns
+            pending, group, pending_columns = self._first_row(shown_row, columns), name, columns
         if pending is not None:
             yield self._completed(pending, pending_columns)
 

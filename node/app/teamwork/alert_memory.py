@@ -64,7 +64,7 @@ def save_alert_memory(session: Session, before: Mapping[str, RememberedAlert], a
         _write_memory(session, memory)
 
 
-def dismiss_cards(session: Session, names: Iterable[str]) -> None:
+def dismiss_alarm_cards(session: Session, names: Iterable[str]) -> None:
     """Remember that the officer has seen these cards. Each name is an id and a version; an outdated one is ignored."""
     with _WRITING:
         memory = read_alert_memory(session)
@@ -77,8 +77,8 @@ def dismiss_cards(session: Session, names: Iterable[str]) -> None:
 def _write_memory(session: Session, memory: AlertMemory) -> None:
     """Write the file. If it is full, the oldest alerts that have ended are forgotten first."""
     by_importance = sorted(memory.items(), key=lambda row: row[1].is_followed)
-    kept = by_importance[-list_limits.PAGE_DISMISSED_ALERTS :]
-    write_own(own_file(session, "dismissed"), {id_: [*alert] for id_, alert in kept})
+    kept_alerts = by_importance[-list_limits.PAGE_DISMISSED_ALERTS :]
+    write_own(own_file(session, "dismissed"), {id_: [*alert] for id_, alert in kept_alerts})
 
 
 def _parse_alert(raw: Value) -> RememberedAlert | None:

@@ -20,7 +20,7 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.case_links import load_cases_with_members
 from node.client import Node
-from node.text.case_handovers import HandoverFact, list_handover_facts
+from node.text.case_handovers import CaseHandoverFact, list_case_handover_facts
 
 _SEEN_KEY: Final = "case handovers"  # in the officer's "seen" file
 
@@ -32,7 +32,7 @@ class WaitingCase(NamedTuple):
 
 class CaseNews(NamedTuple):
     case: TransferredCaseRow
-    facts: Sequence[HandoverFact]
+    facts: Sequence[CaseHandoverFact]
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,17 +107,19 @@ def _select(cases: Sequence[TransferredCaseRow], place: _Place, seen_keys: set[s
     waiting = [WaitingCase(case, transfer) for case in cases for transfer in list_transfers(case, "waiting")]
     outcomes = []
     for case in cases:
-        unseen = (fact for fact in list_handover_facts(case, case["reasons"]) if fact.key not in seen_keys)
+        unseen = (fact for fact in list_case_handover_facts(case, case["reasons"]) if fact.key not in seen_keys)
         if facts := [fact for fact in unseen if _is_news(case, fact, place)]:
             outcomes.append(CaseNews(case, facts))
     to_take = [row for row in waiting if _is_taker(row.transfer, place)]
     awaited = [row for row in waiting if _is_giver(row.case, row.transfer, place)]
-    taken = (transfer for case in cases for transfer in list_transfers(case, "taken") if _is_taker(transfer, place))
-    taken_ids = frozenset(takeover["case"] for transfer in taken for takeover in list_takeovers(transfer))
+    taken_transfers = (
+        transfer for case in cases for transfer in list_transfers(case, "taken") if _is_taker(transfer, place)
+    )
+    taken_ids = frozenset(takeover["case"] for transfer in taken_transfers for takeover in list_takeovers(transfer))
     return CaseHandovers(to_take, awaited, outcomes, taken_ids)
 
 
-def _is_news(case: TransferredCaseRow, fact: HandoverFact, place: _Place) -> bool:
+def _is_news(case: TransferredCaseRow, fact: CaseHandoverFact, place: _Place) -> bool:
     transfers = [fact.transfer] if fact.transfer else list_transfers(case, "taken")
     if fact.news_for in ("taker", "both") and any(_is_taker(transfer, place) for transfer in transfers):
         return True

@@ -42,7 +42,7 @@ from node.text.changes import (
     caveat_text,
     describe_condition_changes,
     describe_condition_correction,
-    describe_handover_differences,
+    describe_exhibit_handover_differences,
     describe_uncertain_condition,
 )
 from node.text.formatting import obstacle_text, when, who_of
@@ -55,7 +55,7 @@ from protocol.codec import Value
 
 
 @dataclass(frozen=True, slots=True)
-class PendingHandover:
+class PendingExhibitHandover:
     """An exhibit that was given and not taken yet, and the step that gave it."""
 
     exhibit: Target
@@ -108,7 +108,7 @@ def _confirm_giving(session: Session, give: RecordChange) -> bool:
     return agreed(YesOrNo(_("Hand it over?"), _("Hand over")))
 
 
-def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingHandover:
+def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingExhibitHandover:
     """Return the pending handover that `id_` names, and tell the person who will read that they took it.
 
     `id_` is that of the exhibit, or of the giving step if several are pending. A handover that was called off
@@ -119,11 +119,11 @@ def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> Pendi
     moves = load_moves(session, exhibit)
     named_id = next((exhibit.named for move in moves if move["give"]["id"] == exhibit.named), None)
     if reclaims:
-        handover = PendingHandover(exhibit, list_reclaimable(session, exhibit, named_id)[-1], "reclaim")
+        handover = PendingExhibitHandover(exhibit, list_reclaimable(session, exhibit, named_id)[-1], "reclaim")
     else:
         move = check_taker(session, exhibit, named_id or _choose_takeable(moves))
         notify_once(session, warn_before_taking(move))
-        handover = PendingHandover(exhibit, move["give"])
+        handover = PendingExhibitHandover(exhibit, move["give"])
     warn_of_plain_step(session, exhibit)
     return handover
 
@@ -147,7 +147,7 @@ def _nothing_pending_error(called_off: Sequence[CustodyMove]) -> UsageError:
     return UsageError("no handover is pending: it was withdrawn or declined", hint=hint)
 
 
-def begin_calling_off(session: Session, id_: str, step: str) -> PendingHandover | None:
+def begin_calling_off(session: Session, id_: str, step: str) -> PendingExhibitHandover | None:
     """Return the pending handover that the officer may withdraw (`step` "recall") or decline ("reject").
 
     `id_` is as for `begin_taking`. Returns None if the handover is called off already. Raises UsageError.
@@ -165,10 +165,10 @@ def begin_calling_off(session: Session, id_: str, step: str) -> PendingHandover 
         return None
     check_calling_off(session, exhibit, step, move["give"]["id"])
     warn_of_plain_step(session, exhibit)
-    return PendingHandover(exhibit, move["give"], step)
+    return PendingExhibitHandover(exhibit, move["give"], step)
 
 
-def call_off_handover(session: Session, handover: PendingHandover | None, reason: str) -> WriteResult:
+def call_off_exhibit_handover(session: Session, handover: PendingExhibitHandover | None, reason: str) -> WriteResult:
     """Withdraw or decline the handover that `begin_calling_off` has returned. The exhibit stays with the giver."""
     if handover is None:
         return WriteResult(notices=(Notice(_("the handover is already withdrawn or declined")),))
@@ -177,7 +177,10 @@ def call_off_handover(session: Session, handover: PendingHandover | None, reason
 
 
 def take_exhibit(
-    session: Session, handover: PendingHandover, condition: ExhibitCondition, fields: Mapping[str, Value] = NO_FIELDS
+    session: Session,
+    handover: PendingExhibitHandover,
+    condition: ExhibitCondition,
+    fields: Mapping[str, Value] = NO_FIELDS,
 ) -> WriteResult:
     """Confirm a handover, or undo one that was written for the officer's unit."""
     take = stated_fields(give=handover.give["id"], seal_no=condition.seal_no, net_mass_g=condition.mass_g)
@@ -251,8 +254,8 @@ def opening_warnings(exhibit: ExhibitRow) -> list[str]:
     """Return the lines that come before an exhibit's handovers: the missing steps, and the answers to those."""
     lines = describe_missing(exhibit.get("missing_steps"))
     for step in exhibit.get("stray_answers", ()):
-        said = ", ".join(filter(None, (condition_in(step).text, *quote_remarks(step))))
-        start = f"{step['short']}  {when(step['time_ms'])}  {step_label(step['step'])}  {who_of(step)}  {said}"
+        description = ", ".join(filter(None, (condition_in(step).text, *quote_remarks(step))))
+        start = f"{step['short']}  {when(step['time_ms'])}  {step_label(step['step'])}  {who_of(step)}  {description}"
         lines.append(f"{start}: {_('the handover that it answers is not in this chain')}")
     return lines
 
@@ -298,7 +301,7 @@ def give_warnings(move: CustodyMove) -> list[str]:
 def answer_warnings(move: CustodyMove) -> list[str]:
     """Say what is wrong on the receiver's side: the handover is pending, its sides differ, or others have signed."""
     if move["take"] is not None:
-        return describe_handover_differences(move["give"], move["take"]) + _list_answer_doubts(move)
+        return describe_exhibit_handover_differences(move["give"], move["take"]) + _list_answer_doubts(move)
     return ([pending_text(move)] if is_pending(move) else []) + _list_answer_doubts(move)
 
 
@@ -321,7 +324,7 @@ def _list_answer_doubts(move: CustodyMove) -> list[str]:
     doubts += [
         f"{short}  {_('taken')}  {who_of(step)}: {line}"
         for short, step in repeated.items()
-        for line in (*describe_handover_differences(move["give"], step), *quote_remarks(step))
+        for line in (*describe_exhibit_handover_differences(move["give"], step), *quote_remarks(step))
     ]
     doubts += [
         f"{step['short']}  {_('taken')}  {who_of(step)}: {caveat_text('completes_nothing')}"

@@ -11,7 +11,7 @@ from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.reading.local_cleanup import forget_erased_locally
+from node.app.records.local_cleanup import forget_erased_locally
 from node.app.teamwork.sending import stated_fields
 from node.app.writing.path import write_changes, write_record
 from node.app.writing.read import read_step

@@ -46,11 +46,11 @@ def hear_seizures(session: Session, listener: Listener, signals: SignalsAnswer, 
     seizures = listener.load_states(seizure_ids, is_shown=False)
     pairs = [*_read_pairs(stored.get("pairs")), *_find_pairs(session, listener, seizures.values(), signals["sent"])]
     pairs = [*dict.fromkeys(pairs)][-list_limits.CARD_REQUESTS :]
-    heard, kept_pairs = _hear_pairs(session, listener, pairs)
+    heard_signals, kept_pairs = _hear_pairs(session, listener, pairs)
     changed: dict[str, Value] = {**stored, look_name: look, "pairs": [" ".join(pair) for pair in kept_pairs]}
     if changed != stored:
         write_own(path, changed)
-    return heard
+    return heard_signals
 
 
 def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequence[str]) -> list[HeardSignal]:
@@ -67,8 +67,8 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
         with open_discreet_search(session, listener.node) as search:
             seizure_ids |= select_wanted_records(search, [*alerts.values()], marked_ids, listener.purpose)
     pairs = _match_all(session, listener.load_states(seizure_ids, is_shown=False).values(), [*alerts.values()])
-    heard = _hear_pairs(session, listener, [*pairs])[0]
-    return [signal for signal in heard if signal.entry["marked"] or signal.record["marked"]]
+    heard_signals = _hear_pairs(session, listener, [*pairs])[0]
+    return [signal for signal in heard_signals if signal.entry["marked"] or signal.record["marked"]]
 
 
 def count_uncompared_alerts(listener: Listener, sent_ids: Sequence[str]) -> int:
@@ -116,7 +116,7 @@ def _find_pairs(
 ) -> Iterator[_Pair]:
     """Yield the matches. A unit may have imported thousands of alerts, and then a search selects among them."""
     seizures = [seizure for seizure in seizures if _is_new(seizure) and not listener.has_written(seizure)]
-    sought = {one for seizure in seizures for one in list_all_sought(seizure["fields"])}
+    sought = {sought_value for seizure in seizures for sought_value in list_all_sought(seizure["fields"])}
     if not sought:
         return iter(())
     alert_ids = {*sent_ids}

@@ -7,6 +7,7 @@ from types import MappingProxyType
 from typing import Final
 
 from keys.errors import UsageError
+from keys.workplace import workplace_of
 from ledger.records.field_values import extract_message
 from node.app.core.interaction import agreed, can_ask, notify
 from node.app.core.results import DECLINED, WriteResult
@@ -126,11 +127,11 @@ def quote_answered(session: Session, target: Target) -> None:
         text = extract_message(target.type, target.values).replace("\n", " ")
     if target.state:
         text = f"[{target.state}] {text}"
-    units = ", ".join(target.to) if is_from_own_unit(session, target) else target.unit or target.agency
+    units = ", ".join(target.to) if is_from_own_unit(session, target) else workplace_of(target)
     notify(Notice(_("To {unit}, in reply to: {text}").format(unit=units, text=text), is_detail=True))
 
 
 def is_from_own_unit(session: Session, target: Target) -> bool:
     """Return whether the officer's unit sent this question or alert, so that an answer goes to its addressees."""
     owner = session.officer
-    return bool(target.to) and (owner.unit or owner.agency) == (target.unit or target.agency)
+    return bool(target.to) and workplace_of(owner) == workplace_of(target)

@@ -8,6 +8,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from keys.workplace import workplace_of
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.wanted_list import Sought, is_meant_target, read_sought
 from node.api.calls.search import FindRequest
@@ -43,9 +44,9 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     sought = _list_sought(words)
     loaded, matches, left_out = _compare_with_wanted(session, sought)
     wanting = [alert for alert in matches if not alert.match.doubt]
-    is_phone = words.isdigit() and any(one.kind == "phone" for one in sought)
+    is_phone = words.isdigit() and any(sought_value.kind == "phone" for sought_value in sought)
     is_taken_for_id = not wanting and _ID.fullmatch(words) is not None and not (is_phone and matches)
-    if is_taken_for_id and not any(one.kind in ("plate", "phone") for one in sought):
+    if is_taken_for_id and not any(sought_value.kind in ("plate", "phone") for sought_value in sought):
         matches, left_out = [], []
     for notice in [*(_describe_match(words, alert) for alert in matches), *left_out]:
         notify(notice)
@@ -105,10 +106,12 @@ def _list_sought(words: str) -> list[Sought]:
 def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:
     """Return for each alert the typed words that it wants. The others may be what only a sealed alert wants."""
     targets: dict[str, str] = {}
-    for one in sought:
-        for row, match in loaded.compare([one]):
+    for sought_value in sought:
+        for row, match in loaded.compare([sought_value]):
             if not match.doubt:
-                targets.setdefault(row["id"], _keep_person(one.value) if one.kind == "name" else one.value)
+                targets.setdefault(
+                    row["id"], _keep_person(sought_value.value) if sought_value.kind == "name" else sought_value.value
+                )
     return targets
 
 
@@ -129,7 +132,9 @@ def _compare_with_wanted(
         left_out = describe_left_out(search, alerts)
         matches = alerts.compare(sought)
         own_rows = [alert.row for alert in matches]
-        for notice in describe_other_names(search, {one.value: own_rows for one in sought if one.kind == "name"}):
+        for notice in describe_other_names(
+            search, {sought_value.value: own_rows for sought_value in sought if sought_value.kind == "name"}
+        ):
             if notice.is_alarm and notice.records:  # an alert; the officer must say that it is the same person
                 command = f"hamkor alert sighting {notice.records[0][:7]} …"
                 left_out.append(replace(notice, advice=_("To report to it too: {command}").format(command=command)))
@@ -175,7 +180,7 @@ def _list_alerts_without_text(
         alert
         for alert in alerts
         if not agreed(
-            question.format(id=alert.short, unit=alert.unit or alert.agency, readers=_describe_readers(alert)),
+            question.format(id=alert.short, unit=workplace_of(alert), readers=_describe_readers(alert)),
             default=False,
         )
     ]

@@ -20,12 +20,12 @@ from node.app.core.session import Session
 from node.app.reading.reader import ReadingNode
 from node.app.teamwork.signal_memory import (
     Places,
-    RememberedCard,
+    RememberedSignalCard,
     SignalMemory,
     changing_signal_memory,
     is_beyond,
     join_places,
-    name_card,
+    name_signal_card,
     read_signal_memory,
 )
 from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener, SignalKind, ask_for_signals, hear_signals
@@ -48,7 +48,7 @@ _TITLES: Final = {
 }
 
 
-class CardEntry(TypedDict):
+class SignalCardEntry(TypedDict):
     """A step or a record on a card."""
 
     id: str
@@ -58,14 +58,14 @@ class CardEntry(TypedDict):
     text: str
 
 
-class CardView(TypedDict):
+class SignalCardView(TypedDict):
     """A card for a program."""
 
     kind: str  # "alert", or a `SignalKind`
     record: str  # the alert or the request
     precedence: str
     masked: bool
-    entries: list[CardEntry]  # the latest few, the oldest first
+    entries: list[SignalCardEntry]  # the latest few, the oldest first
     cause: NotRequired[str]  # of an alert that is no longer in force: why
 
 
@@ -73,7 +73,7 @@ class CardView(TypedDict):
 class SignalCard:
     key: str
     signals: Sequence[HeardSignal]  # those that are not dismissed, the oldest first
-    told: RememberedCard
+    told: RememberedSignalCard
     may_cancel: bool  # the target may have been found, and the officer's unit sent the alert
     is_owed = False  # unlike an alert, it needs no acknowledgement
 
@@ -111,7 +111,7 @@ class SignalCard:
     @property
     def names(self) -> list[str]:
         """What `dismiss` takes for this card."""
-        return [name_card(self.key, self.places)]
+        return [name_signal_card(self.key, self.places)]
 
     @property
     def is_printed(self) -> bool:
@@ -142,8 +142,8 @@ class SignalCard:
         targets = (signal.target or fields_of(signal.entry).get("target") for signal in reversed(self.latest))
         return [*dict.fromkeys(str(target) for target in targets if target)]
 
-    def as_view(self) -> CardView:
-        entries: list[CardEntry] = [
+    def as_view(self) -> SignalCardView:
+        entries: list[SignalCardEntry] = [
             {
                 "id": signal.entry["id"],
                 "author": signal.entry["author"],
@@ -153,7 +153,7 @@ class SignalCard:
             }
             for signal in self.latest
         ]
-        return CardView(
+        return SignalCardView(
             kind=self.kind, record=self.row["id"], precedence=self.precedence, masked=self.is_masked, entries=entries
         )
 
@@ -171,7 +171,7 @@ def load_signal_cards(session: Session, node: Node, unit: str, *, is_shown: bool
     with changing_signal_memory(session) as memory:
         groups = _group_by_card(listener, signals, memory)
         for (key, _kind), group in groups.items():
-            memory[key] = _notice(memory.get(key, RememberedCard()), group, has_key=has_key)
+            memory[key] = _notice(memory.get(key, RememberedSignalCard()), group, has_key=has_key)
         cards = _build_cards(listener, groups, memory)
         if not node.coverage.is_lagging:
             _end_rings(memory, cards, has_key=has_key)
@@ -213,8 +213,8 @@ def mark_printed(session: Session, cards: Iterable[SignalCard]) -> None:
     """Remember that the terminal has shown these cards. They stay on the officer's screens."""
     with changing_signal_memory(session) as memory:
         for card in cards:
-            told = memory.get(card.key, RememberedCard())
-            memory[card.key] = replace(told, printed=join_places(told.printed, card.places))
+            remembered_card = memory.get(card.key, RememberedSignalCard())
+            memory[card.key] = replace(remembered_card, printed=join_places(remembered_card.printed, card.places))
 
 
 def _key_of(signal: HeardSignal) -> str:
@@ -231,7 +231,7 @@ def _may_rely_on(listener: Listener, withdrawal: HeardSignal, memory: SignalMemo
     if may_be_stop and listener.has_sent(alert) and listener.now_ms - withdrawal.entry["time_ms"] < NEWS_MS:
         return True  # a look-up shows a stop too, and its sender may have cancelled the alert for it
     if signal is not None:
-        return not is_beyond(signal.places, memory.get(_key_of(signal), RememberedCard()).noticed)
+        return not is_beyond(signal.places, memory.get(_key_of(signal), RememberedSignalCard()).noticed)
     return any(_key_of(replace(withdrawal, kind=kind)) in memory for kind in get_args(SignalKind))
 
 
@@ -246,7 +246,7 @@ def _group_by_card(
     return groups
 
 
-def _notice(told: RememberedCard, signals: Sequence[HeardSignal], *, has_key: bool) -> RememberedCard:
+def _notice(told: RememberedSignalCard, signals: Sequence[HeardSignal], *, has_key: bool) -> RememberedSignalCard:
     places = join_places(*(signal.places for signal in signals))
     told = told.with_news(places, machine_ms())
     return replace(told, needs_key=told.needs_key and has_key)
@@ -257,11 +257,11 @@ def _build_cards(
 ) -> list[SignalCard]:
     cards = []
     for (key, kind), signals in groups.items():
-        told = memory.get(key, RememberedCard())
-        if waiting := [signal for signal in signals if is_beyond(signal.places, told.dismissed)]:
+        remembered_card = memory.get(key, RememberedSignalCard())
+        if waiting := [signal for signal in signals if is_beyond(signal.places, remembered_card.dismissed)]:
             may_cancel = kind in ("stopped", "seizure") and listener.has_sent(waiting[-1].record)
             may_cancel = may_cancel and not all(signal.is_of_former_target for signal in waiting)
-            cards.append(SignalCard(key, waiting, told, may_cancel))
+            cards.append(SignalCard(key, waiting, remembered_card, may_cancel))
     return cards
 
 

@@ -23,7 +23,7 @@ Places: TypeAlias = Mapping[str, int]  # as in `HeardSignal`
 
 
 @dataclass(frozen=True, slots=True)
-class RememberedCard:
+class RememberedSignalCard:
     noticed: Places = field(default_factory=dict)
     dismissed: Places = field(default_factory=dict)
     printed: Places = field(default_factory=dict)  # by `hamkor news`, which shows everything once
@@ -33,7 +33,7 @@ class RememberedCard:
     needs_key: bool = True  # it was never seen without the officer's key
     rung: Places = field(default_factory=dict)  # what its rings were for. Any other signal is owed one
 
-    def with_news(self, places: Places, now_ms: int) -> "RememberedCard":
+    def with_news(self, places: Places, now_ms: int) -> "RememberedSignalCard":
         """Return the card with the signals that it has now. It rings if one is owed that, and the pause is over."""
         card = replace(self, noticed=join_places(self.noticed, places))
         if not is_beyond(places, join_places(self.rung, self.dismissed)) or not may_ring([self.rang_ms], now_ms):
@@ -42,7 +42,7 @@ class RememberedCard:
         return replace(card, rung=rung, ring_count=self.ring_count + 1, rang_ms=now_ms, is_ringing=True)
 
 
-SignalMemory: TypeAlias = dict[str, RememberedCard]  # by the card's key, the least recently changed first
+SignalMemory: TypeAlias = dict[str, RememberedSignalCard]  # by the card's key, the least recently changed first
 
 
 def is_beyond(places: Places, known: Places) -> bool:
@@ -57,7 +57,7 @@ def join_places(*all_places: Places) -> dict[str, int]:
     return joined
 
 
-def name_card(key: str, places: Places) -> str:
+def name_signal_card(key: str, places: Places) -> str:
     """Return what `dismiss_signals` takes. It names the signals that were shown, so that a later one is not lost."""
     return " ".join(["signal", key, *(f"{name}:{seq}" for name, seq in sorted(places.items()))])
 
@@ -77,8 +77,8 @@ def changing_signal_memory(session: Session) -> Iterator[SignalMemory]:
         yield memory
         if memory != before:
             by_age = sorted(memory.items(), key=lambda row: row[1] != before.get(row[0]))
-            kept = by_age[-list_limits.PAGE_DISMISSED_ALERTS :]
-            write_own(own_file(session, "signals"), {key: asdict(card) for key, card in kept})
+            kept_cards = by_age[-list_limits.PAGE_DISMISSED_ALERTS :]
+            write_own(own_file(session, "signals"), {key: asdict(card) for key, card in kept_cards})
 
 
 def dismiss_signals(session: Session, names: Iterable[str]) -> None:
@@ -87,18 +87,20 @@ def dismiss_signals(session: Session, names: Iterable[str]) -> None:
         for match in filter(None, map(_NAME.fullmatch, names)):
             if (card := memory.get(match[1])) is None:
                 continue
-            shown = {name: int(seq) for name, _colon, seq in (word.partition(":") for word in match[2].split())}
-            known = {name: min(seq, card.noticed[name]) for name, seq in shown.items() if name in card.noticed}
-            memory[match[1]] = replace(card, dismissed=join_places(card.dismissed, known), is_ringing=False)
+            shown_seqs = {name: int(seq) for name, _colon, seq in (word.partition(":") for word in match[2].split())}
+            noticed_seqs = {
+                name: min(seq, card.noticed[name]) for name, seq in shown_seqs.items() if name in card.noticed
+            }
+            memory[match[1]] = replace(card, dismissed=join_places(card.dismissed, noticed_seqs), is_ringing=False)
 
 
-def _parse_card(raw: Value) -> RememberedCard | None:
+def _parse_card(raw: Value) -> RememberedSignalCard | None:
     stored = raw if isinstance(raw, dict) else {}
     match stored:
         case {"ring_count": int() as count, "rang_ms": int() as rang_ms, "is_ringing": rings, "needs_key": needs_key}:
             noticed, dismissed, printed = map(_parse_places, map(stored.get, ("noticed", "dismissed", "printed")))
             rung = _parse_places(stored["rung"]) if "rung" in stored else noticed  # version 0.7 owed no rings
-            return RememberedCard(noticed, dismissed, printed, count, rang_ms, bool(rings), bool(needs_key), rung)
+            return RememberedSignalCard(noticed, dismissed, printed, count, rang_ms, bool(rings), bool(needs_key), rung)
         case _:
             return None
 

@@ -17,7 +17,7 @@ from node.text.notices import Notice
 from protocol.codec import Value
 
 _SEEN_KEY: Final = "stand-ins"  # in the officer's "seen" file
-_HANDOVER_TEXTS: Final = {
+_EXHIBIT_HANDOVER_TEXTS: Final = {
     "recall": noted("{who} withdrew the handover of exhibit {id}. It stays with the giver."),
     "reject": noted("{who} declined the handover of exhibit {id}. It stays with the giver."),
     "take": noted(
@@ -37,9 +37,9 @@ def mark_stand_ins_seen(session: Session, rows: Sequence[StandInRow]) -> None:
             seen[_SEEN_KEY] = [*_read_seen_ids(session), *(row["id"] for row in rows)]
 
 
-def is_about_handover(row: StandInRow) -> bool:
+def is_about_exhibit_handover(row: StandInRow) -> bool:
     """Return whether a row is about a handover that was called off, and not about a step in somebody's place."""
-    return row["step"] in _HANDOVER_TEXTS
+    return row["step"] in _EXHIBIT_HANDOVER_TEXTS
 
 
 def describe_stand_in(row: StandInRow) -> Notice:
@@ -50,8 +50,8 @@ def describe_stand_in(row: StandInRow) -> Notice:
     elif row["step"] == "give":
         text = _("{who} handed on your exhibit {id}, as if your unit had no officer. If you still have it:")
         command = f"hamkor evidence take {row['short']} --reclaim"
-    elif is_about_handover(row):
-        text, command = _(_HANDOVER_TEXTS[row["step"]]), f"hamkor history {row['short']}"
+    elif is_about_exhibit_handover(row):
+        text, command = _(_EXHIBIT_HANDOVER_TEXTS[row["step"]]), f"hamkor history {row['short']}"
     else:
         text = _("{who} reclaimed exhibit {id}, so your unit is no longer its holder.")
         command = f"hamkor history {row['short']}"

@@ -35,10 +35,10 @@ def _find_units_of(session: Session, officer: str, units: Sequence[str]) -> Sequ
     from node.app.writing.receivers import load_careers  # imported late: few tasks need the members
 
     careers = load_careers(session)
-    found = [unit for unit in units if list_meant_officers(careers, {"to": [unit], "officer": officer}, fold)]
-    if not found:
+    officer_units = [unit for unit in units if list_meant_officers(careers, {"to": [unit], "officer": officer}, fold)]
+    if not officer_units:
         raise UsageError("no officer of {units} answers to «{name}»", units=", ".join(units), name=officer)
-    return found
+    return officer_units
 
 
 def report_done(session: Session, id_: str, remark: str = "", *, seen: str | None = None) -> WriteResult:

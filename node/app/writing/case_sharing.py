@@ -53,9 +53,9 @@ def _list_sealed_records(session: Session, case: Target) -> dict[EntryId, str]:
     """Return the type of each sealed record that the officer reads in a case, exhibits and alerts too, by its id."""
     reading = read_all_for_writing(session)
     with open_reading(reading) as node:
-        shown = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **reading.purpose()))
-        assert shown is not None, "a target is on the node"
-        contents = load_case_contents(reading, node, shown)
+        case_view = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **reading.purpose()))
+        assert case_view is not None, "a target is on the node"
+        contents = load_case_contents(reading, node, case_view)
         alerts = load_pursuit(reading, node, contents).alerts
     rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits, *alerts)
     return {EntryId(bytes.fromhex(row["id"])): row["type"] for row in rows if row.get("sealed")}

@@ -7,6 +7,7 @@ from typing import TypeVar, cast
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.translatable import translatable
+from keys.workplace import workplace_of
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
@@ -14,6 +15,7 @@ from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, Ex
 from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
+from node.api.row_state import workplace_in
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
@@ -62,7 +64,7 @@ def _ask_about(session: Session, target: Target, request: NodeRequest[_Answer]) 
 
 def is_holder(owner: KeyOwner, current_holders: Sequence[Author]) -> bool:
     """Return whether an officer's unit is among an exhibit's `holders`."""
-    return any(_unit_or_agency(holder) == (owner.unit or owner.agency) for holder in current_holders)
+    return any(workplace_in(holder) == workplace_of(owner) for holder in current_holders)
 
 
 def check_holder(session: Session, target: Target) -> tuple[list[CustodyMove], dict[str, Value]]:
@@ -81,7 +83,7 @@ def check_holder(session: Session, target: Target) -> tuple[list[CustodyMove], d
     if agencies is None:
         raise UsageError(
             "{unit} ({name}) holds this exhibit.",
-            unit=_unit_or_agency(current_holders[-1]),
+            unit=workplace_in(current_holders[-1]),
             name=current_holders[-1]["name"],
             hint=translatable(
                 "To hand it over, first accept it: hamkor evidence take {id}", id=target.record.hex()[:7]
@@ -164,7 +166,7 @@ def check_taker(session: Session, target: Target, give_id: str) -> CustodyMove:
     if not move.get("may_take", True):
         raise UsageError(
             "{unit} gave this exhibit to {taker}. Only the receiver can accept it.",
-            unit=_unit_or_agency(move["give"]["author"]),
+            unit=workplace_in(move["give"]["author"]),
             taker=str(move["give"].get("to", "-")),
         )
     return move
@@ -208,7 +210,7 @@ def check_calling_off(session: Session, target: Target, step: str, give_id: str)
     if "called_off" not in move:
         raise UsageError("the node runs an earlier version, which cannot call off a handover; restart it")
     if not may_call_off(move, step):
-        giver, taker = _unit_or_agency(move["give"]["author"]), str(move["give"].get("to", "-"))
+        giver, taker = workplace_in(move["give"]["author"]), str(move["give"].get("to", "-"))
         raise UsageError(
             "{unit} gave this exhibit to {taker}. Only the giver can withdraw that, and only the receiver can decline.",
             unit=giver,
@@ -223,10 +225,6 @@ def list_reclaimable(session: Session, target: Target, give_id: str | None = Non
     if not gives:
         raise UsageError("no handover of this exhibit in your unit's place is in effect")
     return gives
-
-
-def _unit_or_agency(author: Author) -> str:
-    return author["unit"] or author["agency"]
 
 
 def without_marked_values(session: Session, exhibit: Target, differences: list[str]) -> list[str]:

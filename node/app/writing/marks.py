@@ -113,15 +113,15 @@ class StepMarker:
         return MarkedStep(replace(link, earlier=(marking,)), tuple(notices))
 
     def _mark_correction(self, correction: RecordChange, target: Target, tied: Sequence[RecordSource]) -> MarkedStep:
-        asked = correction.assigned.get("handling", target.values.get("handling"))
+        asked_handling = correction.assigned.get("handling", target.values.get("handling"))
         named_parts = correction.named_mark_parts
         if named_parts is None:
             named_parts = list_stated_parts(correction.assigned.get("handling"))
-        kept = keep_mark(asked, target.marked, named_parts)
+        kept_handling = keep_mark(asked_handling, target.marked, named_parts)
         agencies = self._list_requesters(correction, target)
-        handling, notices = take_marks(kept, tied, named_parts, agencies)
-        if kept is not asked and "handling" in correction.assigned:
-            notices.insert(0, _kept_notice(target, handling_level(kept)))
+        handling, notices = take_marks(kept_handling, tied, named_parts, agencies)
+        if kept_handling is not asked_handling and "handling" in correction.assigned:
+            notices.insert(0, _kept_notice(target, handling_level(kept_handling)))
         is_proposal = target.agency != self._agency  # it is checked when it is accepted
         if is_weaker(handling_level(handling), target.marked) and not is_proposal:
             sources = self._finder.list_all_sources(target, correction.after)
@@ -129,7 +129,7 @@ class StepMarker:
                 _check_may_lower(target, handling_level(handling), sources, agencies)
             handling, more_notices = take_marks(handling, sources, named_parts, agencies)
             notices += more_notices
-        if handling is not asked:
+        if handling is not asked_handling:
             correction = self._with_handling(correction, target, handling)
         lowering = None if is_proposal else _describe_lowering(target, handling_level(handling))
         return MarkedStep(correction, tuple(notices), lowering)

@@ -22,8 +22,8 @@ from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
 from node.app.forms.value_readers import move_words_to_text
+from node.app.ids.record_ids import whole_ids
 from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, requalify, with_words
-from node.app.reading.record_ids import whole_ids
 from node.app.writing.addressees import expand_every_unit
 from node.app.writing.change import RecordChange, apply_step
 from node.app.writing.target import Target
@@ -160,12 +160,12 @@ def read_correction(
         _check_field_names(target, changed)
         fitted = fit(type_schema(target.type), _read_names(session, target, changed), wall_ms(), earlier=target.values)
         values |= whole_ids(session, target.type, derive(target.type, fitted))
-    given = dict(values)
+    given_values = dict(values)
     if not proposal and not target.is_masked:
         values = _leave_out_unchanged(target, values, changed)
     if target.type in type_names():
         values = with_words(target, values)
-        values |= requalify(target, given, values, assigned or ())
+        values |= requalify(target, given_values, values, assigned or ())
         check_named_fields(target.type, fields_to_check(target, values), values)
     step, fields = ("accept", {"proposal": proposal}) if proposal else ("amend", {})
     correction = apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)

@@ -110,9 +110,9 @@ class ReaderPlanner:
                 "one of its readers can share it; to see who they are: hamkor show {id}", id=source.short
             )
             raise LocalError("you are no longer a reader of {id}", id=source.short, hint=hint)
-        told = tuple(where for where in compartments if where != home)
+        further_compartments = tuple(where for where in compartments if where != home)
         text = _("It is sealed for the readers of {id}.").format(id=source.short)
-        return PlannedReaders(home, told, (Notice(text, is_detail=True),))
+        return PlannedReaders(home, further_compartments, (Notice(text, is_detail=True),))
 
     def _reach_addressees(
         self, type_name: str, fields: Mapping[str, Value], planned: PlannedReaders, sources: Sequence[RecordSource]

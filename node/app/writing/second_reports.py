@@ -8,8 +8,8 @@ from node.api.calls.records import ShowAnswer
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.merging.three_way import ThreeWayMerge
-from node.app.reading.joint_reports import describe_figures
 from node.app.writing.change import RecordChange
+from node.app.writing.joint_reports import describe_figures
 from node.app.writing.read import read_correction
 from node.app.writing.target import target_of
 from node.text.changes import change_lines
@@ -43,15 +43,15 @@ def offer_proposal(session: Session, change: RecordChange, counted: ShowAnswer) 
     if not values or not values.keys().isdisjoint(target.conflicting):
         return []
     proposal = read_correction(session, target, values)
-    shown = {name: proposal.assigned[name] for name in FIGURE_FIELDS if name in proposal.assigned}
-    for line in change_lines({name: target.values.get(name) for name in shown}, shown):
+    shown_fields = {name: proposal.assigned[name] for name in FIGURE_FIELDS if name in proposal.assigned}
+    for line in change_lines({name: target.values.get(name) for name in shown_fields}, shown_fields):
         notify(Notice(f"{counted['short']}: {line}"))
     if target.agency == session.key[1].agency:
         question = _("Correct report {id} in the same way?").format(id=counted["short"])
     else:
         question = _("Propose this correction to {agency}?").format(agency=target.agency)
     question = YesOrNo(question, _("Correct both reports"), _("Correct only this one"))
-    return [proposal] if shown and agreed(question, default=True) else []
+    return [proposal] if shown_fields and agreed(question, default=True) else []
 
 
 def _carry_over(change: RecordChange, fields: Mapping[str, Value]) -> dict[str, Value]:

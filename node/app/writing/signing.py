@@ -103,7 +103,7 @@ def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResul
 
 def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
     """Seal steps for the readers of their records, and bring the watched targets of those records up to date."""
-    from node.app.reading.sealed import seal  # imported late: few commands seal
+    from node.app.sealing.sealed_writing import seal  # imported late: few commands seal
 
     target = changes[0].target
     if target is None or target.mine is None or target.readers is None:

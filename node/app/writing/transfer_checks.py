@@ -47,8 +47,8 @@ def choose_transfer(case: ShowAnswer, officer: KeyOwner, step: str, named_id: st
     if step != RECALL:
         transfers = _select_addressed(transfers, officer)
     for state in ("waiting", "taken"):
-        if found := [transfer for transfer in transfers if transfer["state"] == state]:
-            transfers = found
+        if matching_transfers := [transfer for transfer in transfers if transfer["state"] == state]:
+            transfers = matching_transfers
             break
     transfer = transfers[-1]
     if transfer["state"] not in ("waiting", _STATE_AFTER[step]):

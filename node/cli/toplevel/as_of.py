@@ -23,7 +23,7 @@ from ledger.entries.ledger import Ledger, create
 from ledger.records.view import author_view, short_id
 from ledger.search.language.moments import span
 from ledger.search.sqlite.projection import Projection
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.cli.parsing.adapter import session_of
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import note, print_json, say, table

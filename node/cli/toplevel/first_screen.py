@@ -10,7 +10,7 @@ from node.api.incomplete import REASONS, STATUS
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.officer_files import changing_seen, officer_of
-from node.app.reading.local_cleanup import forget_erased_locally
+from node.app.records.local_cleanup import forget_erased_locally
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import bold, hanging_lines, note, red, say, say_lines, screen_height, terminal_width
 from node.cli.terminal.prompter import print_notices
@@ -41,7 +41,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     from node.api.calls.status import StatusRequest
     from node.app.core.kept_entries import send_kept_entries
     from node.app.hits.news import read_hit_news
-    from node.app.reading.freshness import check_freshness
+    from node.app.network.freshness import check_freshness
     from node.app.reading.reader import open_reading
     from node.app.teamwork.decisions import count_reviews_due
     from node.app.teamwork.endings import list_endings, load_lapsing_alerts
@@ -94,7 +94,7 @@ def _describe_missing_officer(session: TerminalSession) -> str:
 
 def _node_lines(session: TerminalSession, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
-    from node.app.reading.status import links, next_command, sentence, troubles
+    from node.app.network.status import links, next_command, sentence, troubles
     from node.requests.status.facts import requires_attention, status_notices
 
     officer, own_node = officer_of(session), status["node"]
@@ -186,7 +186,7 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
     # Imported late: the first screen needs neither, and the second loads the search code.
-    from node.app.reading.typed_ids import typed_id
+    from node.app.ids.typed_ids import typed_id
     from node.cli.toplevel.command_words import commands_called
 
     similar = (commands_called(word) if can_ask() else []) or near(word, COMMANDS)

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def print_admitted(answer: ImportAnswer) -> None:
-    known = _("{count} were already on this node").format(count=answer["duplicates"])
-    say(_("{count} entries are new, {known}").format(count=answer["admitted"], known=known))
+    duplicates_text = _("{count} were already on this node").format(count=answer["duplicates"])
+    say(_("{count} entries are new, {known}").format(count=answer["admitted"], known=duplicates_text))
     if answer.get("bodies"):  # a node of version 0.1 does not send this key
         say(
             _("{count} of these were stored without their text, which has now been added").format(
@@ -85,11 +85,11 @@ def list_fetch_advice(home: Home, records: Sequence[str]) -> list[str]:
     else:
         text = _("To fetch them all, set fetch_kib_max = {size} in {path} and restart the node.")
         lines = [text.format(size=FETCH_ALL_KIB, path=home.settings_path)]
-    shown = cut_list(records, list_limits.STATUS_ROWS, "--json")
+    listing = cut_list(records, list_limits.STATUS_ROWS, "--json")
     if records:
         lines.append(_("To fetch those of one record, while the node runs:"))
     return [
         *lines,
-        *("  " + command_for(home.path, f"fetch {record[:10]}") for record in shown.rows),
-        *shown.lines("  "),
+        *("  " + command_for(home.path, f"fetch {record[:10]}") for record in listing.rows),
+        *listing.lines("  "),
     ]

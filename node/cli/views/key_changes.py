@@ -114,14 +114,14 @@ def say_effects(effects: LogEffects) -> None:
 
 def say_left_behind(units: Sequence[LeftBehind], *, is_revocation: bool) -> None:
     """Print what stays with each unit that somebody leaves, and which of its nodes may have unsent work."""
-    for left in units:
-        unit = left["unit"]
-        if left["dissolved"]:
+    for left_work in units:
+        unit = left_work["unit"]
+        if left_work["dissolved"]:
             alarm(_("No officer will serve in {unit} any more.").format(unit=unit))
         lists = (
-            (_("Exhibits that stay with {unit}: {count}"), left["exhibits"]),
-            (_("Handovers to or from {unit} that are pending: {count}"), left["handovers"]),
-            (_("Questions and alerts to or from {unit} that are open: {count}"), left["questions"]),
+            (_("Exhibits that stay with {unit}: {count}"), left_work["exhibits"]),
+            (_("Handovers to or from {unit} that are pending: {count}"), left_work["handovers"]),
+            (_("Questions and alerts to or from {unit} that are open: {count}"), left_work["questions"]),
         )
         for heading, work in lists:
             if work["count"]:
@@ -130,11 +130,11 @@ def say_left_behind(units: Sequence[LeftBehind], *, is_revocation: bool) -> None
                 say_row(f"  {row['short']}  {row['summary']}")
             if work["count"] > len(work["rows"]):
                 say("  " + _("and {count} more").format(count=work["count"] - len(work["rows"])))
-        if left["dissolved"] and left["exhibits"]["count"]:
+        if left_work["dissolved"] and left_work["exhibits"]["count"]:
             say(_("A coordinator of an agency that served there can hand the exhibits on: hamkor evidence give"))
-        if left["sealed_unread"]:
+        if left_work["sealed_unread"]:
             say(_("This node cannot read some sealed records, so they are not in these lists."))
-        for node in left["not_heard"]:
+        for node in left_work["not_heard"]:
             text = (
                 _("{heard}. Whatever this key signed there and has not sent yet will be void.")
                 if is_revocation

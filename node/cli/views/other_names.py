@@ -29,7 +29,11 @@ def print_connections(connections: Connections, limit: int, partial_ids: Contain
         for tie in followed.group.denials:
             note(tie.sentence)
         # An alert on the name itself may have been printed as a partial match already.
-        alerts = [one for one in connections.alerts if not (one.lead.is_own and one.row["id"] in partial_ids)]
+        alerts = [
+            connection
+            for connection in connections.alerts
+            if not (connection.lead.is_own and connection.row["id"] in partial_ids)
+        ]
         _print_for_person([*(record for record in listed.rows if record.row["type"] != "alert"), *alerts])
     else:
         for record in listed.rows:

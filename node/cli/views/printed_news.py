@@ -6,8 +6,8 @@ from dataclasses import replace
 from node.app.teamwork.case_handovers import CaseHandovers, CaseNews
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row
 from node.app.teamwork.signal_cards import SignalCard
-from node.cli.views.card_lines import leave_out_shown_steps, select_alert_cards, urgent_section
 from node.cli.views.news_lines import pressing_sections
+from node.cli.views.signal_card_lines import leave_out_shown_steps, select_alert_cards, urgent_section
 
 
 class PrintedNews:

@@ -7,7 +7,12 @@ from typing import Final
 from node.api.calls.records import HistoryRow, ShowAnswer
 from node.api.calls.rows import EntryView
 from node.app.forms.prompts import code_explained
-from node.app.records.history import AUTOMATIC_STEPS, handover_warnings, history_sentences, missing_entry_sentences
+from node.app.records.history import (
+    AUTOMATIC_STEPS,
+    exhibit_handover_warnings,
+    history_sentences,
+    missing_entry_sentences,
+)
 from node.app.records.show import displayed_fields
 from node.cli.terminal.output import bold, format_field_name, hanging_lines, red, say_lines, terminal_width, wrapped
 from node.cli.terminal.row_lines import warning_lines
@@ -28,7 +33,7 @@ def record_page(record: ShowAnswer, now_ms: int) -> None:
     _print_fields(record, is_brief=is_brief)
     entry_ties(record)
     steps = [step for step in record["steps"] if not (is_brief and step["type"] in AUTOMATIC_STEPS)]
-    warnings = handover_warnings(steps)
+    warnings = exhibit_handover_warnings(steps)
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(step['status'])}] "
         text = masked_text(step) or entry_note(step) or describe_step(step, record)

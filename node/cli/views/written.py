@@ -4,7 +4,7 @@ import sys
 
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
-from node.app.reading.delivery import delivery_notice
+from node.app.network.delivery import delivery_notice
 from node.cli.terminal.output import say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession

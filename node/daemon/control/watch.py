@@ -59,8 +59,8 @@ class MatchStream:
         """Send items until the client disconnects. Raises UsageError at once if the query is wrong."""
         arrived = self._node.desk.ledger.arrival()
         self._plain = _Cursors(arrived, arrived)
-        opened = (await self._search_news(1)).get("sealed_alerts_cursor", 0)
-        self._sealed = _Cursors(opened, opened)
+        sealed_cursor = (await self._search_news(1)).get("sealed_alerts_cursor", 0)
+        self._sealed = _Cursors(sealed_cursor, sealed_cursor)
         self._announced, has_warned, faults = await self._unread_arrivals(), False, set[str]()
         while True:
             indexed, arrived = self._indexing.indexed.next, self._node.desk.ledger.arrival()
@@ -104,13 +104,15 @@ class MatchStream:
         self._watched.has_purpose = bool(self._search.get("why"))
         answer = await self._search_news(MATCHES_MAX)
         plain = self._plain.advance(answer["cursor"], answer["alerts_cursor"])
-        opened = answer.get("sealed_alerts_cursor", self._sealed.alerts)
-        sealed = self._sealed.advance(answer.get("sealed_cursor", 0), opened)
-        if opened < self._sealed.alerts:  # the entries were decrypted again, so every one of them looks new
+        sealed_cursor = answer.get("sealed_alerts_cursor", self._sealed.alerts)
+        sealed = self._sealed.advance(answer.get("sealed_cursor", 0), sealed_cursor)
+        if sealed_cursor < self._sealed.alerts:  # the entries were decrypted again, so every one of them looks new
             answer["hits"] = [match for match in answer["hits"] if "sealed" not in match]
-            sealed = _Cursors(opened, opened)
+            sealed = _Cursors(sealed_cursor, sealed_cursor)
         self._watched.add_matches(reversed(answer["hits"]))
-        answer["hits"] = self._drop_repeats(answer, is_early=plain.records < plain.alerts or sealed.records < opened)
+        answer["hits"] = self._drop_repeats(
+            answer, is_early=plain.records < plain.alerts or sealed.records < sealed_cursor
+        )
         has_new_basis = basis != self._basis and answer["alerts_cursor"] >= arrived
         if has_new_basis:
             self._basis, self._unchecked = basis, self._watched.all_ids()

@@ -22,27 +22,27 @@ from node.text.record_state import is_alert_in_force
 def find_records(session: Session, node: Node, words: str) -> Found:
     """Return the answer to `Client.find`. Its notices go to the call's collector."""
     lookup = look_up(session, node, read_search(session, node, check_text("words", words)), list_every_record)
-    found = Found(map(to_record, lookup.listing))
-    found.partial = tuple(map(_to_partial, lookup.partial_matches))
+    found_records = Found(map(to_record, lookup.listing))
+    found_records.partial = tuple(map(_to_partial, lookup.partial_matches))
     for notice in lookup.why_empty:
         notify(notice)
     if (connections := lookup.connections) is None:
-        return found
+        return found_records
     for notice in (*(alert.warn(words) for alert in connections.alerts), *connections.followed.list_notices()):
         notify(notice)
     followed, alerts = connections.followed.cut(None).rows, connections.linked_alerts
     states = load_states(session, node, [*followed, *alerts])
-    found.followed = tuple(
+    found_records.followed = tuple(
         {"record": to_record(states[record.row["id"]]), "via": describe_way(record)}
         for record in followed
         if record.row["id"] in states
     )
-    found.linked_alerts = tuple(
+    found_records.linked_alerts = tuple(
         {"record": _to_linked_alert(states[alert.row["id"]], alert), "via": describe_way_to_alert(alert)}
         for alert in alerts
         if alert.row["id"] in states
     )
-    return found
+    return found_records
 
 
 def to_record(state: StateRow) -> Record:

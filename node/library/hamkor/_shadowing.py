@@ -19,12 +19,12 @@ def _find_file(package: str) -> str | None:
 
 def _check_packages() -> None:
     for package, own_file in _OWN_FILES.items():
-        found = _find_file(package)
-        if found is not None and not (Path(found).parent / own_file).exists():
+        found_file = _find_file(package)
+        if found_file is not None and not (Path(found_file).parent / own_file).exists():
             raise ImportError(
-                f"{found} hides hamkor's own package {package!r}: rename it, or move it into a package of yours",
+                f"{found_file} hides hamkor's own package {package!r}: rename it, or move it into a package of yours",
                 name=package,
-                path=found,
+                path=found_file,
             )
 
 

@@ -63,9 +63,9 @@ def _list_erased(ledger: Ledger) -> Iterator[_Removal]:
     with ledger.storage.read() as view:
         ids = [entry_id for entry_id, state in list_named_texts(view) if state != NAMED]
     for entry in filter(None, map(ledger.entry, ids)):
-        if (gone := gone_view(ledger, entry)) is not None:
+        if (erasure_view := gone_view(ledger, entry)) is not None:
             latest_orders = {
-                order["author"]["key"]: order for order in sorted(gone["words"], key=lambda row: row["seq"])
+                order["author"]["key"]: order for order in sorted(erasure_view["words"], key=lambda row: row["seq"])
             }
             orders = [order for order in latest_orders.values() if order["ground"]]
             # An erased text stays erased even if its orders have ceased to count.
@@ -79,7 +79,7 @@ def _list_erased(ledger: Ledger) -> Iterator[_Removal]:
                 }
                 for order in shown_orders
             ]
-            yield _Removal(entry, gone["state"], sorted(by, key=lambda remover: remover["time_ms"] or 0))
+            yield _Removal(entry, erasure_view["state"], sorted(by, key=lambda remover: remover["time_ms"] or 0))
 
 
 def _list_retracted(sources: Sources, *, marked: bool) -> Iterator[_Removal]:

@@ -8,7 +8,7 @@ from ledger.records.document import Document, fold_steps
 from ledger.records.withdrawals import is_withdrawn
 from ledger.search.alert_chain import AlertChains
 from ledger.search.marked_records import record_marks
-from ledger.search.open_work import CardReader
+from ledger.search.open_work import AlarmCardReader
 from ledger.search.operations import step_operations
 from node.api.calls.rows import EntryView
 from node.api.calls.signals import (
@@ -30,7 +30,7 @@ from protocol.entry import EntryId
 
 def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
     index = sources.index
-    reader = CardReader(request.unit, request.by, sources.clock(), has_purpose=bool(request.why))
+    reader = AlarmCardReader(request.unit, request.by, sources.clock(), has_purpose=bool(request.why))
     step_ids = index.alert_signals(reader, list_limits.CARD_ENTRIES)
     step_ids += index.urgent_answers(reader, list_limits.CARD_REQUESTS)
     step_ids += index.latest_withdrawals(reader, list_limits.CARD_REQUESTS)

@@ -50,7 +50,10 @@ class SourceRecords:
         entry_count = sum(map(len, threads.values()))
         if record not in self._records or self._records[record][0] != entry_count:
             thread = threads.pop(record)
-            self._records[record] = entry_count, self._look_up(record, thread, [*threads.values()]) if thread else None
+            self._records[record] = (
+                entry_count,
+                self._read_source(record, thread, [*threads.values()]) if thread else None,
+            )
         return self._records[record][1]
 
     def mark(self, target: OwnTarget) -> str:
@@ -99,7 +102,7 @@ class SourceRecords:
                 if changes.write or changes.drop or changes.deferred:
                     yield record_id, changes
 
-    def _look_up(
+    def _read_source(
         self, record: EntryId, thread: Sequence[Arrived], related: Sequence[Sequence[Arrived]]
     ) -> SourceRecord | None:
         """Read a record from its entries. `related` has the entries of each of its `related_alerts`."""
@@ -107,38 +110,55 @@ class SourceRecords:
             answer = cast("RecordAnswer", self._opened.desk.look_up({"op": "record", "prefix": record.hex()}))
         except UsageError:  # its body is malformed
             return None
-        # While a field is in conflict, each of its values may be the right one.
-        versions = [{name: value} for name, rivals in answer["conflicting"].items() for _, value in rivals]
-        has_ended = answer.get("retracted") is not None or cause_in(answer) == "cancelled"
-        selectors = [
-            selector
-            for version in ([] if has_ended else [{}, *versions])
-            for selector in read_record(answer["type"], {**answer["values"], **version}).selectors
-        ]
-        agency_of = self._opened.ledger.authority.first_root  # another agency's steps only propose a change
+        history = self._date_selectors(answer["type"], thread, related)
+        return SourceRecord(answer["marked"], history._replace(selectors=_list_present_selectors(answer)))
+
+    def _date_selectors(
+        self, type_name: str, thread: Sequence[Arrived], related: Sequence[Sequence[Arrived]]
+    ) -> NamedSelectors:
+        """Return since when a record has named each selector. An alert that was restored names them all again."""
+        agency_of = self._opened.ledger.authority.first_root
         agency = agency_of(thread[0].entry.key)
-        agency_threads = (
-            entries for entries in (thread, *related) if entries and agency_of(entries[0].entry.key) == agency
-        )
-        own_versions, *related_versions = (
-            _list_versions([arrived for arrived in entries if agency_of(arrived.entry.key) == agency])
-            for entries in agency_threads
-        )
-        history = read_history(answer["type"], own_versions)
-        if restored_ms := _find_restoration_ms(related_versions):
-            entered_ms = {form: max(time_ms, restored_ms) for form, time_ms in history.entered_ms.items()}
-            history = history._replace(entered_ms=entered_ms, has_changed=True)
-        return SourceRecord(answer["marked"], history._replace(selectors=unique_selectors(selectors)))
+
+        def is_own(arrived: Arrived) -> bool:  # another agency's steps only propose a change
+            return agency_of(arrived.entry.key) == agency
+
+        history = read_history(type_name, _list_versions([*filter(is_own, thread)]))
+        own_alerts = [[*filter(is_own, entries)] for entries in related if entries and is_own(entries[0])]
+        restored_ms = _find_restoration_ms(map(_list_versions, own_alerts))
+        if not restored_ms:
+            return history
+        entered_ms = {form: max(time_ms, restored_ms) for form, time_ms in history.entered_ms.items()}
+        return history._replace(entered_ms=entered_ms, has_changed=True)
+
+
+def _list_present_selectors(record: RecordAnswer) -> list[Selector]:
+    """Return what a merged record names. While a field is in conflict, each of its values may be the right one."""
+    if record.get("retracted") is not None or cause_in(record) == "cancelled":
+        return []
+    versions = [record["values"]]
+    for name, rivals in record["conflicting"].items():
+        versions += [{**record["values"], name: value} for _writer, value in rivals]
+    return unique_selectors(
+        [selector for fields in versions for selector in read_record(record["type"], fields).selectors]
+    )
 
 
 def _find_restoration_ms(alerts: Iterable[Sequence[RecordVersion]]) -> int:
     """Return when the latest cancellation among the versions of these alerts was retracted, or 0 if none is."""
     latest = (versions[-1] for versions in alerts)
-    return max((one.time_ms for one in latest if one.is_retracted and one.fields.get("kind") == "cancel"), default=0)
+    return max(
+        (version.time_ms for version in latest if version.is_retracted and version.fields.get("kind") == "cancel"),
+        default=0,
+    )
 
 
 def _list_versions(thread: Sequence[Arrived]) -> list[RecordVersion]:
-    """Return a record as it was written, and after each correction or retraction in the order of their times."""
+    """Return a record as it was written, and after each correction or retraction in the order of their times.
+
+    Only the merge says what a record names. But a desk keeps a selector for a term that begins when the record came to
+    name it, and the merge keeps no such dates. So these versions give dates, and nothing else.
+    """
     first = thread[0].entry
     versions = [RecordVersion(first.time_ms, parse_record(first.body or b"").fields)]
     for entry in sorted((arrived.entry for arrived in thread[1:]), key=lambda entry: entry.time_ms):

@@ -35,11 +35,13 @@ class LoneSteps:
         if not self.records.foreign_records():
             return []
         if Joins.NEW_STEPS in joins:
-            came = self.sources.index.came(
+            arrived_entries = self.sources.index.came(
                 cast("int", question["after"]), SEQ_MAX, cast("bytes", question["by"] or b"")
             )
             return [
-                [record, step, arrival, 0, ""] for arrival, step, record in came if record not in self.records.items
+                [record, step, arrival, 0, ""]
+                for arrival, step, record in arrived_entries
+                if record not in self.records.items
             ]
         has_words = bool(str(question.get("words") or "").strip())
         if Joins.MATCHING_STEPS not in joins or not has_words:

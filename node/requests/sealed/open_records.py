@@ -160,9 +160,9 @@ class ThreadFinder:
 
     def arrivals_around(self, ids: Collection[EntryId]) -> set[int]:
         """Return the arrivals of the added entries among `DecryptedRecords.entries_around`."""
-        found, round_count = set[EntryId](), 0
-        while new_ids := (self._records.entries_around(ids) | {*ids}) - found:
-            found |= new_ids
+        found_ids, round_count = set[EntryId](), 0
+        while new_ids := (self._records.entries_around(ids) | {*ids}) - found_ids:
+            found_ids |= new_ids
             round_count += 1
             # A step holds its record's id as bytes, and a link holds it as text.
             pattern = re.compile(b"|".join(re.escape(form) for id_ in new_ids for form in (id_, id_.hex().encode())))
@@ -172,7 +172,7 @@ class ThreadFinder:
                     self._parse(row, text)
                 else:
                     self._unparsed.append((row, text))
-        return {self._arrivals[entry_id] for entry_id in found & self._arrivals.keys()}
+        return {self._arrivals[entry_id] for entry_id in found_ids & self._arrivals.keys()}
 
     def _parse(self, row: StoredEntry, text: bytes) -> None:
         with suppress(FormatError):  # no reader can open it

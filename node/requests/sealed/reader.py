@@ -278,18 +278,18 @@ class SealedReader:
     ) -> DecryptedIndex:
         """Return the index of the decrypted entries without the erased ones, built again if any counts differently."""
         decrypted = self._index.records.items.values() if self._index is not None else ()
-        kept = [arrived for arrived in decrypted if arrived.entry.id in disputed]
-        if self._index is not None and all(disputed[arrived.entry.id] == arrived.disputed for arrived in kept):
+        kept_entries = [arrived for arrived in decrypted if arrived.entry.id in disputed]
+        if self._index is not None and all(disputed[arrived.entry.id] == arrived.disputed for arrived in kept_entries):
             self._index.ledger.authority, self._index.viewers = ledger.authority, viewers
             self._index.ledger.beside = ledger
-            if gone := self._index.records.items.keys() - disputed.keys():
-                self._index.forget(gone)
+            if gone_ids := self._index.records.items.keys() - disputed.keys():
+                self._index.forget(gone_ids)
             self._index.take(())  # a viewer may have changed agency, which changes what is hidden
             return self._index
         memory = InMemory(ledger.charter_file, ledger.charter, ledger.authority, beside=ledger)
         index = DecryptedIndex(memory, self._me, self._search)
         index.viewers, index.is_lazy = viewers, True
-        remaining = [replace(arrived, disputed=disputed[arrived.entry.id]) for arrived in kept]
+        remaining = [replace(arrived, disputed=disputed[arrived.entry.id]) for arrived in kept_entries]
         index.take(sorted(remaining, key=lambda arrived: arrived.arrival))
         return index
 

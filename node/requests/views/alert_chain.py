@@ -24,7 +24,7 @@ from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
 from node.api.row_state import is_lapsed
-from node.requests.views.case_handovers import describe_handover
+from node.requests.views.case_handovers import describe_case_handover
 from node.requests.views.rows import writer_row
 from protocol import list_limits
 from protocol.codec import Value
@@ -56,7 +56,7 @@ def validity_of(states: CurrentStates, state: RecordState) -> Validity:
         keys["retracted"] = state.document.retracted
     if state.type == "alert":
         keys.update(_describe_chain(states, state, state.document))
-    if state.type == "case" and (handover := describe_handover(states.ledger, states.index, state.document)):
+    if state.type == "case" and (handover := describe_case_handover(states.ledger, states.index, state.document)):
         keys["handover"] = handover
     return keys
 

@@ -7,20 +7,20 @@ from ledger.authority.units import Voices
 from ledger.entries.ledger import Ledger
 from ledger.records.case_handover import CaseTransfer, TransferAnswer, find_continued_case, list_takers
 from ledger.records.document import Document
-from ledger.search.case_state import find_absence, load_handover
+from ledger.search.case_state import find_absence, load_case_handover
 from ledger.search.index import Index
-from node.api.calls.rows import HandoverRow, TransferAnswerRow, TransferRow
+from node.api.calls.rows import CaseHandoverRow, TransferAnswerRow, TransferRow
 from node.requests.views.addressees import find_obstacle
 from node.requests.views.rows import writer_row
 
 
-def describe_handover(ledger: Ledger, index: Index, case: Document) -> HandoverRow | None:
+def describe_case_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandoverRow | None:
     """Return a case's "handover", or None if it was never transferred and continues no other."""
-    handover, earlier_id = load_handover(ledger, index, case), find_continued_case(case)
+    handover, earlier_id = load_case_handover(ledger, index, case), find_continued_case(case)
     if not handover.transfers and earlier_id is None:
         return None
     voices = index.voices(ledger) if handover.transfers else Voices()
-    row: HandoverRow = {
+    row: CaseHandoverRow = {
         "transfers": [_transfer_row(ledger, case, transfer, voices) for transfer in handover.transfers],
         "continued_by": [case_id.hex() for case_id in handover.continued_by],
     }

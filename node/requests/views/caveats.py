@@ -95,7 +95,11 @@ def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
         caveats |= {step.id: "no_effect" for step in handover.objections if step.id not in valid_ids}
         if handover.take is not None:
             caveats |= dict.fromkeys(valid_ids, "taken_anyway")
-    caveats |= {said.step.id: "never_held" for said in state.statements if not (said.has_held or said.is_withdrawn)}
+    caveats |= {
+        statement.step.id: "never_held"
+        for statement in state.statements
+        if not (statement.has_held or statement.is_withdrawn)
+    }
     return {**caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
 
 

@@ -37,9 +37,9 @@ def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:
             holdings[exhibit.id] = holding
     rows = []
     for exhibit in sorted(stored.entries_of(holdings), key=lambda exhibit: (exhibit.time_ms, exhibit.id)):
-        gone = gone_view(stored, exhibit) if holdings[exhibit.id].custodies else None
-        if gone:
-            rows.append(_make_row(stored, exhibit, gone["state"], holdings[exhibit.id]))
+        erasure_view = gone_view(stored, exhibit) if holdings[exhibit.id].custodies else None
+        if erasure_view:
+            rows.append(_make_row(stored, exhibit, erasure_view["state"], holdings[exhibit.id]))
     return rows
 
 

@@ -6,6 +6,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.signing import PublicKey
 from keys.translatable import translatable
+from keys.workplace import workplace_of
 from ledger.authority.evaluate import Authority, Standing
 from node.text.formatting import abbreviate_list
 from protocol import list_limits
@@ -53,7 +54,7 @@ def _is_called(standing: Standing, folded: str) -> bool:
 
 def _ambiguity_error(name: str, matches: Sequence[Standing]) -> UsageError:
     """Return the error for a name that fits several keys, or one only in part. It lists them."""
-    rows = [f"{match.name} ({match.unit or match.agency}) {match.key.hex()[:12]}" for match in matches]
+    rows = [f"{match.name} ({workplace_of(match)}) {match.key.hex()[:12]}" for match in matches]
     return UsageError(
         "{name} matches {what}",
         name=repr(name),

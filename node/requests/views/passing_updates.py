@@ -36,15 +36,15 @@ def find_without_passing_updates(
     predecessors: dict[EntryId, list[EntryId]] = {}
     for record, successor in successors.items():
         predecessors.setdefault(successor, []).append(record)
-    kept = [hit for hit in longer_hits if hit.id not in successors][: request.limit]
+    kept_hits = [hit for hit in longer_hits if hit.id not in successors][: request.limit]
     replaced_updates: dict[str, list[str]] = {}
-    for hit in kept:
+    for hit in kept_hits:
         earlier_ids = predecessors.get(hit.id, [])
         for record in earlier_ids:  # the list grows
             earlier_ids += predecessors.get(record, ())
         if earlier_ids:
             replaced_updates[hit.id.hex()] = [record.hex() for record in earlier_ids]
-    return kept, replaced_updates
+    return kept_hits, replaced_updates
 
 
 def _find_successors(index: Index, hits: Collection[Hit], *, has_purpose: bool) -> dict[EntryId, EntryId]:

@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from keys.signing import PublicKey
+from keys.workplace import workplace_of
 from ledger.compartments.audiences import Audiences
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.holders import Envelope, Holders
@@ -98,7 +99,7 @@ def names_of(held: Catalogue, reader: Grantee) -> list[str]:
     owners = [held.people.authority.standings[key] for key in held.people.of(reader)]
     counts = Counter(owner.name for owner in owners)
     return sorted(
-        owner.name if counts[owner.name] == 1 else f"{owner.name} [{owner.unit or owner.agency} {owner.key.hex()[:6]}]"
+        owner.name if counts[owner.name] == 1 else f"{owner.name} [{workplace_of(owner)} {owner.key.hex()[:6]}]"
         for owner in owners
     )
 

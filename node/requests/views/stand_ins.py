@@ -9,7 +9,7 @@ them too, without a purpose.
 from collections.abc import Iterator
 
 from ledger.records.document import Document, Operation, SlotValue
-from ledger.records.exhibits import Handover, Receivers
+from ledger.records.exhibits import ExhibitHandover, Receivers
 from ledger.records.view import short_id
 from ledger.search.alert_ends import list_ends
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
@@ -61,7 +61,9 @@ def _list_losses(state: ExhibitState, unit: str, receivers: Receivers) -> Iterat
         yield from possession.reclaimed.values()
 
 
-def _list_outcomes(handovers: list[Handover], unit: str, agency: str, receivers: Receivers) -> Iterator[Operation]:
+def _list_outcomes(
+    handovers: list[ExhibitHandover], unit: str, agency: str, receivers: Receivers
+) -> Iterator[Operation]:
     """Yield what a unit must learn of its handovers that were called off.
 
     That is the `take` that has completed one all the same, or else the other side's step that has ended the latest.

@@ -22,11 +22,11 @@ from node.api.request import send
 from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.network.delivery import delivery_notice
 from node.app.network.overview import unreachable_units
+from node.app.network.status import status_notice, trouble_notices
 from node.app.presentation.record_names import load_record_names
-from node.app.reading.delivery import delivery_notice
 from node.app.reading.reader import ReadingNode
-from node.app.reading.status import status_notice, trouble_notices
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
@@ -336,8 +336,8 @@ class PageCall:
         if self.field(":stay"):  # the screen may be about another plate, so nothing quotes the record
             return JSONResponse({"go": address(), "receipt": [(notice.text, notice.is_alarm) for notice in outcome]})
         notices = [*outcome, *self.dialogue.take_notices()]
-        shown = [(notice.text, notice.is_alarm) for notice in notices if not notice.is_detail]
-        self.shift.announce(shown, [notice.text for notice in notices if notice.is_detail])
+        shown_notices = [(notice.text, notice.is_alarm) for notice in notices if not notice.is_detail]
+        self.shift.announce(shown_notices, [notice.text for notice in notices if notice.is_detail])
         return self.go(address())
 
     def _begin_with_deed(self, written: WriteResult, notices: list[Notice]) -> list[Notice]:

@@ -7,9 +7,9 @@ from starlette.responses import Response
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
-from node.app.reading.overlaps import load_overlaps
+from node.app.operations.overlaps import load_overlaps
 from node.app.reading.reader import ReadingNode
-from node.app.teamwork import cards
+from node.app.teamwork import alarm_cards
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.waiting import count_unlisted_duties, is_duty, own_unit, unlisted_work
 from node.client import Node
@@ -32,20 +32,20 @@ def frame(call: PageCall) -> Response:
     return call.screen("base", alert_cards=officer_cards)
 
 
-def load_cards(call: PageCall, node: Node) -> cards.OfficerCards:
+def load_cards(call: PageCall, node: Node) -> alarm_cards.AlarmCards:
     """Load the officer's cards, and note them for the next screens. Read `call.status` before opening `node`."""
     shift, unit = call.shift, own_unit(call.session, call.status)
     unrecorded = ReadingNode(call.session, node)  # the screen must not count marked alerts that were dismissed
-    officer_cards = cards.load_officer_cards(call.session, unrecorded, unit, is_shown=not call.part("hidden"))
+    officer_cards = alarm_cards.load_alarm_cards(call.session, unrecorded, unit, is_shown=not call.part("hidden"))
     if shift.cards_arrived != call.status["arrived"]:
         forget_erased_forms(node, shift.typed)
     shift.cards, shift.cards_arrived = officer_cards.rings, call.status["arrived"]
-    return cards.with_changes(unrecorded, cards.with_marked_alerts(call.session, node, officer_cards))
+    return alarm_cards.with_changes(unrecorded, alarm_cards.with_marked_alerts(call.session, node, officer_cards))
 
 
 def dismiss(call: PageCall) -> Response:
     """Take cards off all of this officer's screens. Nothing is signed."""
-    cards.dismiss(call.session, call.fields("card"))
+    alarm_cards.dismiss(call.session, call.fields("card"))
     return call.go(call.back())
 
 

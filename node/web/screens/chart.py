@@ -20,10 +20,10 @@ from node.app.analysis.ties import (
     shortest_path,
     subject_named,
 )
-from node.app.reading.near_alerts import find_near_alerts
 from node.app.subjects.associates import count_associates
 from node.app.subjects.events import describe_event
 from node.app.subjects.identity import Subject
+from node.app.subjects.near_alerts import find_near_alerts
 from node.text.cut_list import CutList
 from node.text.i18n import _
 from node.text.record_state import state_word

@@ -11,7 +11,7 @@ from node.app.core.files import read_card
 from node.app.enrolment.first_start import (
     Newcomer,
     create_newcomer,
-    find_waiting_card,
+    find_waiting_key_card,
     has_node,
     open_code,
     send_card,
@@ -29,7 +29,7 @@ def first_start(call: PageCall, problem: str = "") -> Response:
     if call.workplace.shift is not None:
         return call.go("/")
     session, enrolment = call.workplace.session, call.workplace.enrolment
-    waiting = find_waiting_card(session)
+    waiting = find_waiting_key_card(session)
     return call.bare(
         "first_start",
         422 if problem else 200,
@@ -62,7 +62,7 @@ def _step(action: Callable[[PageCall, Enrolment], None]) -> Responder:
 def take_code(call: PageCall, enrolment: Enrolment) -> None:
     """Call the host. If a card here is not certified yet, the code is for that one."""
     enrolment.code = open_code(call.workplace.session, call.field("code"))
-    waiting = find_waiting_card(call.workplace.session)
+    waiting = find_waiting_key_card(call.workplace.session)
     enrolment.card_file = waiting[0] if waiting else None
     enrolment.is_running = waiting is not None
     check(call, enrolment)

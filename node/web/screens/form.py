@@ -13,6 +13,7 @@ from starlette.responses import JSONResponse, Response
 
 from keys.errors import HamkorError, UsageError
 from keys.translatable import TranslatableMessage
+from keys.workplace import workplace_of
 from node.api.calls.search import SearchMatch
 from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case
@@ -123,7 +124,7 @@ def prepare_form(call: PageCall, type_name: str, start: FormStart) -> str:
     if start.is_sealed and type_name in ADDRESSED:
         texts[":sealed"] = ["on"]
     elif start.is_sealed and "record" not in texts:  # an exhibit gets the readers of its seizure
-        texts[":readers"] = [", ".join(dict.fromkeys([owner.unit or owner.agency, *start.readers]))]
+        texts[":readers"] = [", ".join(dict.fromkeys([workplace_of(owner), *start.readers]))]
     address = _address(type_name, began_ms)
     fields = [(name, text) for name, lines in texts.items() for text in lines]
     call.shift.typed.keep(address, TypedForm(address, fields, wall_ms(), is_touched=False))

@@ -15,7 +15,7 @@ from node.app.core.kept_entries import send_kept_entries
 from node.app.core.results import WriteResult
 from node.app.forms.points import describe_vicinity
 from node.app.hits.summaries import target_text
-from node.app.reading.local_cleanup import forget_erased_locally
+from node.app.records.local_cleanup import forget_erased_locally
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.endings import list_endings, load_lapsing_alerts
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
@@ -124,12 +124,14 @@ def decide_watch(call: PageCall) -> Response:
     def decide() -> WriteResult:
         session = call.session
         with session.node() as node:
-            kept = decisions.find_kept_targets(session, node, [call.part("id")])
-            if not kept.rows:
+            kept_targets = decisions.find_kept_targets(session, node, [call.part("id")])
+            if not kept_targets.rows:
                 raise UsageError("no watched target matches these words")
-            for row in kept.rows:
-                notify(Notice(target_text(row, kept.now_ms).head))
-            return (decisions.drop_targets if call.is_chosen("drop") else decisions.renew_targets)(session, node, kept)
+            for row in kept_targets.rows:
+                notify(Notice(target_text(row, kept_targets.now_ms).head))
+            return (decisions.drop_targets if call.is_chosen("drop") else decisions.renew_targets)(
+                session, node, kept_targets
+            )
 
     return call.run(decide, lambda: "/")
 

@@ -62,18 +62,18 @@ def picture(call: PageCall) -> Response:
     if "-" in call.request.url.query:  # the form of dates; a form can lead back only to an address without dashes
         return call.go(f"/picture?{_parameters_of(period)}")
     with call.reading() as node:
-        shown = load_figures(call.session, node, period, today)
+        period_figures = load_figures(call.session, node, period, today)
         titles, operations = agency_titles(node), load_operations(call.session, node, period, today)
     places = [area({"window": row["window"], "area": row["area"]}) for row in operations]
     pins = {number: (place.longitude, place.latitude) for number, place in enumerate(places, 1) if place}
-    stats = shown.regions
+    stats = period_figures.regions
     return call.screen(
         "picture",
         period=period,
         today=today,
-        figures=shown,
+        figures=period_figures,
         counts_bars=call.part("bars") == "count",
-        map=_draw_map(shown, pins),
+        map=_draw_map(period_figures, pins),
         operations=operations,
         doubts=[notice.text for notice in (*stats.double_count_notices, *stats.gap_notices)],
         unheard_units={node["unit"] for node in stats.answer["not_heard"]},
@@ -119,12 +119,12 @@ def export(call: PageCall) -> Response:
     period = _read_period(call, today)
     if format_ in ("xlsx", "csv"):
         with call.reading() as node:
-            shown, titles = load_figures(call.session, node, period, today), agency_titles(node)
-            warnings = describe_restrictions(call.session, node, shown)
+            period_figures, titles = load_figures(call.session, node, period, today), agency_titles(node)
+            warnings = describe_restrictions(call.session, node, period_figures)
         banners = [*filter(None, (exercise_banner(call.workplace.exercise), *warnings))]
         banners += [notice.text for notice in explain_doubts(call.session.coverage)]
         with saving(call, "figures", f".{format_}") as (path, name):
-            save_figures(path, shown, titles, banners)
+            save_figures(path, period_figures, titles, banners)
         call.shift.announce([(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)])
     else:
         save_export(call, format_, f"type:seizure {period.query}")

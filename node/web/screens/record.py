@@ -22,7 +22,7 @@ from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.presentation.record_actions import RecordSituation, is_joint_team, load_request_rows, offer_actions
 from node.app.reading.linked import load_linked
-from node.app.records.history import AUTOMATIC_STEPS, handover_warnings
+from node.app.records.history import AUTOMATIC_STEPS, exhibit_handover_warnings
 from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
 from node.app.records.steps import list_withdrawable_steps, removable_tags
@@ -73,7 +73,7 @@ def _show_readable(call: PageCall, view: ShowAnswer, warnings: Sequence[Notice])
         conflicts=conflicts,
         is_ours=is_ours,
         history=history,
-        handover_warnings=handover_warnings(view["steps"]),
+        exhibit_handover_warnings=exhibit_handover_warnings(view["steps"]),
         files=listed_files(call, view),
         actions=actions,
         steps=build_step_forms(call, view, actions.steps),

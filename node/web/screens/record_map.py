@@ -23,7 +23,7 @@ from node.app.analysis.places import (
 from node.app.analysis.taught_places import TaughtPlaces, load_taught_places
 from node.app.cases.case_file import load_case_file
 from node.app.cases.listing import case_title
-from node.app.reading.freshness import check_freshness
+from node.app.network.freshness import check_freshness
 from node.app.reading.linked import load_linked
 from node.app.records.show import load_entry
 from node.app.subjects.events import RecordEvent, describe_event, is_sighting
@@ -114,13 +114,13 @@ def _show_map(
     rows = {line.rows[0]["id"]: line.rows[0] for line in lines[start:end] if not line.import_file}
     if is_brief:
         rows = _load_whole_rows(call, rows)
-    shown = []
+    shown_lines = []
     for line in lines[start:end]:
         id_ = line.rows[0]["id"]
         if line.import_file:
-            shown.append(ShownLine(line, 0, None, ""))
+            shown_lines.append(ShownLine(line, 0, None, ""))
         elif id_ in rows:  # or it was erased just now
-            shown.append(ShownLine(line, numbers.get(id_, 0), describe_event(rows[id_]), caveats.get(id_, "")))
+            shown_lines.append(ShownLine(line, numbers.get(id_, 0), describe_event(rows[id_]), caveats.get(id_, "")))
     record_count = sum(len(line.rows) for line in lines)
     unplaced_count = sum(not places for line in lines for places in line.places)
     call.session.coverage.claims(Claim.ALL)  # the screen counts the records that it cannot place
@@ -131,7 +131,7 @@ def _show_map(
         routes=[route for route in routes if len(route) > 1],
         names=choose_names(taught, lines),
         happening_of=happening_of,
-        lines=CutList(shown, len(shown) + len(lines) - (end - start)),
+        lines=CutList(shown_lines, len(shown_lines) + len(lines) - (end - start)),
         unplaced_count=unplaced_count,
         page=page,
         has_earlier=start > 0,

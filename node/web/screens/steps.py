@@ -22,7 +22,7 @@ from node.app.teamwork.assets import move_asset, record_service
 from node.app.teamwork.exhibits import (
     begin_calling_off,
     begin_taking,
-    call_off_handover,
+    call_off_exhibit_handover,
     find_held_exhibit,
     give_exhibit,
     take_exhibit,
@@ -228,7 +228,7 @@ def _call_off(call: PageCall, id_: str) -> WriteResult:
     if (target := target_of(call.session, id_)).type == "case":
         return write_step(call.session, target, call.part("step"), _read_fields(call, "case", call.part("step")))
     reason = call.required("reason")
-    return call_off_handover(call.session, begin_calling_off(call.session, id_, call.part("step")), reason)
+    return call_off_exhibit_handover(call.session, begin_calling_off(call.session, id_, call.part("step")), reason)
 
 
 def _settle(call: PageCall, id_: str) -> WriteResult:

@@ -10,8 +10,8 @@ from node.api.calls.teamwork import ProgressRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.analysis.dossier import Dossier, SubjectEvent, load_dossier
+from node.app.network.freshness import check_freshness
 from node.app.reading.case_links import load_cases_of
-from node.app.reading.freshness import check_freshness
 from node.app.subjects.identity import read_subject
 from node.app.submission.next_steps import start_from_dossier
 from node.text.cut_list import CutList, cut_list
@@ -38,7 +38,10 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
         check_freshness(call.session, node)
     search_result = dossier.search
     counted = dossier.sure_events
-    groups = {name: [one for one in counted if _group_of(one.row["type"]) == name] for name in (*_GROUPS, "")}
+    groups = {
+        name: [connection for connection in counted if _group_of(connection.row["type"]) == name]
+        for name in (*_GROUPS, "")
+    }
     group = call.part("only") if call.part("only") in (*_GROUPS, "other") else ""
     events = groups[_group_of(group)] if group else counted
     group_sizes = {name or "other": _count_records(rows) for name, rows in groups.items() if rows}

@@ -50,8 +50,8 @@ def _read_deadline(call: PageCall) -> Value:
 
 
 def correct_seized_drug(call: PageCall, seizure_id: str) -> WriteResult:
-    stated, found = call.required("stated"), call.required("found")
-    return correct_drug(call.session, seizure_id, call.number("position"), stated=stated, found=found)
+    stated, found_drug = call.required("stated"), call.required("found")
+    return correct_drug(call.session, seizure_id, call.number("position"), stated=stated, found=found_drug)
 
 
 def compare_with_seizures(call: PageCall, exhibits: Sequence[ExhibitRow]) -> list[DrugDifference]:

@@ -30,7 +30,14 @@ def keep_typed(call: PageCall) -> Response:
     A form from before this process started is not confirmed, so its tab keeps it until the officer has signed in.
     """
     fields = [(name, text) for name, text in call.inputs if name not in _OWN_FIELDS]
-    unsent = next((one for one in call.workplace.unsent.copy().values() if one.token == call.field(":owner")), None)
+    unsent = next(
+        (
+            unsent_form
+            for unsent_form in call.workplace.unsent.copy().values()
+            if unsent_form.token == call.field(":owner")
+        ),
+        None,
+    )
     if unsent is None:
         return Response(status_code=409)
     is_signed = any(unsent.sent_forms.get(call.field(name)) for name in (":once", ":began") if call.field(name))

@@ -155,8 +155,8 @@ def _make_position_cases() -> Iterator[Case]:
     yield story.state_case("saw limits that", fields={"place": ["Boysun", "Sherobod"]})
 
     story = DocumentStory({"place": "Denov"})
-    kept = story.amend("two", "Termiz")
-    stolen = story.amend("two", "Nowhere", [kept], read=[kept])
+    kept_step = story.amend("two", "Termiz")
+    stolen = story.amend("two", "Nowhere", [kept_step], read=[kept_step])
     story.amend("one", "Boysun", [stolen], read=[stolen])
     story.revoke("mia", "officer two", 1)
     name = "a replaced value stays replaced after a cutoff in a colleague's log"

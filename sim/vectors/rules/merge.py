@@ -180,8 +180,8 @@ def _make_copy_cases() -> Iterator[Case]:
     story, first_step, second_step = _two_sides(
         "items", [_HEROIN_2, _OPIUM_1, _HEROIN_2], [_HEROIN_2, _OPIUM_1], [_OPIUM_1, _HEROIN_2]
     )
-    kept = _by_id((first_step, [_HEROIN_2, _OPIUM_1]), (second_step, [_OPIUM_1, _HEROIN_2]))[0]
-    yield story.merge_case("an item that every side kept stays", items=kept)
+    kept_items = _by_id((first_step, [_HEROIN_2, _OPIUM_1]), (second_step, [_OPIUM_1, _HEROIN_2]))[0]
+    yield story.merge_case("an item that every side kept stays", items=kept_items)
     story, first_step, second_step = _two_sides(
         "items", [_OPIUM_1, _HEROIN_2, grams], [_OPIUM_1, _HEROIN_2], [_OPIUM_1, grams]
     )

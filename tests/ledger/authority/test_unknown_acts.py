@@ -12,7 +12,7 @@ from ledger.entries.ledger import load
 from ledger.entries.recount import remeasure_logs
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import MEASURED
-from node.app.reading.status import troubles
+from node.app.network.status import troubles
 from node.requests.handlers.router import RequestRouter
 from node.requests.status.facts import always_fails, requires_attention
 from node.requests.views.checkpoint_writer import is_due

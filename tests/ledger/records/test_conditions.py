@@ -3,7 +3,7 @@
 import pytest
 
 from ledger.records.conditions import ConditionComparison, ConditionHistory
-from ledger.records.custody_order import order_handovers
+from ledger.records.custody_order import order_exhibit_handovers
 from ledger.records.exhibits import custody
 from tests.support.record_steps import Record, Writer
 
@@ -22,7 +22,7 @@ def exhibit():
 
 def compare(exhibit):
     history = ConditionHistory(exhibit.creation, exhibit.steps)
-    order = order_handovers(exhibit.creation, custody(exhibit.steps), lambda step: step.unit)
+    order = order_exhibit_handovers(exhibit.creation, custody(exhibit.steps), lambda step: step.unit)
     return history.compare((handover.give for handover in order.handovers), order.sources)
 
 

@@ -30,7 +30,7 @@ def hand_over(exhibit, giver, taker, given="100", taken="100"):
 
 
 def order_of(exhibit):
-    return custody_order.order_handovers(exhibit.creation, custody(exhibit.steps), lambda step: step.unit)
+    return custody_order.order_exhibit_handovers(exhibit.creation, custody(exhibit.steps), lambda step: step.unit)
 
 
 def gives_of(order):

@@ -5,7 +5,14 @@ from decimal import Decimal
 import pytest
 
 from ledger.records.custody_tags import Custody
-from ledger.records.exhibits import Handover, Possession, compare_handover, custody, is_listed, list_custodies
+from ledger.records.exhibits import (
+    ExhibitHandover,
+    Possession,
+    compare_exhibit_handover,
+    custody,
+    is_listed,
+    list_custodies,
+)
 from protocol.correction import encode_correction
 from tests.support.exhibit_world import Exhibit, ExhibitWorld
 
@@ -97,7 +104,7 @@ def test_handover_keeps_every_answer_and_the_first_rightful_receipt_completes_it
     take = exhibit.answer("Saidov", "take", give, seal_no="B2", net_mass_g="97.5")
     second_take = exhibit.answer("Rahimov", "take", give, seal_no="A1", net_mass_g="100")
     assert exhibit.handovers() == [
-        Handover(
+        ExhibitHandover(
             give,
             take,
             difference_g=Decimal("-2.5"),
@@ -114,7 +121,7 @@ def test_handover_keeps_every_answer_and_the_first_rightful_receipt_completes_it
 def test_without_certificates_anybody_but_the_giver_completes_a_handover(exhibit):
     give = exhibit.step("Karimov", "give", to="scc")
     own_take, take = exhibit.answer("Karimov", "take", give), exhibit.answer("Umarov", "take", give)
-    assert custody(exhibit.steps) == [Handover(give, take, other_takes=(own_take,))]
+    assert custody(exhibit.steps) == [ExhibitHandover(give, take, other_takes=(own_take,))]
 
 
 def test_parties_of_a_handover_are_those_who_signed_it_and_those_whom_it_names(world, exhibit):
@@ -134,7 +141,7 @@ def test_parties_of_a_handover_are_those_who_signed_it_and_those_whom_it_names(w
     ],
 )
 def test_seals_are_compared_by_letters_and_digits_and_masses_only_if_both_are_stated(given, taken, expected):
-    assert compare_handover(given, taken) == expected
+    assert compare_exhibit_handover(given, taken) == expected
 
 
 def test_exhibit_that_goes_back_and_forth_and_then_on_has_one_holder_and_no_doubt(exhibit):

@@ -11,7 +11,7 @@ import pytest
 
 from keys.errors import StorageError
 from ledger.search.sqlite.projection import SCHEMA_VERSION
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client import local_index
 from node.home import open_home
 from protocol.body import encode_record

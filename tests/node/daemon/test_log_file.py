@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.daemon.support.log_file import configure_log, name_peers_in_log
 from tests.support.cluster import Cluster
 

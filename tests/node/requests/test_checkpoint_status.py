@@ -12,7 +12,7 @@ from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
-from node.app.reading.status import sentence
+from node.app.network.status import sentence
 from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.requests.status.facts import lines
 from node.requests.views import checkpoints as checkpoint_views

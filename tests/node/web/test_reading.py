@@ -61,7 +61,7 @@ def test_alert_in_force_is_not_lost_behind_newer_matches(units: Units, window: W
 
 def test_search_warns_of_a_dead_link(units: Units, window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     links = {"answering": 1, "silent": [{"name": "scc-hq", "heard_ms": 0}], "resting": [], "not_heard": []}
-    monkeypatch.setattr("node.app.reading.freshness.send", lambda _node, _request: links)
+    monkeypatch.setattr("node.app.network.freshness.send", lambda _node, _request: links)
     warning = "NO ANSWER from scc-hq since"
     assert warning in on_terminal(units, "find", "Nobody")
     assert warning in on_page(window, window.send("/find", {"words": "Nobody"}))

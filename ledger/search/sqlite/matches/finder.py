@@ -179,15 +179,15 @@ class MatchFinder:
             if is_exact
             else (MatchKind.ALIKE, MatchKind.EARLIER_ALIKE, MatchKind.LONE_STEP_ALIKE)
         )
-        for found in self._list_entries(f"{'text' if is_exact else '{text coarse}'} : ({expression})", limit):
-            if isinstance(found, list):
-                new_docs = [*filterfalse(current.__contains__, found)] if current else found
+        for entry_row in self._list_entries(f"{'text' if is_exact else '{text coarse}'} : ({expression})", limit):
+            if isinstance(entry_row, list):
+                new_docs = [*filterfalse(current.__contains__, entry_row)] if current else entry_row
                 room = limit - len(current)
                 current.update(dict.fromkeys(new_docs[:room], kind))
                 if len(new_docs) > room:
                     return
                 continue
-            entry, doc = found
+            entry, doc = entry_row
             if doc >= 0:
                 if doc not in current:
                     if len(current) >= limit:

@@ -242,8 +242,8 @@ def _read_reports(
     )
     reports = {}
     for record in linked:
-        if known := db.execute(known_sql, (record,)).fetchone():
-            arrival = known[0]
+        if known_row := db.execute(known_sql, (record,)).fetchone():
+            arrival = known_row[0]
         else:
             arrival = doc.arrival if (doc := doc_of(db, ledger, record)) else None
             db.execute("INSERT OR REPLACE INTO linked_reports VALUES (?, ?)", (record, arrival))

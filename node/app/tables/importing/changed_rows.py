@@ -58,15 +58,15 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
     changes: dict[str, Value] = {}
     disputed = []
     for name in changed_names(row, facts):
-        merge, said, current = ThreeWayMerge(overrides=is_edit), row.fields.get(name), facts.values.get(name)
-        value = merge.apply(name, facts.imported.get(name), said, current)
+        merge, stated_value, current = ThreeWayMerge(overrides=is_edit), row.fields.get(name), facts.values.get(name)
+        value = merge.apply(name, facts.imported.get(name), stated_value, current)
         would_remove_all_items = name == ITEMS and not value
         if name in facts.target.conflicting or would_remove_all_items:
             disputed.append(name)
             continue
         if merge.has_clash and not is_edit:
             disputed.append(name)
-        if value == said or value != current:
+        if value == stated_value or value != current:
             changes[name] = value
     names = tuple(changes)
     others = {name + AS_WRITTEN: _words_for(name, changes[name], facts.values, row.fields) for name in names}
@@ -169,8 +169,8 @@ def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[Fi
 
 
 def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
-    given = {source.field for source in sources if source.columns or source.value != "unspecified"}
-    heads = {re.split(r"[.\[]", name)[0] for name in given}
+    given_fields = {source.field for source in sources if source.columns or source.value != "unspecified"}
+    heads = {re.split(r"[.\[]", name)[0] for name in given_fields}
     if "place" in heads and row.fields.get("place") != facts.imported.get("place"):
         heads.add("region")  # it is found from the place if no column gives it
     fields = dict(row.fields)
@@ -178,7 +178,7 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
         fields[name] = facts.imported[name]
     if "narrative" not in heads:
         _renew_kept_lines(fields, str(row.fields.get("narrative", "")))
-    _keep_unread_items(fields, facts.imported, sources, given)
+    _keep_unread_items(fields, facts.imported, sources, given_fields)
     return row._replace(fields=fields)
 
 

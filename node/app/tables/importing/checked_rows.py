@@ -96,9 +96,9 @@ class RowChecker:
         checked, type_name = self._check(row), row.type or self._options.type
         if isinstance(checked, Notice) and row.fields and type_name in type_names() and not row.problem:
             self._remarks.clear()
-            fields, kept = with_kept_values(type_name, row.fields, wall_ms())
-            if kept and isinstance(checked := self._check(replace(row, fields=fields)), CheckedRow):
-                self._note_kept(row, kept)
+            fields, kept_values = with_kept_values(type_name, row.fields, wall_ms())
+            if kept_values and isinstance(checked := self._check(replace(row, fields=fields)), CheckedRow):
+                self._note_kept(row, kept_values)
         if self._remarks:
             self._note_kept(row, self._remarks)
             self._remarks.clear()

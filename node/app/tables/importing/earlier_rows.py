@@ -96,10 +96,10 @@ def _add_found_by_import_ids(
     Notes are local, so only this finds a row that was imported at another node.
     """
     unsettled: dict[str, int] = {}  # import id -> the index of its row
-    for at, (ids, found) in enumerate(zip(rows, findings, strict=True)):
-        if found.own and any(record.status in STANDING for record in found.own):
+    for at, (ids, finding) in enumerate(zip(rows, findings, strict=True)):
+        if finding.own and any(record.status in STANDING for record in finding.own):
             continue
-        second_id = ids.without_source if found.is_second_id_free else ""
+        second_id = ids.without_source if finding.is_second_id_free else ""
         for import_id in (ids.import_id, ids.before, second_id):
             if import_id:
                 unsettled[import_id] = at

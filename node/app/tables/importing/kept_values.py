@@ -25,16 +25,16 @@ _BIRTHPLACE_WORD: Final = re.compile(r"s|selo|pos|kishlak|aul|urojen[a-z]+|qishl
 
 def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tuple[dict[str, Any], list[str]]:
     """Return a row's fields with such values moved to `narrative`, and the lines that this has gained."""
-    schema, fields, kept = type_schema(type_name), dict(row), list[str]()
+    schema, fields, kept_values = type_schema(type_name), dict(row), list[str]()
     is_understood = partial(_is_understood, type_name, now_ms)
     if "narrative" not in schema["properties"] or not isinstance(fields.get("narrative", ""), str):
         return fields, []
     own_names = {*schema["properties"], *([UNPAIRED_BIRTHS] if "suspects" in schema["properties"] else ())}
     for name in _DESCRIPTIONS:
         if name in fields and name in own_names:
-            kept += _take_unclear_values(fields, name, is_understood)
-    kept += _take_unclear_forms(fields, is_understood)
-    return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept]).strip()}, kept
+            kept_values += _take_unclear_values(fields, name, is_understood)
+    kept_values += _take_unclear_forms(fields, is_understood)
+    return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept_values]).strip()}, kept_values
 
 
 def _take_unclear_values(fields: dict[str, Any], name: str, is_understood: Callable[[str, Any], bool]) -> list[str]:

@@ -53,17 +53,17 @@ def keep_source_protected(session: Session, plan: ImportPlan) -> None:
         "is_sealed": bool(options.readers),
         "mark": mark_of_all_rows(plan.table) if plan.table else "",
     }
-    noted = plan.notes.protection_of(session, origin)
+    noted_protection = plan.notes.protection_of(session, origin)
     if not (options.publishes or options.readers):
-        last = _find_last_protection(session, plan, noted)
+        last = _find_last_protection(session, plan, noted_protection)
         is_weakened = last["is_sealed"] or is_weaker(present["mark"], last["mark"])
         if is_weakened and (count := _count_published(session, plan, last)):
             _confirm_publishing(session, plan, _publishing_error(last, count))
         elif is_weakened:  # nobody has decided to publish, so the next import must not either
             present = last
     # An open table is noted only to end its protection. An open source is, so that its records need not be judged.
-    is_worth_noting = options.source or noted is not None or present != _OPEN
-    if is_worth_noting and present != noted and not options.dry_run:
+    is_worth_noting = options.source or noted_protection is not None or present != _OPEN
+    if is_worth_noting and present != noted_protection and not options.dry_run:
         plan.notes.protect(session, origin, present)
 
 

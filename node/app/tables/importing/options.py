@@ -78,12 +78,12 @@ class ImportResult:
         counts = self.counts
         if is_dry_run:
             text, written = _("{count} rows: {written} would be written, {known}, {refused}"), counts.new
-            known, refused = _("{count} are already imported"), _("{count} are refused")
+            known_text, refused = _("{count} are already imported"), _("{count} are refused")
         else:
             text, written = _("{count} rows: {written} written, {known}, {refused}"), self.written
-            known, refused = _("{count} were already imported"), _("{count} refused")
-        known, refused = known.format(count=counts.known), refused.format(count=counts.refused)
-        text = text.format(count=counts.rows, written=written, known=known, refused=refused)
+            known_text, refused = _("{count} were already imported"), _("{count} refused")
+        known_text, refused = known_text.format(count=counts.known), refused.format(count=counts.refused)
+        text = text.format(count=counts.rows, written=written, known=known_text, refused=refused)
         others = (
             (counts.corrected, _("to correct: {count}") if is_dry_run else _("corrected: {count}")),
             (counts.gone, _("to retract: {count}") if is_dry_run else _("retracted: {count}")),

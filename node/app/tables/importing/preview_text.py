@@ -75,12 +75,12 @@ def left_out_notices(preview: ImportPreview, *, rows_max: int, chars_max: int = 
     counts = ", ".join(f"{_(_KIND_NAMES[kind])}: {count}" for kind, count in preview.left_out_counts)
     yield Notice(_("rows that are not data, and are left out ({counts})").format(counts=counts))
     turns = {kind: itertools.count() for kind in _KIND_NAMES}
-    shown = sorted(sorted(preview.left_out, key=lambda row: next(turns[row.kind]))[:rows_max])
-    for line, kind, text in shown:
+    shown_rows = sorted(sorted(preview.left_out, key=lambda row: next(turns[row.kind]))[:rows_max])
+    for line, kind, text in shown_rows:
         yield Notice(
             "    " + problem_notice(line, Notice(f"{_(_KIND_NAMES[kind])}: {_shortened(text, chars_max)}")).text
         )
-    if (more := sum(count for _kind, count in preview.left_out_counts) - len(shown)) > 0:
+    if (more := sum(count for _kind, count in preview.left_out_counts) - len(shown_rows)) > 0:
         yield Notice("    " + _("and {count} more").format(count=more), _("--dry-run --json lists them"))
 
 
@@ -90,9 +90,11 @@ def total_notice(line: int) -> Notice:
 
 def _difference_warnings(preview: ImportPreview) -> Iterator[Notice]:
     """Name the first totals that are not the sums of their rows."""
-    for line, stated, ours in preview.differences[:_LISTED_MAX]:
+    for line, stated, computed_sum in preview.differences[:_LISTED_MAX]:
         unit, drug = stated.unit if stated.unit in UNITS else "", substance_name(stated.drug, language())
-        total, added = (amount_text(f"{value:.6f}".rstrip("0").rstrip("."), unit) for value in (stated.value, ours))
+        total, added = (
+            amount_text(f"{value:.6f}".rstrip("0").rstrip("."), unit) for value in (stated.value, computed_sum)
+        )
         text = _("the total in line {line} is {total}, but its rows add up to {sum}")
         yield Notice(text.format(line=line, total=f"{drug} {total}".strip(), sum=added))
     if more := len(preview.differences[_LISTED_MAX:]):
@@ -149,8 +151,12 @@ def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
     if not can_ask():
         lines = [(name, text) for name, text in lines_of(dict(fields), "") if name not in ("import_id", "import_file")]
     else:
-        shown = with_qualifiers(fields)
-        texts = {name: page_lines(name, shown[name]).replace("\n", "; ") for name in fields if not is_bookkeeping(name)}
+        shown_fields = with_qualifiers(fields)
+        texts = {
+            name: page_lines(name, shown_fields[name]).replace("\n", "; ")
+            for name in fields
+            if not is_bookkeeping(name)
+        }
         lines = [  # a day that keeps its words has no hour
             (label(name), text.removesuffix(" 00:00") if name + AS_WRITTEN in fields else text)
             for name, text in texts.items()
@@ -269,8 +275,12 @@ def _naming(template: str, names: Sequence[str]) -> Notice:
 
 def with_rest(notices: Iterable[Notice], total: int) -> list[Notice]:
     """Return the first notices, and one that says how many more there are."""
-    shown = list(notices)
-    return [*shown, Notice(_("and {count} more").format(count=total - len(shown)))] if total > len(shown) else shown
+    shown_notices = list(notices)
+    return (
+        [*shown_notices, Notice(_("and {count} more").format(count=total - len(shown_notices)))]
+        if total > len(shown_notices)
+        else shown_notices
+    )
 
 
 def problem_notice(line: int, reason: Notice) -> Notice:

@@ -54,8 +54,8 @@ def matching_columns(first: Sequence[str], names: Sequence[str]) -> dict[int, in
         index: index for index, pair in enumerate(zip(first, names, strict=False)) if len({*map(same_name, pair)}) == 1
     }
     for key in (same_name, _bare_name):
-        taken = set(matches.values())
-        free = [index for index in range(len(names)) if index not in taken]
+        matched_fields = set(matches.values())
+        free = [index for index in range(len(names)) if index not in matched_fields]
         counts, indexes = Counter(key(names[index]) for index in free), {key(names[index]): index for index in free}
         for index, name in enumerate(first):
             if index not in matches and key(name) and counts[key(name)] == 1 and key(name) in indexes:

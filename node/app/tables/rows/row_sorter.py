@@ -79,24 +79,24 @@ class RowSorter:
         if not self._header_line:
             self._begin_part(0, shape_of(self._first, ahead))
         while ahead:
-            shown = ahead.popleft()
+            shown_row = ahead.popleft()
             ahead.extend(islice(rows, 1))
-            search_text = "\x1f".join(["", *shown.cells, ""]).lower()
-            if (columns := self._header_at(shown)) is not None:
+            search_text = "\x1f".join(["", *shown_row.cells, ""]).lower()
+            if (columns := self._header_at(shown_row)) is not None:
                 shapes[columns] = shapes.get(columns) or shape_of(columns, self._sample(ahead, columns))
-                self._begin_part(shown.row.line, shapes[columns])
+                self._begin_part(shown_row.row.line, shapes[columns])
                 above = []
                 continue
             if words.ANY_DITTO.search(search_text) and not self._sheet.is_json:
-                shown, self.has_dittos = without_dittos(shown, above), True
-            kind = self._answers.get(shown.row.line) or self._kind_of(shown, search_text)
+                shown_row, self.has_dittos = without_dittos(shown_row, above), True
+            kind = self._answers.get(shown_row.row.line) or self._kind_of(shown_row, search_text)
             if kind == "data":
-                self._count(shown)
+                self._count(shown_row)
             else:
-                self._note(shown, kind)
+                self._note(shown_row, kind)
             if kind in ("data", "unclear"):
-                above = shown.cells
-                yield shown, self._table.shape.columns
+                above = shown_row.cells
+                yield shown_row, self._table.shape.columns
         self.kinds |= self._since_data
         for line, amounts in self._leading_totals:
             self._report(line, self._table.sums.compare(amounts, is_total=True))
@@ -107,7 +107,7 @@ class RowSorter:
 
     def _sample(self, ahead: Iterable[ShownRow], columns: HeaderColumns) -> list[ShownRow]:
         """Return the next rows, up to a different header."""
-        rows = (shown for shown in ahead if shown.row.cells not in (columns.names, self._header_cells))
+        rows = (shown_row for shown_row in ahead if shown_row.row.cells not in (columns.names, self._header_cells))
         return list(takewhile(lambda shown: not self._headers.is_header(shown.row.cells), rows))
 
     def _count(self, shown: ShownRow) -> None:
@@ -199,4 +199,4 @@ class RowSorter:
 
     def _report(self, line: int, comparison: SumComparison | None) -> None:
         differences = comparison.differences if comparison and len(self.differences) < _LISTED_MAX else ()
-        self.differences += [TotalDifference(line, stated, ours) for stated, ours in differences]
+        self.differences += [TotalDifference(line, stated, computed_sum) for stated, computed_sum in differences]

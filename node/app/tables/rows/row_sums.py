@@ -128,14 +128,18 @@ class RunningSums:
         for mark in (mark for mark in marks if mark.row_count < self.row_count):
             pairs = [(amount, self._sum_since(mark, amount)) for amount in amounts]
             differences = [
-                (amount, ours)
-                for amount, ours in pairs
-                if abs(amount.value - ours) > _RELATIVE_ERROR * (1 + ours) + is_total * _rounding(amount)
+                (amount, computed_sum)
+                for amount, computed_sum in pairs
+                if abs(amount.value - computed_sum)
+                > _RELATIVE_ERROR * (1 + computed_sum) + is_total * _rounding(amount)
             ]
             comparison = SumComparison(self.row_count - mark.row_count, mark in (self._table, self._start), differences)
             if not differences:
                 return comparison
-            distance = sum(abs(amount.value - ours) / (abs(amount.value) + abs(ours)) for amount, ours in differences)
+            distance = sum(
+                abs(amount.value - computed_sum) / (abs(amount.value) + abs(computed_sum))
+                for amount, computed_sum in differences
+            )
             if best is None or distance < best[0]:
                 best = distance, comparison
         return best[1] if best else None

@@ -39,19 +39,19 @@ class UnitChecker:
             drug = items[number] if isinstance(items, list) and number < len(items) else None
             if not isinstance(drug, dict) or "amount" not in drug:
                 continue
-            cell, given = cell_at(cells, amount.indexes[0]), unit_named(str(drug.get("unit", "")))
+            cell, given_unit = cell_at(cells, amount.indexes[0]), unit_named(str(drug.get("unit", "")))
             if self._heading_factors and amount.factor == 1 and not any(map(str.isalpha, cell)):
                 self._apply_heading_factor(drug, line, number)
             if amount.grams:
                 _check_kilograms_and_grams(amount, amount.grams, cells, line)
             elif isinstance(cell, FormattedNumber):
-                shown = unit_named(cell.word) or cell.word
-                if given not in ("", shown):
-                    question = _format_conflict(cell_name(line, amount.indexes[0]), cell.word, given)
-                    shown = self._ask((columns, number), question, shown, given)
-                drug["unit"] = shown
-            elif given in GRAMS and not unit.indexes and not any(map(str.isalpha, cell)):
-                self._apply_heading_unit(drug, line, number, given)
+                cell_unit = unit_named(cell.word) or cell.word
+                if given_unit not in ("", cell_unit):
+                    question = _format_conflict(cell_name(line, amount.indexes[0]), cell.word, given_unit)
+                    cell_unit = self._ask((columns, number), question, cell_unit, given_unit)
+                drug["unit"] = cell_unit
+            elif given_unit in GRAMS and not unit.indexes and not any(map(str.isalpha, cell)):
+                self._apply_heading_unit(drug, line, number, given_unit)
 
     def _apply_heading_unit(self, drug: dict[str, Value], line: int, number: int, column_unit: str) -> None:
         """Ask which unit is meant if the heading above a row names another one than its column."""

@@ -40,8 +40,10 @@ def find_stamps(line: int, cells: Iterable[str]) -> list[Stamp]:
         text = _SPACED_LETTERS.sub("", cell[:_TEXT_CHARS_MAX])
         stamps += [Stamp(line, tlp[0], re.sub(r"\W+", "+", tlp[1].upper())) for tlp in _TLP.finditer(text)]
         phrases = (" ".join(phrase.split()) for phrase in _PHRASE_END.split(text))
-        if found := _PHRASE.search(" ".join(text.split())) or next(filter(None, map(_WORD.fullmatch, phrases)), None):
-            stamps.append(Stamp(line, found[0]))
+        if stamp_match := _PHRASE.search(" ".join(text.split())) or next(
+            filter(None, map(_WORD.fullmatch, phrases)), None
+        ):
+            stamps.append(Stamp(line, stamp_match[0]))
     return stamps
 
 

@@ -10,9 +10,9 @@ from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
 from node.app.core.interaction import notify
 from node.app.core.session import Session
-from node.app.reading.returning import ask_what_returns
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import list_end_steps, may_end, plan_ends
+from node.app.writing.returning import ask_what_returns
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target, target_of

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.case_words import ANSWERS, CONTINUES, HANDOVER_STEPS, RECALL, TAKEOVER, TRANSFER
+from ledger.records.case_words import ANSWERS, CASE_HANDOVER_STEPS, CONTINUES, RECALL, TAKEOVER, TRANSFER
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.rows import TransferRow
 from node.api.incomplete import Coverage
@@ -34,7 +34,7 @@ if TYPE_CHECKING:  # reading a whole case takes much code, which few changes nee
 
 
 class CaseRules(Rules):
-    announced_steps: Sequence[str] = HANDOVER_STEPS
+    announced_steps: Sequence[str] = CASE_HANDOVER_STEPS
 
     def __init__(self, session: Session) -> None:
         super().__init__(session)
@@ -47,7 +47,7 @@ class CaseRules(Rules):
         case = change.target
         if case is None or change.is_imported:
             return
-        if change.step in HANDOVER_STEPS:
+        if change.step in CASE_HANDOVER_STEPS:
             yield from self._check_handover(change, case)
         elif change.step == "link" and change.fields.get("relation") == CONTINUES:
             self._check_source_link(change, case)
@@ -118,7 +118,7 @@ class CaseRules(Rules):
             yield RuleFinding(Notice(text.format(id=later_id[:7]), records=(later_id,)))
 
     def notice_of_held_state(self, step: RecordChange) -> Notice | None:
-        if step.target is not None and step.step in HANDOVER_STEPS:
+        if step.target is not None and step.step in CASE_HANDOVER_STEPS:
             return self._describe_reached(step, step.target)
         return super().notice_of_held_state(step)
 

@@ -5,6 +5,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import UsageError
+from keys.workplace import workplace_of
 from ledger.records.exhibit_accounts import ACCOUNT, RESULT
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
@@ -14,6 +15,7 @@ from ledger.records.seized_items import mass_of
 from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
+from node.api.row_state import workplace_in
 from node.app.core.interaction import YesOrNo, agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -37,7 +39,7 @@ from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
 from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
-from node.text.changes import describe_condition_changes, describe_handover_differences
+from node.text.changes import describe_condition_changes, describe_exhibit_handover_differences
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item, type_label
 from node.text.notices import Notice
@@ -162,7 +164,7 @@ class ExhibitRules(Rules):
         assert give.target is not None, "a step has a record"
         _moves, for_dissolved = check_holder(self.session, give.target)
         fields, officer = {**give.fields, **for_dissolved}, self.session.officer
-        receipt = find_receipt(load_exhibit(self.session, give.target), officer.unit or officer.agency)
+        receipt = find_receipt(load_exhibit(self.session, give.target), workplace_of(officer))
         if receipt is not None and not for_dissolved:
             fields["after"] = receipt["id"]
         if self.session.is_answering and not give.position:
@@ -217,7 +219,7 @@ class ExhibitRules(Rules):
         assert move is not None, "it was checked before signing"
         give = move["give"]
         text = _("The handover to {taker} is called off, and the exhibit stays with {unit}.")
-        return Notice(text.format(taker=give.get("to", "-"), unit=give["author"]["unit"] or give["author"]["agency"]))
+        return Notice(text.format(taker=give.get("to", "-"), unit=workplace_in(give["author"])))
 
 
 def _refuse_filled_fields(step: RecordChange, known: Mapping[str, Value]) -> None:
@@ -230,7 +232,7 @@ def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding
     """Compare the seal and the mass with those that the giver stated."""
     yield from map(RuleFinding, warn_before_taking(move))
     give = move["give"]
-    differences = describe_handover_differences(give, {**take.fields})
+    differences = describe_exhibit_handover_differences(give, {**take.fields})
     for text in differences:
         question = _("Accept the exhibit and record this difference?") if text == differences[-1] else ""
         yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question, is_yes_usual=True)

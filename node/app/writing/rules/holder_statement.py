@@ -10,6 +10,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from keys.workplace import workplace_of
 from ledger.records.conditions import to_compared_fields
 from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, NO_DRUG, may_use_up
 from ledger.records.exhibits import RECALL
@@ -42,7 +43,7 @@ class StatementRules:
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        self._unit = session.officer.unit or session.officer.agency
+        self._unit = workplace_of(session.officer)
 
     def check(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         if self._find_repeated(step, exhibit) is not None:
@@ -111,8 +112,11 @@ class StatementRules:
             return
         used_g = decimal(step.fields.get("used_g")) or Decimal(0)
         figures = (receipt["id"], decimal(step.fields.get("net_mass_g")), used_g)
-        standing = (said for said in list_statements(row) if said.get("is_in_sequence"))
-        if figures in [(said["receipt"], decimal(said["net_mass_g"]), decimal(said["used_g"])) for said in standing]:
+        standing = (statement for statement in list_statements(row) if statement.get("is_in_sequence"))
+        if figures in [
+            (statement["receipt"], decimal(statement["net_mass_g"]), decimal(statement["used_g"]))
+            for statement in standing
+        ]:
             used_g = Decimal(0)
         compared = to_compared_fields(step.step, step.fields, used_g)
         lines = [*describe_differences(condition_since(row, receipt).fields, compared).values()]
@@ -143,12 +147,20 @@ class StatementRules:
     def _find_repeated(self, step: RecordChange, exhibit: Target) -> StatementRow | None:
         row = load_exhibit(self._session, exhibit)
         receipt = find_receipt(row, self._unit)
-        own = [said for said in list_statements(row) if not said["is_withdrawn"] and sender_name(said) == self._unit]
+        own = [
+            statement
+            for statement in list_statements(row)
+            if not statement["is_withdrawn"] and sender_name(statement) == self._unit
+        ]
         if step.step == ACCOUNT:  # the same weighing may well be repeated after something else has happened
             has_left = any(map(is_pending, row["moves"])) or (own and own[-1].get("precedes"))
-            own = [] if has_left or receipt is None else [said for said in own[-1:] if said["receipt"] == receipt["id"]]
+            own = (
+                []
+                if has_left or receipt is None
+                else [statement for statement in own[-1:] if statement["receipt"] == receipt["id"]]
+            )
         stated = {name: value for name, value in step.fields.items() if name not in _FILLED_FIELDS}
-        return next((said for said in own if stated.items() <= said.items()), None)
+        return next((statement for statement in own if stated.items() <= statement.items()), None)
 
     def offer_correction(self, result: RecordChange, exhibit: Target) -> Iterator[Notice]:
         """Yield how to correct the exhibit's seizure, if that states another drug."""
@@ -157,12 +169,12 @@ class StatementRules:
             return
         with open_reading(self._session) as node:
             seizures = load_linked(self._session, node, [seizure_id])
-        found = str(result.fields["substance"])
+        found_substance = str(result.fields["substance"])
         others = list_drugs_in_report(row, self._unit, result.fields)
         if not seizures or seizures[0].get("masked"):
             text = _("The drug was not compared with the seizure's: that is marked, sealed for others or not here.")
             yield Notice(text)
-        elif difference := compare_drug(found, row, seizures[0], others):
+        elif difference := compare_drug(found_substance, row, seizures[0], others):
             yield difference.to_notice(self._session.officer.agency)
 
     @cached_property

@@ -5,6 +5,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
+from keys.workplace import workplace_of
 from ledger.authority.units import owner_of
 from ledger.records.called import list_called_officers, list_meant_officers
 from ledger.records.field_values import named_officer, names, request_kind
@@ -137,4 +138,4 @@ def _names_new_officer(change: RecordChange) -> bool:
 
 
 def _list_officers(officers: "Sequence[Standing]") -> str:
-    return ", ".join(sorted({f"{officer.name} ({officer.unit or officer.agency})" for officer in officers}))
+    return ", ".join(sorted({f"{officer.name} ({workplace_of(officer)})" for officer in officers}))

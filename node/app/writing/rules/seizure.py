@@ -22,8 +22,8 @@ from protocol.zone import local
 
 if TYPE_CHECKING:
     from node.api.calls.records import ShowAnswer
-    from node.app.reading.joint_reports import LinkedReports
     from node.app.writing.duplicates import TwinCheck
+    from node.app.writing.joint_reports import LinkedReports
 
 _CLOCK_SLACK_MS: Final = 3_600_000  # a clock may be this far behind
 _COMPARED_FIELDS: Final = (*FIGURE_FIELDS, "vehicles")
@@ -98,8 +98,8 @@ class SeizureRules(Rules):
         return None if counted is None or counted == target.record else linked.reports[counted]
 
     def _load_linked(self, target: Target) -> "LinkedReports":
-        from node.app.reading.joint_reports import load_linked_reports
         from node.app.reading.reader import ReadingNode  # imported late: a new seizure needs none of this
+        from node.app.writing.joint_reports import load_linked_reports
 
         if target.record not in self._linked_by_record:
             with self.session.node() as node:

@@ -1,28 +1,54 @@
 """Finds the rules of a record type."""
 
-from importlib import import_module
-from typing import Final, cast
-
 from node.app.core.session import Session
 from node.app.writing.rules.common import Rules
 
-RULES: Final = {  # each is loaded when it is needed, since a command writes one type
-    "alert": (".alert", "AlertRules"),
-    "asset": (".asset", "AssetRules"),
-    "case": (".case", "CaseRules"),
-    "evidence": (".evidence", "ExhibitRules"),
-    "operation": (".operation", "OperationRules"),
-    "person": (".person", "PersonRules"),
-    "retention": (".retention", "RetentionRules"),
-    "rfi": (".request", "RequestRules"),
-    "seizure": (".seizure", "SeizureRules"),
-    "sop": (".addressed", "AddressedRules"),
-}
-
 
 def rules_of(session: Session, type_name: str) -> Rules:
-    """Return the rules of a record type, for the changes of one command."""
-    if type_name not in RULES:
-        return Rules(session)
-    module, name = RULES[type_name]
-    return cast("type[Rules]", getattr(import_module(module, __package__), name))(session)
+    """Return the rules of a record type, for the changes of one command.
+
+    Each is imported when it is needed, since a command writes one type.
+    """
+    match type_name:
+        case "alert":
+            from node.app.writing.rules.alert import AlertRules
+
+            return AlertRules(session)
+        case "asset":
+            from node.app.writing.rules.asset import AssetRules
+
+            return AssetRules(session)
+        case "case":
+            from node.app.writing.rules.case import CaseRules
+
+            return CaseRules(session)
+        case "evidence":
+            from node.app.writing.rules.evidence import ExhibitRules
+
+            return ExhibitRules(session)
+        case "operation":
+            from node.app.writing.rules.operation import OperationRules
+
+            return OperationRules(session)
+        case "person":
+            from node.app.writing.rules.person import PersonRules
+
+            return PersonRules(session)
+        case "retention":
+            from node.app.writing.rules.retention import RetentionRules
+
+            return RetentionRules(session)
+        case "rfi":
+            from node.app.writing.rules.request import RequestRules
+
+            return RequestRules(session)
+        case "seizure":
+            from node.app.writing.rules.seizure import SeizureRules
+
+            return SeizureRules(session)
+        case "sop":
+            from node.app.writing.rules.addressed import AddressedRules
+
+            return AddressedRules(session)
+        case _:
+            return Rules(session)

@@ -10,9 +10,9 @@ from ledger.search.marked_records import record_marks
 from node.api.masking import hide, record_id_of
 from node.app.core.files import check_own
 from node.app.core.input_errors import as_usage_error
+from node.app.core.store import open_reader
 from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
-from node.app.reading.store import open_reader
 from node.cli.parsing.arguments import Parser, add_why, runs
 from node.cli.terminal.output import note, print_json, red, say, table
 from node.cli.terminal.session import TerminalSession

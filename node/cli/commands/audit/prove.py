@@ -103,8 +103,8 @@ def _print_selection(result: ProofResult) -> None:
     if result.left_out:
         say(_("Steps that are left out of this proof: {count}").format(count=len(result.left_out)))
     not_selected_last = sorted(result.left_out, key=lambda step: step["status"] == NOT_SELECTED)
-    shown = cut_list(not_selected_last, list_limits.DETAIL_ROWS, "--json")
-    for line in (*map(describe_left_out, shown.rows), *shown.lines()):
+    listing = cut_list(not_selected_last, list_limits.DETAIL_ROWS, "--json")
+    for line in (*map(describe_left_out, listing.rows), *listing.lines()):
         say(f"  {line}")
 
 

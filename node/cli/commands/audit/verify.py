@@ -33,7 +33,7 @@ from node.reports.proof import (
     unattested_lines,
     value_authors,
 )
-from node.reports.proof_answers import NOT_CERTIFIED, answer_custody, answer_handover, answer_times, list_ends
+from node.reports.proof_answers import NOT_CERTIFIED, answer_case_handover, answer_custody, answer_times, list_ends
 from node.reports.signers import who
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
@@ -133,7 +133,7 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
     say(_("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds."))
     say()
-    for question, sentences in (*answer_custody(view, _), *answer_handover(view, _), answer_times(view, _)):
+    for question, sentences in (*answer_custody(view, _), *answer_case_handover(view, _), answer_times(view, _)):
         say(question)
         for text, is_alarm in sentences:
             say(f"  {red(text) if is_alarm else text}")

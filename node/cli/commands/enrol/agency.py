@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from node.cli.commands.enrol.cards import add_card, add_passphrase_command, new_key
+from node.cli.commands.enrol.key_cards import add_card, add_passphrase_command, new_key
 from node.cli.parsing.arguments import Parser, add_if_missing, add_passphrase, command, subcommands
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _

@@ -11,7 +11,7 @@ from node.app.admin.certify import (
     CertificateChange,
     CertifyPlan,
     draft_certificates,
-    find_cards,
+    find_key_cards,
     plan_certificates,
     sign_certificates,
 )
@@ -80,7 +80,7 @@ def certify(
     home, owner = session.home, session.key_owner(key, "agency", "admin")
     with open_node(home) as node:
         people = fetch_people(home.charter(), node)
-    applicants = find_cards(people, cards or [Path("-")])
+    applicants = find_key_cards(people, cards or [Path("-")])
     if name is not None and len(applicants) != 1:
         raise UsageError("--name can be used with only one card")
     acts = draft_certificates(people.authority, owner, applicants, rank=rank, unit=unit, roles=role, name=name)

@@ -16,7 +16,7 @@ from node.app.core.files import numbered_paths, write_new
 from node.app.core.interaction import agreed, can_ask
 from node.app.enrolment.invitation import invitation_of, own_addresses, own_hosts
 from node.app.enrolment.new_home import import_invitation
-from node.cli.commands.enrol.cards import card_text
+from node.cli.commands.enrol.key_cards import card_text
 from node.cli.commands.enrol.namesakes import with_own_names
 from node.cli.commands.enrol.reachability import warn_if_invitation_is_useless
 from node.cli.terminal.output import note, print_json, say

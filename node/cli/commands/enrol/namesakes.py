@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
+from keys.workplace import workplace_of
 from ledger.authority.evaluate import Authority
 from ledger.compartments.people import People
 from node.app.core.interaction import agreed, can_ask
@@ -53,9 +54,9 @@ def _resolve_name_clash(act: Certify, bearers: Sequence[Certify]) -> Certify:
             "that name."
         )
         others = ", ".join(
-            dict.fromkeys(f"{bearer.subject.hex()[:8]} ({bearer.unit or bearer.agency})" for bearer in namesakes)
+            dict.fromkeys(f"{bearer.subject.hex()[:8]} ({workplace_of(bearer)})" for bearer in namesakes)
         )
-        note(text.format(name=act.name, unit=act.unit or act.agency, others=others))
+        note(text.format(name=act.name, unit=workplace_of(act), others=others))
         if not can_ask():
             note(_("If they are different people, certify this card again now, with --name and a different name."))
             break

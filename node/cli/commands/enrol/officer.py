@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from node.app.core.interaction import can_ask
 from node.app.core.typed_text import text_of
 from node.app.enrolment.new_key import new_key_path, node_place, roles_of
-from node.cli.commands.enrol.cards import add_card, add_passphrase_command, new_key
+from node.cli.commands.enrol.key_cards import add_card, add_passphrase_command, new_key
 from node.cli.commands.enrol.officer_key import ask_for_key, send_card, waiting_key
 from node.cli.parsing.arguments import Parser, add_if_missing, add_passphrase, command, subcommands
 from node.cli.terminal.session import TerminalSession

@@ -10,7 +10,7 @@ from node.app.core.typed_text import text_of
 from node.app.enrolment.new_home import authority_in, import_invitation
 from node.app.enrolment.new_key import new_key_path, node_place, roles_of
 from node.app.enrolment.visit import Visit, inviting_agency, why_not_certified
-from node.cli.commands.enrol.cards import make_key, say_card
+from node.cli.commands.enrol.key_cards import make_key, say_card
 from node.cli.terminal.output import alarm, note, say
 from node.cli.terminal.prompt import line
 from node.cli.terminal.session import TerminalSession

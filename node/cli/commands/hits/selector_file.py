@@ -174,8 +174,10 @@ def _note_what_is_read(table: Table, targets: _Targets) -> None:
         note(_("skipped as a heading: {text}").format(text=left_out[:200]))
     names, used = dict(enumerate(map(str.strip, table.names))), {index for columns in targets for index in columns}
     if table.header:
-        asked = "; ".join(" + ".join(names.get(index) or str(index + 1) for index in columns) for columns in targets)
-        note(_("columns asked about: {columns}").format(columns=asked[:200]))
+        asked_columns = "; ".join(
+            " + ".join(names.get(index) or str(index + 1) for index in columns) for columns in targets
+        )
+        note(_("columns asked about: {columns}").format(columns=asked_columns[:200]))
     others = ", ".join(name for index, name in names.items() if name and index not in used)
     if others:
         note(_("columns not asked about: {columns}").format(columns=others[:200]))

@@ -10,7 +10,7 @@ from ledger.search.language.periods import parse_last_hours, parse_period
 from node.app.analysis.report import gather_report
 from node.app.core.files import check_target, numbered_paths
 from node.app.core.interaction import can_ask
-from node.app.reading.freshness import warn_if_stale
+from node.app.network.freshness import warn_if_stale
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompt import line

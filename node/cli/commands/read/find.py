@@ -12,7 +12,7 @@ from node.api.calls.search import SearchMatch
 from node.api.incomplete import STATUS
 from node.app.analysis.lookup import Lookup, list_latest, look_up
 from node.app.core.typed_text import text_of
-from node.app.reading.freshness import warn_if_stale
+from node.app.network.freshness import warn_if_stale
 from node.app.reading.reader import describe_partial_match, open_reading
 from node.app.records.find import SearchResult, read_search, save_search
 from node.cli.parsing.arguments import Parser, add_own_key, add_text, add_why, runs

@@ -13,7 +13,7 @@ from node.app.teamwork.exhibits import (
     answer_warnings,
     begin_calling_off,
     begin_taking,
-    call_off_handover,
+    call_off_exhibit_handover,
     closing_warnings,
     describe_corrections,
     describe_holder,
@@ -31,7 +31,7 @@ from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,
     ask_receiver,
     choose_exhibit,
-    choose_handover,
+    choose_exhibit_handover,
     register_exhibit,
     split_trailing_id,
 )
@@ -226,10 +226,10 @@ def evidence_decline(session: TerminalSession, *, id_: str | None, reason: str |
 
 
 def _call_off(session: TerminalSession, id_: str | None, step: str, reason: str | None) -> WriteResult:
-    handover = begin_calling_off(session, id_ or choose_handover(session, step), step)
+    handover = begin_calling_off(session, id_ or choose_exhibit_handover(session, step), step)
     if handover is not None and reason is None:
         reason = needed(_("Why?"))
-    return call_off_handover(session, handover, reason or "")
+    return call_off_exhibit_handover(session, handover, reason or "")
 
 
 def evidence_list(session: TerminalSession, *, all_: bool = False) -> int:

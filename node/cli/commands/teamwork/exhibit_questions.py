@@ -95,16 +95,16 @@ def _list_takeable(session: TerminalSession, seizure: Target | None) -> list[Exh
 
 def choose_held_exhibit(session: TerminalSession) -> str:
     """Offer the exhibits that the officer's unit holds, and return the id of one. Raises UsageError."""
-    held = _list_held(session)
-    if not held:
+    held_exhibits = _list_held(session)
+    if not held_exhibits:
         raise UsageError("Your unit holds no exhibit.")
-    listed = cut_list(held, list_limits.MENU_ROWS, "hamkor evidence list --all")
+    listed = cut_list(held_exhibits, list_limits.MENU_ROWS, "hamkor evidence list --all")
     print_cut_notice(listed)
     options = [fit(_menu_text(exhibit), terminal_width() - 12) for exhibit in listed.rows]
     return listed.rows[choose(_("Which exhibit?"), options if len(options) == 1 else Unranked(options))]["id"]
 
 
-def choose_handover(session: TerminalSession, step: str) -> str:
+def choose_exhibit_handover(session: TerminalSession, step: str) -> str:
     """Offer the handovers that the officer may withdraw or decline, and return the id of one. Raises UsageError."""
     handovers = [(row, give) for row in list_exhibits(session) for give in list_gives_to_call_off(row, step)]
     if not handovers:

@@ -16,10 +16,10 @@ from node.api.row_duties import pending_gives, units_owing
 from node.app.core.interaction import agreed, can_ask
 from node.app.core.kept_entries import send_kept_entries
 from node.app.core.officer_files import officer_of
-from node.app.reading.freshness import check_freshness
+from node.app.network.freshness import check_freshness
 from node.app.reading.reader import open_reading
-from node.app.teamwork.handover import ShiftSummary, load_shift_summary, standing_alerts
 from node.app.teamwork.inbox import InboxRow, describe_owing_units, inbox_row
+from node.app.teamwork.shift_handover import ShiftSummary, load_shift_summary, standing_alerts
 from node.app.teamwork.waiting import ScreenLimits
 from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say, say_lines, screen_height
@@ -61,10 +61,14 @@ def handover(session: TerminalSession, *, since: str) -> int:
         status = send(node, StatusRequest())
         is_for_person = sys.stdout.isatty() and not session.json
         # Some of the news is in the other sections, so more is loaded than is shown.
-        limits = ScreenLimits(news=list_limits.NEWS_OWED, owed=list_limits.NEWS_OWED, own=list_limits.HANDOVER_OWN)
+        limits = ScreenLimits(
+            news=list_limits.NEWS_OWED, owed=list_limits.NEWS_OWED, own=list_limits.SHIFT_HANDOVER_OWN
+        )
         summary = load_shift_summary(session, node, status, since, limits if is_for_person else None)
         warnings = [*filter(None, [unsent_sentence(node)])]
-        standing = standing_alerts(session, node, summary.unit, list_limits.HANDOVER_OWN if is_for_person else None)
+        standing = standing_alerts(
+            session, node, summary.unit, list_limits.SHIFT_HANDOVER_OWN if is_for_person else None
+        )
     session.coverage.not_heard = status.get("not_heard") or []
     session.coverage.claims(Claim.LIST)
     if session.json:
@@ -127,13 +131,13 @@ def _build_sections(
     changed_rows, changed_groups = _select_changes(summary, standing)
     # On paper there is room for all.
     changes, change_count = first_blocks(
-        changed_rows, now_ms, list_limits.HANDOVER_CHANGES if sys.stdout.isatty() else None, changed_groups
+        changed_rows, now_ms, list_limits.SHIFT_HANDOVER_CHANGES if sys.stdout.isatty() else None, changed_groups
     )
     change_count += summary.unlisted
     changes = with_remainder(
         CutList(changes, change_count, f"hamkor news --since {quote(since)} --limit {change_count}")
     )
-    rows_max = list_limits.HANDOVER_OWN if sys.stdout.isatty() else None
+    rows_max = list_limits.SHIFT_HANDOVER_OWN if sys.stdout.isatty() else None
     questions = _question_blocks(summary, rows_max)
     exhibits = _held_exhibit_blocks(summary, rows_max)
     return [

@@ -167,10 +167,10 @@ def _describe_missing_votes(row: ProposalRow) -> str:
 
 def show(session: TerminalSession, *, id_: str) -> int:
     """Print a proposal, and what would change if it passed. Exits with 1 if there is no such proposal."""
-    if (found := load_proposal(session, id_)) is None:
+    if (found_proposal := load_proposal(session, id_)) is None:
         note(_("this node knows no such proposal; see: hamkor council list"))
         return 1
-    view, effects, warnings = found
+    view, effects, warnings = found_proposal
     if session.json:
         print_notices(warnings)
         print_json({**view, "would_change": effects.losses, "would_return": effects.reinstated})

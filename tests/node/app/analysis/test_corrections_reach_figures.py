@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from node.app.core.store import open_reader
 from node.app.forms import normalize, value_readers
-from node.app.reading.store import open_reader
 from node.client import find, open_node
 from node.home import Home
 from node.requests.readings.journal import ReadingJournal

@@ -1,6 +1,6 @@
 """The sentences about a node's state keep what to type apart from what is the matter."""
 
-from node.app.reading.status import status_notice, trouble_notices
+from node.app.network.status import status_notice, trouble_notices
 
 OWNER = {"name": "imt-4", "agency": "scc"}
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.home import open_home
 from tests.support.sealed_town import town as town
 

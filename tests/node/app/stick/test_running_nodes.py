@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from keys.keyfile import KeyOwner, create_key_file, load_key_file
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.client import bundle_upload as incoming
 from node.home import open_home
 from node.home.layout import write_settings

@@ -16,7 +16,7 @@ import pytest
 import zstandard
 
 from keys.keyfile import load_key_file
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.app.stick import fill, folder, intake
 from node.app.stick import sync as stop
 from node.files.store import FileStore

@@ -6,9 +6,9 @@ import pytest
 
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
+from node.app.teamwork.alarm_cards import load_revealed_alarm_cards
 from node.app.teamwork.alert_cards import load_alert_cards
-from node.app.teamwork.alert_memory import dismiss_cards
-from node.app.teamwork.cards import load_revealed_cards
+from node.app.teamwork.alert_memory import dismiss_alarm_cards
 from node.client.connection import borrow_node
 from node.system import clock
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, town
@@ -24,7 +24,7 @@ def list_cards(officer, *, dismiss=False):
     with open_reading(session) as node:
         cards = load_alert_cards(session, node, "mia-hq").cards
     if dismiss:
-        dismiss_cards(session, [name for card in cards for name in card.names])
+        dismiss_alarm_cards(session, [name for card in cards for name in card.names])
     return {card.row["id"]: card for card in cards}
 
 
@@ -121,7 +121,7 @@ def test_purpose_shows_the_card_of_a_marked_alert_and_does_not_make_it_a_new_one
     assert (masked.targets, masked.precedence) == ([], "")
     session = SAIDOV.with_options(why="night shift", command="news").start_session()
     with open_reading(session) as node:
-        (card,) = (card for card in load_revealed_cards(session, node, "mia-hq") if card.row["id"] == alert)
+        (card,) = (card for card in load_revealed_alarm_cards(session, node, "mia-hq") if card.row["id"] == alert)
     assert (card.targets, card.precedence, card.names) == (["01A888BC"], "flash", masked.names)
     assert ("message" in card.row) == card.is_owed == (not is_acknowledged)
     assert "night shift" in town.ok(f"consultations {alert}")

@@ -6,9 +6,9 @@ import pytest
 
 from node.app.core.officer_files import own_file, write_own
 from node.app.reading.reader import open_reading
+from node.app.teamwork.alarm_cards import in_order_of_precedence
 from node.app.teamwork.alert_cards import load_alert_cards
-from node.app.teamwork.alert_memory import dismiss_cards, read_alert_memory
-from node.app.teamwork.cards import in_order_of_precedence
+from node.app.teamwork.alert_memory import dismiss_alarm_cards, read_alert_memory
 from node.system import clock
 from tests.support.sealed_town import town
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV
@@ -43,7 +43,7 @@ def list_cards_without_key():
 
 
 def dismiss_all():
-    dismiss_cards(SAIDOV.start_session(), [name for card in list_cards().values() for name in card.names])
+    dismiss_alarm_cards(SAIDOV.start_session(), [name for card in list_cards().values() for name in card.names])
 
 
 def list_causes(cards):

@@ -9,7 +9,7 @@ from node.app.teamwork.alert_memory import (
     IN_FORCE,
     UNKNOWN,
     RememberedAlert,
-    dismiss_cards,
+    dismiss_alarm_cards,
     read_alert_memory,
     save_alert_memory,
 )
@@ -54,5 +54,5 @@ def test_dismissing_an_outdated_or_forgotten_card_hides_no_alert(session):
     seen = RememberedAlert(IN_FORCE, "text", waits=True)
     changed = seen._replace(turn=1)
     save_alert_memory(session, {}, {IDS[0]: seen, IDS[1]: changed})
-    dismiss_cards(session, [f"{id_} {seen.version}" for id_ in IDS[:3]])
+    dismiss_alarm_cards(session, [f"{id_} {seen.version}" for id_ in IDS[:3]])
     assert read_alert_memory(session) == {IDS[0]: seen._replace(waits=False), IDS[1]: changed}

@@ -3,7 +3,12 @@
 import pytest
 
 from node.app.reading.reader import open_reading
-from node.app.teamwork.cards import load_officer_cards, load_revealed_cards, view_card, with_marked_alerts
+from node.app.teamwork.alarm_cards import (
+    load_alarm_cards,
+    load_revealed_alarm_cards,
+    view_alarm_card,
+    with_marked_alerts,
+)
 from tests.support.writing_officers import KARIMOV, MARKED, TOSHEVA, town
 
 __all__ = ["town"]
@@ -18,11 +23,11 @@ def test_neither_an_alert_nor_a_seizure_of_ones_own_target_is_missing_from_the_c
     TOSHEVA.add("seizure", seized_at="2026-03-14 22:40", region="UZ-SU", items=items, vehicles=["01A777BC"])
     session = KARIMOV.start_session()
     with open_reading(session) as node:
-        on_phone = load_officer_cards(session, node, "mia-hq")
+        on_phone = load_alarm_cards(session, node, "mia-hq")
         on_page = with_marked_alerts(session, node, on_phone)
-        for_program = load_revealed_cards(session, node, "mia-hq")
+        for_program = load_revealed_alarm_cards(session, node, "mia-hq")
     for cards in (on_phone.cards, on_page.cards, for_program):
-        views = [(view["kind"], view["record"]) for view in map(view_card, cards)]
+        views = [(view["kind"], view["record"]) for view in map(view_alarm_card, cards)]
         assert views == [("alert", received), ("seizure", sent)]
 
 
@@ -35,8 +40,8 @@ def test_purpose_on_the_page_says_where_a_marked_target_was_stopped_and_adds_no_
     TOSHEVA.add("seizure", seized_at="2026-03-14 22:40", region="UZ-SU", items=items, vehicles=["01A778BC"])
     session = KARIMOV.with_options(why="night shift", command="news").start_session()
     with open_reading(session) as node:
-        masked = load_officer_cards(session, node, "mia-hq")
+        masked = load_alarm_cards(session, node, "mia-hq")
         shown = with_marked_alerts(session, node, masked)
     assert shown.rings == masked.rings
-    (view,) = (view for view in map(view_card, shown.cards) if view["record"] == sent)
+    (view,) = (view for view in map(view_alarm_card, shown.cards) if view["record"] == sent)
     assert (view["kind"], view["entries"][0]["fields"]["place"]) == ("stopped", "Boysun")

@@ -12,10 +12,10 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.records.steps import retract
 from node.app.teamwork import signal_cards
-from node.app.teamwork.cards import dismiss, load_officer_cards
+from node.app.teamwork.alarm_cards import dismiss, load_alarm_cards
 from node.app.teamwork.ring_limit import RING_PAUSE_MS
 from node.app.teamwork.signal_cards import load_signal_cards, reveal_marked
-from node.app.teamwork.signal_memory import RememberedCard, dismiss_signals, read_signal_memory
+from node.app.teamwork.signal_memory import RememberedSignalCard, dismiss_signals, read_signal_memory
 from protocol import list_limits
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, UMAROV, town
@@ -110,7 +110,7 @@ def test_card_rings_once_in_ten_minutes_for_each_agency_and_further_sightings_up
 
 
 def test_clock_that_was_set_back_does_not_silence_a_card():
-    told = RememberedCard().with_news({"a": 1}, 100 * RING_PAUSE_MS)
+    told = RememberedSignalCard().with_news({"a": 1}, 100 * RING_PAUSE_MS)
     assert told.with_news({"a": 2}, 101 * RING_PAUSE_MS - 1).ring_count == 1
     assert told.with_news({"a": 2}, 50 * RING_PAUSE_MS).ring_count == 2
 
@@ -249,7 +249,7 @@ class TestOverTime:
         routine = [send() for _number in range(3)]
         session = UMAROV.start_session()
         with open_reading(session) as node:
-            cards = load_officer_cards(session, node, "sss-hq").cards
+            cards = load_alarm_cards(session, node, "sss-hq").cards
         assert [card.row["id"] for card in cards[:3]] == [flash, priority, routine[-1]]
 
     def test_news_and_the_library_show_the_same_cards_and_leave_them_on_the_page(self, town):

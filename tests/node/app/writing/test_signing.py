@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from keys.errors import UsageError
-from node.app.reading.sealed import seal
+from node.app.sealing.sealed_writing import seal
 from node.app.writing.read import read_record, read_step
 from node.app.writing.signing import sign_changes
 from node.app.writing.target import target_of

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from keys.errors import StorageError
+from node.app.core.store import open_reader
 from node.app.enrolment.invitation import invitation_of
 from node.app.enrolment.new_home import own_key
-from node.app.reading.store import open_reader
 from node.cli import main
 from node.home import open_home
 

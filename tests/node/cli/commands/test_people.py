@@ -16,7 +16,7 @@ from ledger.authority.evaluate import has_consent
 from ledger.compartments.people import people
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_file
-from node.app.reading.store import open_reader
+from node.app.core.store import open_reader
 from node.cli import main
 from node.client.writing import lock_key_file
 from node.home import open_home

@@ -14,8 +14,8 @@ import pytest
 
 from ledger.search.sqlite.import_notes import RowNote, open_import_notes
 from node.app.admin import restore
+from node.app.core.store import open_reader
 from node.app.enrolment.new_home import own_key
-from node.app.reading.store import open_reader
 from node.files.store import FileStore
 from node.home import Home, open_home
 from node.home.copies import settings_for_this_machine

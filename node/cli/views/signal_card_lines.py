@@ -2,8 +2,8 @@
 
 from collections.abc import Iterable
 
+from node.app.teamwork.alert_card_changes import choose_word
 from node.app.teamwork.alert_cards import AlertCard
-from node.app.teamwork.card_changes import choose_word
 from node.app.teamwork.inbox import InboxRow, OfficerInbox
 from node.app.teamwork.signal_cards import SignalCard
 from node.cli.terminal.output import bold, hanging_lines, red

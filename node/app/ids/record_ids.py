@@ -1,6 +1,5 @@
 """Resolve the short ways to name a record: the first digits of its id, or a plate or phone that it contains."""
 
-import re
 from typing import Final
 
 from keys.errors import UsageError
@@ -13,6 +12,7 @@ from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.interaction import choose, offer_first
 from node.app.core.session import Session
+from node.app.ids.typed_ids import typed_id
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.client import Node
@@ -25,7 +25,6 @@ from protocol.schema import Schema, resolve, type_names, type_schema
 
 _OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
-_ID_PREFIX: Final = re.compile("[0-9a-f]+")
 
 
 def resolve_plate_or_phone(session: Session, text: str) -> str:
@@ -37,9 +36,9 @@ def resolve_plate_or_phone(session: Session, text: str) -> str:
     queries = [f"plate:{plate}" for plate in plates(text)] or [f"phone:{phone}" for phone in phones(text)]
     if len(queries) != 1:
         return text  # the caller reports an invalid id
+    if prefix := typed_id(session, text):
+        return prefix
     with open_reading(session) as node:
-        if _ID_PREFIX.fullmatch(text.strip()) and send(node, RecordRequest(prefix=text.strip())) is not None:
-            return text
         answer = find_all(node, FindRequest(words=queries[0], **session.purpose()))
     matches = [match for match in answer["hits"] if not match.get("alike")]
     if not matches:

@@ -19,7 +19,7 @@ from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.api.row_state import is_in_force
 from node.app.core.session import Session
-from node.app.reading.operations import overlapping_first
+from node.app.operations.overlap_text import overlapping_first
 from node.app.teamwork.case_handovers import CaseHandovers, load_case_handovers
 from node.app.teamwork.inbox import InboxRow, inbox_row, period_start_ms
 from node.app.teamwork.waiting import (

@@ -11,7 +11,7 @@ from keys.files import written_file
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger, load
 from node.app.core.files import check_own, check_target
-from node.app.reading.settled_store import settled_view
+from node.app.core.settled_store import settled_view
 from node.client.offline import check_network
 from node.home import Home
 from node.home.bundle_export import write_bundle

@@ -10,8 +10,8 @@ from ledger.records.logged_exports import name_export
 from node.api.calls.readings import ConsultRequest
 from node.app.core.interaction import notify
 from node.app.core.session import Session
+from node.app.core.store import open_reader
 from node.app.reading.purpose import ask
-from node.app.reading.store import open_reader
 from node.client import open_node
 from node.client.local_index import up_to_date
 from node.home.write_check import why_unwritable

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from keys.errors import HamkorError
-from ledger.records.case_words import HANDOVER_STEPS, TRANSFER
+from ledger.records.case_words import CASE_HANDOVER_STEPS, TRANSFER
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.case_rows import continued_case_id, list_takeovers, list_transfers
 from node.api.request import send
@@ -15,7 +15,7 @@ from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 
 
-def describe_ending_handovers(session: Session, ids: Sequence[str], *, has_sealed: bool) -> list[Notice]:
+def describe_ending_case_handovers(session: Session, ids: Sequence[str], *, has_sealed: bool) -> list[Notice]:
     """Return the warnings for those of these entries that are cases, or steps of a handover. No reading is logged."""
     try:
         with session.node() as plain_node:
@@ -31,7 +31,7 @@ def _describe_entry(node: ReadingNode, id_: str) -> Iterator[str]:
     if entry is None:
         return
     yield from _describe_case(entry)
-    is_handover_step = entry["kind"] == "step" and entry["type"] in HANDOVER_STEPS
+    is_handover_step = entry["kind"] == "step" and entry["type"] in CASE_HANDOVER_STEPS
     if is_handover_step and (case := send(node, ShowRequest(prefix=entry["record"], is_unshown=True))):
         yield from _describe_step(entry, case)
 

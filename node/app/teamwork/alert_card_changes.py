@@ -15,27 +15,27 @@ from node.text.i18n import _
 from node.text.record_state import cause_word, describe_absence, sender_name
 
 
-class CardChange(NamedTuple):
+class AlertCardChange(NamedTuple):
     word: str  # such as "RETRACTED"; "" if the card's text says it, or if a mark hides it
     time_ms: int
     unit: str  # that made the change; "" if none did, or if that is not known
     reason: str = ""
 
 
-def load_card_change(node: Node, card: AlertCard) -> CardChange:
+def load_card_change(node: Node, card: AlertCard) -> AlertCardChange:
     """Return the change that a card reports. For a new alert, that is its sending."""
     row, word = card.row, choose_word(card)
     if card.cause in ("cancelled", "replaced"):
         return _describe_ending(card, word)
     if card.cause == "expired":
-        return CardChange(word, card.state["ended_ms"], "")
+        return AlertCardChange(word, card.state["ended_ms"], "")
     if not (card.cause or card.told.turn):
-        return CardChange(word, row["time_ms"], sender_name(row))
+        return AlertCardChange(word, row["time_ms"], sender_name(row))
     reason = card.state.get("retracted") or ""
     if card.cause and not cause_word(card.cause):
         reason = describe_absence(card.cause, row["short"])
     time_ms, unit = max(_list_changes(node, card), default=(card.time_ms, ""))
-    return CardChange(word, time_ms, unit, reason)
+    return AlertCardChange(word, time_ms, unit, reason)
 
 
 def choose_word(card: AlertCard) -> str:
@@ -47,12 +47,12 @@ def choose_word(card: AlertCard) -> str:
     return cause_word("cancelled") if card.ends_search else ""
 
 
-def _describe_ending(card: AlertCard, word: str) -> CardChange:
+def _describe_ending(card: AlertCard, word: str) -> AlertCardChange:
     """Return the later alert that ends this one or, if that cannot be read, the step that says so."""
     if (successor := binding_successor(card.state)) is None:
-        return CardChange(word, card.state["end"]["time_ms"], sender_name(card.state["end"]))
+        return AlertCardChange(word, card.state["end"]["time_ms"], sender_name(card.state["end"]))
     reason = _("its text is marked") if successor.get("masked") else successor["text"]
-    return CardChange(word, successor["time_ms"], sender_name(successor), reason)
+    return AlertCardChange(word, successor["time_ms"], sender_name(successor), reason)
 
 
 def _list_changes(node: Node, card: AlertCard) -> list[tuple[int, str]]:

@@ -6,13 +6,13 @@ from typing import NamedTuple, TypeAlias, TypeVar
 from ledger.records.signals import rank_precedence
 from node.app.core.session import Session
 from node.app.reading.reader import ReadingNode
+from node.app.teamwork.alert_card_changes import AlertCardChange, load_card_change
 from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards, reveal_marked_alerts
-from node.app.teamwork.alert_memory import dismiss_cards
-from node.app.teamwork.card_changes import CardChange, load_card_change
+from node.app.teamwork.alert_memory import dismiss_alarm_cards
 from node.app.teamwork.signal_cards import (
-    CardEntry,
-    CardView,
     SignalCard,
+    SignalCardEntry,
+    SignalCardView,
     load_signal_cards,
     notify_of_uncompared,
     reveal_marked,
@@ -23,14 +23,14 @@ from node.text.field_lines import fields_of
 from node.text.summaries import row_text
 from protocol import list_limits
 
-OfficerCard: TypeAlias = AlertCard | SignalCard
-_Card = TypeVar("_Card", bound=OfficerCard)
+AlarmCard: TypeAlias = AlertCard | SignalCard
+_Card = TypeVar("_Card", bound=AlarmCard)
 
 
-class OfficerCards(NamedTuple):
-    cards: list[OfficerCard]
+class AlarmCards(NamedTuple):
+    cards: list[AlarmCard]
     alerts: AlertCards  # those of them that are of alerts, with all else that waits for the unit
-    changes: Mapping[str, CardChange] = {}  # by the id of an alert; see `with_changes`
+    changes: Mapping[str, AlertCardChange] = {}  # by the id of an alert; see `with_changes`
 
     @property
     def rings(self) -> list[str]:
@@ -42,39 +42,39 @@ class OfficerCards(NamedTuple):
         return self.alerts.unlisted
 
 
-def load_officer_cards(
+def load_alarm_cards(
     session: Session, node: Node, unit: str, *, is_shown: bool = True, has_key: bool = True
-) -> OfficerCards:
+) -> AlarmCards:
     """Return the cards of the session's officer. The arguments are those of `load_alert_cards`."""
     alerts = load_alert_cards(session, node, unit, is_shown=is_shown, has_key=has_key)
-    cards: list[OfficerCard] = [*alerts.cards, *load_signal_cards(session, node, unit, is_shown=is_shown)]
-    return OfficerCards(in_order_of_precedence(cards), alerts)
+    cards: list[AlarmCard] = [*alerts.cards, *load_signal_cards(session, node, unit, is_shown=is_shown)]
+    return AlarmCards(in_order_of_precedence(cards), alerts)
 
 
-def with_marked_alerts(session: Session, node: Node, officer_cards: OfficerCards) -> OfficerCards:
+def with_marked_alerts(session: Session, node: Node, officer_cards: AlarmCards) -> AlarmCards:
     """Add the content of marked alerts and of their signals, if the session has a purpose."""
     signal_cards = [card for card in officer_cards.cards if isinstance(card, SignalCard)]
     if any(card.is_masked for card in signal_cards):
         revealed = reveal_marked(session, node, officer_cards.alerts.request.unit, signal_cards)
         # A marked seizure's match has no card without a purpose, so the first screen lists it by itself.
         signal_cards = [card for card in revealed if card.kind != "seizure" or card in signal_cards]
-    cards: list[OfficerCard] = [*reveal_marked_alerts(session, node, officer_cards.alerts), *signal_cards]
+    cards: list[AlarmCard] = [*reveal_marked_alerts(session, node, officer_cards.alerts), *signal_cards]
     return officer_cards._replace(cards=in_order_of_precedence(cards))
 
 
-def with_changes(node: Node, officer_cards: OfficerCards) -> OfficerCards:
+def with_changes(node: Node, officer_cards: AlarmCards) -> AlarmCards:
     """Add what has happened to each alert whose card a screen has room for. A ring needs none of it."""
-    shown = officer_cards.cards[: list_limits.PAGE_ALARMS]
-    changes = {card.row["id"]: load_card_change(node, card) for card in shown if isinstance(card, AlertCard)}
+    shown_cards = officer_cards.cards[: list_limits.PAGE_ALARMS]
+    changes = {card.row["id"]: load_card_change(node, card) for card in shown_cards if isinstance(card, AlertCard)}
     return officer_cards._replace(changes=changes)
 
 
-def load_revealed_cards(session: Session, node: Node, unit: str) -> list[OfficerCard]:
+def load_revealed_alarm_cards(session: Session, node: Node, unit: str) -> list[AlarmCard]:
     """Return the cards for a reader who may have a purpose, and whom nothing rings."""
     notify_of_uncompared(session, node, unit)
     signal_cards = reveal_marked(session, node, unit, load_signal_cards(session, node, unit))
     alert_cards = reveal_marked_alerts(session, node, load_alert_cards(session, node, unit))
-    cards: list[OfficerCard] = [*alert_cards, *signal_cards]
+    cards: list[AlarmCard] = [*alert_cards, *signal_cards]
     return in_order_of_precedence(cards)
 
 
@@ -103,16 +103,18 @@ def in_order_of_precedence(cards: Iterable[_Card]) -> list[_Card]:
 
 def dismiss(session: Session, names: Sequence[str]) -> None:
     """Take cards off all of the officer's screens, by their `names`."""
-    dismiss_cards(session, names)
+    dismiss_alarm_cards(session, names)
     dismiss_signals(session, names)
 
 
-def view_card(card: OfficerCard) -> CardView:
+def view_alarm_card(card: AlarmCard) -> SignalCardView:
     if isinstance(card, SignalCard):
         return card.as_view()
     row = card.row
     fields = {**fields_of(card.state)}
-    entry = CardEntry(id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row))
+    entry = SignalCardEntry(
+        id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row)
+    )
     is_masked = bool(row.get("masked"))
-    view = CardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
+    view = SignalCardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
     return {**view, "cause": card.cause} if card.cause else view

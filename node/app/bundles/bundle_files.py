@@ -11,11 +11,11 @@ from keys.translatable import translatable
 from ledger.entries.late_bodies import find_first_missing
 from node.api.calls.imports import ImportAnswer, ImportRequest
 from node.api.request import send
+from node.app.bundles.logged_export import logged_export
 from node.app.core.file_input import read_file
 from node.app.core.files import check_own, rewrite
 from node.app.core.session import Session
-from node.app.reading.logged_export import logged_export
-from node.app.reading.store import damage_notices, open_reader, write_bundle_file
+from node.app.core.store import damage_notices, open_reader, write_bundle_file
 from node.client import open_node
 from node.client.holdings import count_missing_from
 from node.home import Home

@@ -1,0 +1,1 @@
+"""Carries a ledger's entries out of a node and into it as files, and logs what leaves in them."""

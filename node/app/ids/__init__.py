@@ -1,0 +1,1 @@
+"""Turns what an officer types for a record into its id."""

@@ -1,0 +1,1 @@
+"""Finds and describes the operations that overlap in place and time."""
