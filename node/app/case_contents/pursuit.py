@@ -16,6 +16,7 @@ from node.app.case_contents.contents import CaseContents
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
+from node.app.reading.purpose import looking_aside
 from node.app.subjects.identity import mentions_in
 from node.app.subjects.sightings import join_sightings, load_every_sighting
 from node.client import Node
@@ -38,14 +39,16 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
         alert["id"]: alert for alert in (*contents.tied_alerts, *retracted) if alert["fields"].get("kind") != "cancel"
     }
     with open_discreet_search(session, node) as search:
-        found_alerts: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
+        with looking_aside(session):
+            found_alerts: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
         others = {alert["id"]: alert for alert in found_alerts if alert["id"] not in tied and _has_wanted(alert)}
         named = _select_named_targets(others.values(), records)
         wanting = [alert for alert in others.values() if not named.isdisjoint(list_alert_targets(alert))]
         own_alerts = [*filter(_has_wanted, tied.values())]
         targets = named.union(*map(list_alert_targets, own_alerts))
         # The records are searched by, and not the other alerts, whose further targets do not concern this case.
-        seizures = _find_naming(search, "seizure", [*own_alerts, *_select_naming(records, named)])
+        with looking_aside(session):
+            seizures = [*_find_naming(search, "seizure", [*own_alerts, *_select_naming(records, named)])]
         member_ids = {*contents.members.ids}
         offered = {row["id"]: row for row in seizures if row["id"] not in member_ids and is_standing(row)}
     sightings = {
@@ -82,11 +85,15 @@ def _select_named_targets(alerts: Iterable[CaseAlert], records: Sequence[EntryVi
     """Return those targets of the alerts that the records surely name."""
     targets = {target for alert in alerts for target in list_alert_targets(alert)}
     sought = (sought_value for row in records for sought_value in list_all_sought(row["fields"]))
-    matches = WantedList(WantedAlert(target, [target]) for target in targets).compare(sought)
+    matches = _make_list(targets).compare(sought)
     return {match.target for match in matches if not match.doubt}
 
 
 def _select_naming(records: Iterable[_Row], targets: Iterable[str]) -> list[_Row]:
     """Return the records that surely name one of these targets."""
-    wanted = WantedList(WantedAlert(target, [target]) for target in targets)
+    wanted = _make_list(targets)
     return [row for row in records if any(not match.doubt for match in wanted.compare(list_all_sought(row["fields"])))]
+
+
+def _make_list(targets: Iterable[str]) -> WantedList:
+    return WantedList(WantedAlert(target, [target]) for target in targets)

@@ -23,7 +23,7 @@ from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import amount_text, describe_item
-from node.text.record_state import sender_name
+from node.text.record_state import is_alert_in_force, sender_name
 from protocol.codec import Value
 
 _SEIZURE_FIELDS: Final = {"Vehicle": "vehicles", "Phone": "phones", "Person": "suspects"}
@@ -44,14 +44,22 @@ class FormStart:
 
 
 def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
-    """Return the start of a seizure, alert or question about a subject, which is secret if all its records are."""
+    """Return the start of a seizure, alert or question about a subject, which is secret if all its records are.
+
+    A seizure is secret too if only sealed alerts have led to it, whatever else is on record.
+    """
     texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
+    alerts = [row for row in rows if row["type"] == "alert" and is_standing(row)]
+    alerts = [*filter(is_alert_in_force, alerts)] or alerts
+    senders = _list_senders(type_name, rows)
+    if type_name == "seizure" and alerts and all(alert.get("sealed") for alert in alerts):
+        rows = [row for row in rows if row.get("sealed") or row["marked"]]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
     is_sealed = is_secret and any(row.get("sealed") for row in rows)
     if is_secret:
         texts |= _strictest_handling_texts(rows)
-    return FormStart(texts, is_sealed, is_marked=is_secret, readers=_list_senders(type_name, rows))
+    return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
 
 
 def _list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:

@@ -137,3 +137,14 @@ def test_guest_sees_their_own_step_at_once(units):
     units.nodes["karimov"].stop()
     units.write("tosheva", "comment", case, "Seen by us")
     assert [step["type"] for step in units.run("tosheva", "show", case)["steps"]] == ["tell", "comment"]
+
+
+def test_plain_record_of_a_truck_does_not_unseal_the_seizure_that_its_sealed_alert_leads_to(units, window):
+    units.write("karimov", "add", "vehicle", "plate=75L605TB")
+    arrive(
+        units, units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L605TB", "--yes", "Stop")
+    )
+    screen = window.get(window.send("/find", {"words": "75L605TB"}))
+    link = re.search(r'href="(/[^"]+/new/seizure)"', screen)[1]
+    address = window.request("GET", link, Accept="application/json").json["go"]
+    assert form_inputs(window.get(address))[":readers"] == ["imt-4, oct"]

@@ -49,3 +49,25 @@ def test_marked_plain_record_that_is_only_counted_or_followed_gets_no_secret_pur
     assert "Karimov" in readings
     assert "no purpose was stated" in readings
     assert "Lochin" not in readings
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "step {case} transfer to=scc-hq reason=theirs",
+        "fix {case} status=closed",
+        "evidence result {exhibit} --substance opium --left 995 --used 5 --report X1",
+    ],
+)
+def test_writing_on_a_sealed_record_publishes_no_purpose_for_the_plain_ones_that_it_checks(town, monkeypatch, line):
+    def add(words):
+        return town.json(f"add {words} handling.tlp=AMBER --yes", "Karimov")["ids"][0]
+
+    seizure = add("seizure seized_at=now region=UZ-SU items='opium 1 kg'")
+    exhibit = add(f"evidence exhibit_no=E1 object=bag record={seizure} --to scc-hq")
+    case = add("case title=Termiz --to scc-hq")
+    town.ok(f"link {case} {seizure} --relation includes", "Karimov")
+    with monkeypatch.context() as patch:
+        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        town.ok(line.format(case=case, exhibit=exhibit), "Karimov")
+    assert "Lochin" not in town.ok(f"consultations {seizure}")
