@@ -70,6 +70,7 @@ class ConditionHistory:
         placed = {statement.step.id: statement for statement in statements if statement.receipt is not None}
         latest: dict[EntryId, dict[str, Statement]] = defaultdict(dict)  # by receipt, what its holder has stated since
         changes: dict[tuple[EntryId, ...], dict[str, Statement]] = {}  # by receipts, what the last `give` changed
+        first_given: dict[tuple[EntryId, ...], dict[str, Statement]] = defaultdict(dict)  # by receipts
         comparisons = {}
         for step in steps:
             statement = placed.get(step.id)
@@ -79,6 +80,8 @@ class ConditionHistory:
             receipt_ids = tuple(receipt.id for receipt in receipts)
             stated = to_compared_fields(step.step, step.fields, statement.used_g if statement else Decimal(0))
             earlier = {name: self._list_statements(step, name, receipts, latest) for name in stated}
+            if statement is None or not statement.is_late:
+                earlier = _fill_unstated(earlier, first_given[receipt_ids])
             changed = [name for name in stated if not _list_agreeing(name, earlier[name], stated)]
             for name, change in changes.get(receipt_ids, {}).items():
                 # A loss is shown once, also if its handover is withdrawn and then written again.
@@ -89,9 +92,9 @@ class ConditionHistory:
                 comparisons[step.id] = comparison
             if statement is None:
                 changes[receipt_ids] = {name: read_statement(step, name) for name in changed}
+                first_given[receipt_ids] = _read_stated(step) | first_given[receipt_ids]
             elif statement.is_in_sequence:
-                stated_names = (name for name in CONDITION_FIELDS if step.fields.get(name) not in (None, ""))
-                latest[receipts[0].id] |= {name: read_statement(step, name) for name in stated_names}
+                latest[receipts[0].id] |= _read_stated(step)
                 changes.get(receipt_ids, {}).pop("net_mass_g", None)
         return comparisons
 
@@ -180,6 +183,18 @@ def _compare(
 
 def read_statement(step: Operation, name: str) -> Statement:
     return Statement(str(step.fields.get(name) or ""), step)
+
+
+def _read_stated(step: Operation) -> dict[str, Statement]:
+    return {name: read_statement(step, name) for name in CONDITION_FIELDS if step.fields.get(name) not in (None, "")}
+
+
+def _fill_unstated(
+    earlier: dict[str, list[Statement]], first_given: Mapping[str, Statement]
+) -> dict[str, list[Statement]]:
+    """An exhibit may be registered without seal or mass. Its first `give` then states them, even if it is recalled."""
+    unstated = (name for name, statements in earlier.items() if not any(statement.text for statement in statements))
+    return earlier | {name: [first_given[name]] for name in unstated if name in first_given}
 
 
 def _list_agreeing(name: str, statements: Iterable[Statement], stated: Mapping[str, object]) -> list[str]:

@@ -84,6 +84,7 @@ def place_statements(steps: Sequence[Operation], chain: CustodyChain) -> list[Ho
     logs = CustodyLogs(chain.handovers, statements)
     withdrawals = fold_steps("", [step for step in steps if step.step == "withdraw"])
     placed, standing_uses = [], set[tuple[EntryId | None, Decimal | None, Decimal]]()
+    ended_receipts = list[Operation | None]()  # nothing more can be used up of an exhibit that is gone
     for step in _put_in_order(statements, logs):
         receipt, give = _find_receipt_and_give(step, chain, logs)
         gives = (handover.give for handover in chain.handovers)
@@ -98,9 +99,12 @@ def place_statements(steps: Sequence[Operation], chain: CustodyChain) -> list[Ho
         )
         # A report on two drugs in one sample is two results with the same figures.
         use = (receipt.id if receipt else None, decimal(step.fields.get("net_mass_g")), _read_used(step))
-        placed.append(statement if use in standing_uses else replace(statement, used_g=_read_used(step)))
+        is_new_use = use not in standing_uses and receipt not in ended_receipts
+        placed.append(replace(statement, used_g=_read_used(step)) if is_new_use else statement)
         if statement.is_in_sequence:
             standing_uses.add(use)
+        if statement.is_in_sequence and statement.says_gone:
+            ended_receipts.append(receipt)
     return placed
 
 

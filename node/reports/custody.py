@@ -9,7 +9,7 @@ from itertools import islice
 from typing import Any, Final
 
 from ledger.proof import signers
-from ledger.records.exhibit_accounts import GONE
+from ledger.records.exhibit_accounts import CAME_BACK, GONE
 from ledger.records.exhibits import GIVEN_TWICE, NOT_HELD, RECLAIMED, compare_with_last
 from ledger.records.field_values import decimal
 from node.reports.html import when_of
@@ -102,6 +102,7 @@ def summarise_last_signers(view: _Row, _: Translate) -> list[str]:
     for row in {row["id"]: row for row in view["custody"] if _is_unanswered(row)}.values():
         line = text.format(to=value_text(row["to"] or "?"), who=who(row, _), time=when_of(row["time_ms"]))
         lines.append(_label_unattested(line, row, _))
+    lines += _describe_later_returns(view, _)
     for row in _list_statement_rows(view, "account"):
         if row["what"] in GONE and not any(map(row.get, ("is_withdrawn", "lacks_receipt", "contradicts_handover"))):
             line = _("It is gone for good: {what}, as {who} states.").format(
@@ -109,6 +110,17 @@ def summarise_last_signers(view: _Row, _: Translate) -> list[str]:
             )
             lines.append(_label_unattested(line, row, _))
     return _flatten(lines)
+
+
+def _describe_later_returns(view: _Row, _: Translate) -> Iterator[str]:
+    """Yield a sentence for each return from outside the network since the last receipt."""
+    text = _("After that, {who} signed for its return on {time}")
+    for row in _list_statement_rows(view, "account"):
+        if row["what"] == CAME_BACK and not any(
+            map(row.get, ("is_withdrawn", "lacks_receipt", "precedes_receipt", "timing"))
+        ):
+            line = f"{text.format(who=who(row, _), time=when_of(row['time_ms']))}; {_describe_condition(row)}."
+            yield _label_unattested(line, row, _)
 
 
 def summarise_missing(view: _Row, _: Translate) -> list[str]:
@@ -155,6 +167,10 @@ def summarise_remarks(view: _Row, _: Translate) -> list[str]:
         name, text = _QUOTED.get(row["step"], ("", ""))
         if row["step"] == "account":
             lines.append(_quote_statement(row, describe_account(row), _))
+        elif row["step"] == "give" and row.get("is_return"):
+            trip = _("Handed over to {to}, outside the network, by {who} on {time}.")
+            trip = trip.format(to=value_text(row["to"] or "?"), who=who(row, _), time=when_of(row["time_ms"]))
+            lines.append(_label_unattested(trip, row, _))
         elif row.get(name) and not _only_ends_trip(row):
             lines.append(_label_unattested(_(text).format(who=who(row, _), text=value_text(row[name])), row, _))
     return _flatten(lines)

@@ -193,7 +193,7 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
       .sort((a, b) => saysGone(a) - saysGone(b) || left(b) + statedUse(b) - left(a) - statedUse(a) || left(b) - left(a) || (a.id < b.id ? -1 : 1))[0]);
   }
   const isRepeated = (one) => ordered.slice(0, ordered.indexOf(one)).some((other) => stands(other) &&
-    stayOf(other).receipt === stayOf(one).receipt && massOf(other.fields) === massOf(one.fields) && statedUse(other) === statedUse(one));
+    stayOf(other).receipt === stayOf(one).receipt && (saysGone(other) || massOf(other.fields) === massOf(one.fields) && statedUse(other) === statedUse(one)));
   const onTime = ordered.filter((one) => !isLate(one));
   const shownBefore = (give) => onTime.filter((one) => shownGives.find((later) => comesAfter(later, one)) === give);
   const shown = [...shownGives.flatMap((give) => [...shownBefore(give), give, ...ordered.filter((one) => isLate(one) && stayOf(one).next === give)]),
@@ -212,10 +212,13 @@ export function custodyOf(exhibit, registrar, { agencies, teams, certificates, l
       if (name === "seal_no" && isOneOf(one, "came_back", "resealed", "sampled")) return [false];
       const used = one.step === "give" || isRepeated(one) ? 0 : statedUse(one);
       const fields = used ? { net_mass_g: (massOf(one.fields) + used).toFixed(6) } : one.fields;
-      return compare(fields, name, sources.flatMap((source) => {
+      const recorded = sources.flatMap((source) => {
         const last = earlier(one).findLast((other) => other.step !== "give" && stands(other) && stayOf(other).receipt === source && other.fields[name]);
         return last || source.fields ? [(last ?? source).fields[name]] : registeredBefore(one, name);
-      }));
+      });
+      const firstGive = earlier(one).find((other) => other.step === "give" && hasSameSources(other) && other.fields[name]);
+      const followsGive = firstGive && !recorded.some(Boolean) && (one.step === "give" || !isLate(one));
+      return compare(fields, name, followsGive ? [firstGive.fields[name]] : recorded);
     }
 
     function repeatsChange(name) {

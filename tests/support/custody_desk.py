@@ -11,9 +11,9 @@ from node.cli.terminal import row_lines
 class Bag:
     """An exhibit of 1,000 g under the seal A1. Everybody writes at one node."""
 
-    def __init__(self, town, registrar="Karimov", more=""):
+    def __init__(self, town, registrar="Karimov", more="", condition="seal_no=A1 net_mass_g=1000"):
         self.town = town
-        self.id = self.write(registrar, f"add evidence exhibit_no=E1 object=powder seal_no=A1 net_mass_g=1000 {more}")
+        self.id = self.write(registrar, f"add evidence exhibit_no=E1 object=powder {condition} {more}")
 
     def write(self, who, line):
         return self.town.json(line, who)["ids"][0]

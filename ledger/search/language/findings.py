@@ -1,4 +1,4 @@
-"""Reads the words by which a laboratory says that it has found no drug."""
+"""Reads the words by which a laboratory says that it has found no drug, or confirms one."""
 
 import re
 from typing import Final, Literal, TypeAlias
@@ -13,7 +13,7 @@ _DENIAL: Final = re.compile(
     rf"no|not|none|nothing|nil|absent|undetected|ne|net|netu|bez|nichego|otsut?stv\w*|{_NEGATIVE}"
     r"|ne(?:obnaruj|viyavl|nayden|narkot)\w*|yoq|emas|hech|(?:topil|aniqlan|hisoblan|kir|bol)ma(?:di|gan|ydi)"
 )
-_OTHER_DENIAL: Final = re.compile(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov)\w*")
+_OTHER_DENIAL: Final = re.compile(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov|prigod)\w*")
 _DRUG: Final = re.compile(
     r"drugs?|narcotics?|controlled|psychotropic|narkot\w*|psixotrop\w*|prekursor\w*|zapreshen\w*|kontrolir\w*"
     r"|podkontroln\w*|giyo[hx]vand\w*"
@@ -24,6 +24,25 @@ _GENERAL: Final = re.compile(
     r"found|detected|present|was|were|is|are|a|any|or|and|obnaruj\w*|viyavl\w*|nayden\w*|yavlya\w*|soderj\w*"
     r"|otnosi\w*|sled\w*|i|ili|k|ix|mavjud|narsa|va|yoki|tarkibida"
 )
+_CATHINONES: Final = r"\w*cathinone|mephedrone|alpha_pvp|mdpv|methylone"
+_CANNABINOIDS: Final = r"synthetic_cannabinoid|\w*(?:inaca|pica|mica|bica)\w*|jwh\w*"
+_CONFIRMED_BY: Final = {  # an officer names a plant or a family, and a laboratory the substance in it
+    **dict.fromkeys(("cannabis", "hashish", "cannabis_oil"), "thc"),
+    **dict.fromkeys(("opium", "poppy", "poppy_straw"), "morphine|codeine"),
+    "khat": "cathinone",
+    "ephedra": "(?:pseudo)?ephedrine",
+    "benzodiazepine": r"\w+(?:azepam|azolam)",
+    "barbiturate": r"\w*barbital",
+    "precursor": "acetic_anhydride|potassium_permanganate|(?:pseudo)?ephedrine",
+    "synthetic_cathinone": _CATHINONES,
+    "synthetic_cannabinoid": _CANNABINOIDS,
+    "nps": f"{_CATHINONES}|{_CANNABINOIDS}",
+}
+
+
+def confirms(found: str, seized: str) -> bool:
+    """Return whether the code of a result agrees with that of a seized drug."""
+    return found == seized or (seized in _CONFIRMED_BY and re.fullmatch(_CONFIRMED_BY[seized], found) is not None)
 
 
 def read_finding(text: str) -> Finding:

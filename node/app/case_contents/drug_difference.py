@@ -6,7 +6,7 @@ from shlex import quote
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
-from ledger.search.language.findings import read_finding
+from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.gazetteer import substance_name
 from node.api.calls.records import ShowAnswer
 from node.api.calls.states import StateRow
@@ -79,16 +79,22 @@ def compare_drug(
 
     `found_with` has the other substances in the same report. Caffeine beside the heroin contradicts nothing.
     """
+    stated = list_possible_drugs(exhibit, seizure)
+    findings = {found, *(found_with if read_finding(found) == "named" else ())}
+    if not stated or any(confirms(finding, drug) for finding in findings for drug in stated.values()):
+        return None
+    return DrugDifference(seizure, found, stated, exhibit)
+
+
+def list_possible_drugs(exhibit: ExhibitRow, seizure: StateRow) -> dict[int, str]:
+    """Return the drugs of a seizure that an exhibit may be of, by their positions in its items."""
     items = seizure["fields"].get("items")
     if seizure["type"] != "seizure" or seizure["retracted"] or not isinstance(items, list):
-        return None
+        return {}
     drugs = {position: str(drug.get("substance")) for position, drug in enumerate(items) if isinstance(drug, dict)}
     # Of several drugs, an exhibit that is called "heroin 2 kg" is the heroin.
     named = read_drug(str(exhibit["object"])).value.code
-    stated = {position: code for position, code in drugs.items() if code == named} or drugs
-    if not stated or not {found, *(found_with if read_finding(found) == "named" else ())}.isdisjoint(stated.values()):
-        return None
-    return DrugDifference(seizure, found, stated, exhibit)
+    return {position: code for position, code in drugs.items() if code == named} or drugs
 
 
 def load_drug_differences(session: Session, node: RecordLookup, exhibits: Sequence[ExhibitRow]) -> list[DrugDifference]:
@@ -126,6 +132,10 @@ def _list_standing_results(exhibit: ExhibitRow) -> list[ResultRow]:
 
 def find_contradictions(session: Session, node: Node, seizure: ShowAnswer) -> list[DrugDifference]:
     """Return `load_drug_differences` for the exhibits of one seizure."""
+    return load_drug_differences(session, node, load_exhibits_of(session, node, seizure))
+
+
+def load_exhibits_of(session: Session, node: Node, seizure: ShowAnswer) -> Sequence[ExhibitRow]:
     if seizure["type"] != "seizure" or seizure.get("masked") or "links" not in seizure:
         return []
     try:
@@ -134,4 +144,4 @@ def find_contradictions(session: Session, node: Node, seizure: ShowAnswer) -> li
         if not warn_if_not_restarted(session.home):
             raise
         return []
-    return load_drug_differences(session, node, load_exhibits(session, node, exhibit_ids))
+    return load_exhibits(session, node, exhibit_ids)

@@ -3,7 +3,7 @@
 from ledger.records.handling import is_weaker
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
-from node.app.case_contents.drug_difference import find_contradictions
+from node.app.case_contents.drug_difference import load_drug_differences, load_exhibits_of
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -17,15 +17,22 @@ def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
     sentences = []
     with open_reading(session) as node, node.coverage.unchanged():
         seizure = send(node, ShowRequest(prefix=seizure_id.hex(), **session.purpose()))
-        for difference in find_contradictions(session, node, seizure) if seizure else ():
-            quoted_ids = (difference.exhibit["id"], difference.seizure["id"])  # that may be another agency's report
+        exhibits = load_exhibits_of(session, node, seizure) if seizure else ()
+        # Each with the records that it quotes. A difference's seizure may be another agency's report.
+        findings = [
+            (difference.text, [difference.exhibit["id"], difference.seizure["id"]])
+            for difference in load_drug_differences(session, node, exhibits)
+        ]
+        gap = _("A step of exhibit {exhibit} is missing. It may have been a laboratory's result.")
+        findings += [(gap.format(exhibit=row["short"]), [row["id"]]) for row in exhibits if row.get("missing_steps")]
+        for text, quoted_ids in findings:
             quoted = [send(node, ShowRequest(prefix=record, **session.purpose())) for record in quoted_ids]
             if seizure and all(record and not _is_more_protected(record, seizure) for record in quoted):
-                sentences.append(difference.text)
+                sentences.append(text)
                 advice = _("The proof says so on its first page.")
             else:
                 advice = _("The proof does not say so, because its source is more protected than the seizure.")
-            notify(Notice(difference.text, advice, is_alarm=True, kind="differs"))
+            notify(Notice(text, advice, is_alarm=True, kind="differs"))
     return sentences
 
 

@@ -48,6 +48,9 @@ def find_receipt(exhibit: ExhibitRow, unit: str) -> CustodyStep | ExhibitRow | N
 def condition_since(exhibit: ExhibitRow, receipt: CustodyStep | ExhibitRow) -> ExhibitCondition:
     """Return the seal and mass of a receipt, as the results and accounts that belong to it have changed them."""
     condition = condition_in(receipt)
+    if receipt is exhibit and exhibit.get("moves"):  # it may have been registered without them
+        given = condition_in(exhibit["moves"][0]["give"])
+        condition = ExhibitCondition(condition.seal_no or given.seal_no, condition.mass_g or given.mass_g)
     for statement in list_statements(exhibit):
         if statement.get("is_in_sequence") and statement["receipt"] == receipt["id"]:
             stated = condition_in(statement)

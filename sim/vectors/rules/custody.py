@@ -23,11 +23,12 @@ _AS_REGISTERED: Final = {"seal_no": "A 004411", "net_mass_g": "100"}
 class _CustodyStory(RecordStory):
     """The story of one exhibit, which `registrar` has registered. Each step is an hour after the one before."""
 
-    def __init__(self, registrar: str = _POLICE) -> None:
+    def __init__(self, registrar: str = _POLICE, *, is_weighed: bool = True) -> None:
         super().__init__()
         for who in (_POLICE, _CUSTOMS, _CENTRE):
             self.ensure_certified(who)
-        self.exhibit = self.at(1).record(registrar, "evidence", exhibit_no="1", object="a bag", **_AS_REGISTERED)
+        condition = _AS_REGISTERED if is_weighed else {}
+        self.exhibit = self.at(1).record(registrar, "evidence", exhibit_no="1", object="a bag", **condition)
         self.hours = 1
         self.takes: dict[EntryId, EntryId | None] = {}  # each `give` -> the `take` that is expected to complete it
 
@@ -523,6 +524,21 @@ def _make_account_cases() -> Iterator[Case]:
     yield story.expect("an exhibit comes back from outside", "mia-hq", called_off=[recall])
 
 
+def _make_first_and_last_mass_cases() -> Iterator[Case]:
+    story = _CustodyStory(is_weighed=False)
+    trip = story.give(_POLICE, "Forensic centre")
+    recall = story.call_off(_POLICE, trip, "recall")
+    lighter = story.account(_POLICE, "came_back", give=trip.hex(), net_mass_g="70", used_g="5")
+    name = "the first give stands for a registration without a mass"
+    yield story.expect(name, "mia-hq", called_off=[recall], changed=[lighter])
+
+    story = _CustodyStory()
+    story.account(_POLICE, "destroyed", net_mass_g="100")
+    sample = story.account(_POLICE, "sampled", net_mass_g="70", used_g="30")
+    name = "nothing is used up of an exhibit that is gone"
+    yield story.expect(name, "mia-hq", changed=[sample]) | {"gone": "destroyed"}
+
+
 def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `custody.json`."""
     about = (
@@ -538,4 +554,5 @@ def make_custody_vectors() -> tuple[str, list[Case], list[Case]]:
     )
     cases = [*_make_addressee_cases(), *_make_holder_cases(), *_make_condition_cases(), *_make_departure_cases()]
     cases += [*_make_vacancy_cases(), *_make_correction_cases(), *_make_calling_off_cases(), *_make_order_cases()]
-    return about, [*cases, *make_erased_exhibit_cases(), *_make_result_cases(), *_make_account_cases()], []
+    cases += [*make_erased_exhibit_cases(), *_make_result_cases(), *_make_account_cases()]
+    return about, [*cases, *_make_first_and_last_mass_cases()], []

@@ -67,6 +67,8 @@ class ExhibitRules(Rules):
         if change.target is not None and change.step in (RESULT, ACCOUNT):
             _refuse_filled_fields(change, {})
             yield from self._statement_rules.check(change, change.target)
+        if change.target is not None and change.step == "withdraw" and change.fields.get("kind") in (RESULT, ACCOUNT):
+            yield from self._statement_rules.check_withdrawal(change, change.target)
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
         if change.target is not None and change.before.get("record") and change.alters("record"):
@@ -80,7 +82,7 @@ class ExhibitRules(Rules):
 
     def _check_source(self, source_id: Value) -> Iterator[RuleFinding]:
         """A plate that is typed for the seizure also finds the alert that led to it, and the vehicle."""
-        if not isinstance(source_id, str):
+        if not isinstance(source_id, str) or not source_id:
             return
         with open_reading(self.session) as node:
             source = send(node, ShowRequest(prefix=source_id, is_unshown=True))

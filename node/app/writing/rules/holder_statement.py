@@ -17,7 +17,7 @@ from ledger.records.exhibits import RECALL
 from ledger.records.field_values import decimal
 from node.api.calls.teamwork import CustodyMove, StatementRow
 from node.api.row_duties import holder, holding_units, is_pending
-from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report
+from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report, list_possible_drugs
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
@@ -50,6 +50,9 @@ class StatementRules:
             return
         if step.step == ACCOUNT:
             self._check_account(step, exhibit)
+            if step.fields["what"] == "given_to_court":
+                text = _("This ends the chain of custody. If the court will return the exhibit, hand it over instead.")
+                yield RuleFinding(Notice(text, kind="custody"))
         else:
             yield from self._check_result(step, exhibit)
         yield from self._compare(step, exhibit)
@@ -63,6 +66,9 @@ class StatementRules:
             text = _("{id} is {state}, so nobody is waiting for this")
             yield RuleFinding(Notice(text.format(id=exhibit.short, state=exhibit.state), kind="not_in_force"))
         row = load_exhibit(self._session, exhibit)
+        if row.get("gone") and decimal(result.fields.get("used_g")):
+            text = _("The exhibit is recorded as gone, so this result accounts for no loss.")
+            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"), question=_("Report the result anyway?"))
         if find_receipt(row, self._unit) is None:
             text = _("{unit} has not signed for this exhibit, and the list will say so beside the result.")
             notice = Notice(text.format(unit=self._unit), is_alarm=True, kind="custody")
@@ -94,6 +100,25 @@ class StatementRules:
         if what == CAME_BACK and trip is None:
             raise UsageError("this exhibit was not given to anybody outside the network; nothing was written")
 
+    def check_withdrawal(self, withdrawal: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
+        """Say what else changes in the chain when a statement is withdrawn."""
+        row = load_exhibit(self._session, exhibit)
+        for statement in list_statements(row):
+            if statement["id"] != withdrawal.fields.get("comment") or not statement.get("is_in_sequence"):
+                continue
+            if statement["give"] and (decimal(statement["used_g"]) or statement.get("seal_no")):
+                text = _(
+                    "Your unit has handed the exhibit on since. A sample or a new seal that this statement accounts "
+                    "for will become an alarm, and no new statement can remove that."
+                )
+                advice = _("To put only its words right, leave it and add a comment or a second result.")
+                yield RuleFinding(
+                    Notice(text, advice, is_alarm=True, kind="custody"), question=_("Withdraw it anyway?")
+                )
+            elif any(move.get("ended_by") == statement["id"] for move in row["moves"]):
+                text = _("Its handover stays ended. If the exhibit is still outside, hand it over again.")
+                yield RuleFinding(Notice(text, is_alarm=True, kind="custody"))
+
     def _find_trip(self, account: RecordChange, exhibit: Target) -> CustodyMove | None:
         """Return the handover to somebody outside the network that an account ends, if it is of such a kind."""
         moves, what = load_exhibit(self._session, exhibit)["moves"], account.fields.get("what")
@@ -113,7 +138,7 @@ class StatementRules:
         used_g = decimal(step.fields.get("used_g")) or Decimal(0)
         figures = (receipt["id"], decimal(step.fields.get("net_mass_g")), used_g)
         standing = (statement for statement in list_statements(row) if statement.get("is_in_sequence"))
-        if figures in [
+        if row.get("gone") or figures in [
             (statement["receipt"], decimal(statement["net_mass_g"]), decimal(statement["used_g"]))
             for statement in standing
         ]:
@@ -166,6 +191,8 @@ class StatementRules:
         """Yield how to correct the exhibit's seizure, if that states another drug."""
         row = load_exhibit(self._session, exhibit)
         if not (seizure_id := row.get("seizure")):
+            text = _("The drug was not compared with a seizure's, because the exhibit names none.")
+            yield Notice(text, command=f"hamkor fix {exhibit.short} record=SEIZURE")
             return
         with open_reading(self._session) as node:
             seizures = load_linked(self._session, node, [seizure_id])
@@ -176,6 +203,9 @@ class StatementRules:
             yield Notice(text)
         elif difference := compare_drug(found_substance, row, seizures[0], others):
             yield difference.to_notice(self._session.officer.agency)
+        elif len({*list_possible_drugs(row, seizures[0]).values()}) > 1:
+            text = _("The seizure has several drugs, and the exhibit's description names none. Compare them yourself.")
+            yield Notice(text, command=f"hamkor show {seizures[0]['short']}")
 
     @cached_property
     def _receivers(self) -> ReceiverCheck:

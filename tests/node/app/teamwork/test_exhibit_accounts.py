@@ -8,6 +8,7 @@ import pytest
 
 import hamkor
 from node.app.cases.membership import add_to_case
+from node.app.proving.contradictions import list_contradictions
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV
@@ -412,3 +413,42 @@ def test_case_warns_of_a_loss_again_when_its_explanation_is_withdrawn(town, bag)
     assert "No explanation" not in town.page(case)
     town.ok(f"retract {explanation} mistake", "Karimov")
     assert "No explanation" in town.page(case)
+
+
+def test_loss_outside_is_an_alarm_although_the_registration_has_no_mass(town):
+    bag = Bag(town, condition="")
+    bag.do("Karimov", "give", "--to 'Forensic centre' --seal A1 --mass 1000")
+    assert "295 g LESS" in town.ok(f"evidence record {bag.id} --what came_back --seal L1 --mass 700 --used 5", "Saidov")
+    assert "295 g LESS" in bag.list_alarms()[0]
+    page = bag.first_page()
+    assert "295 g LESS" in page
+    assert "Handed over to Forensic centre, outside the network" in page
+    assert "signed for its return" in page
+
+
+def test_result_uses_nothing_up_of_an_exhibit_that_is_gone(bag):
+    bag.do("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
+    report(bag, figures="--left 700 --used 300", who="Karimov")
+    page = bag.first_page()
+    assert "300 g LESS" in page
+    assert "in all" not in page
+
+
+@pytest.mark.parametrize(("seized", "found"), [("марихуана", "ТГК"), ("спайс", "MDMB-4en-PINACA")])
+def test_active_substance_does_not_contradict_its_plant_or_family(town, seized, found):
+    seizure = town.json(SEIZURE.replace("heroin 1 kg powder", f"{seized} 1 kg"), "Karimov")["ids"][0]
+    report(Bag(town, more=f"record={seizure}"), found, who="Karimov")
+    assert "but the seizure" not in town.page(seizure)
+
+
+def test_withdrawing_a_result_after_the_return_warns_that_its_sample_becomes_an_alarm(town, in_laboratory):
+    result = report(in_laboratory)
+    in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")
+    assert "will become an alarm" in " ".join(town.ok(f"retract {result} mistyped", "Tosheva").split())
+
+
+def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_laboratory):
+    result = report(in_laboratory, "no drug")
+    town.ok(f"erase {result} --ground court --reason order --yes", "scc")
+    [sentence] = list_contradictions(KARIMOV.start_session(), bytes.fromhex(in_laboratory.seizure))
+    assert "may have been a laboratory's result" in sentence
