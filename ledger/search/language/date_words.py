@@ -193,7 +193,9 @@ def is_day_part(text: str) -> bool:
 def is_time_word(word: str) -> bool:
     """Return whether a word says something of a day or an hour."""
     bare = "".join(words_of(fold(word)))
-    is_listed = any(bare in words for words in (_MONTH_OF, _WEEKDAY_OF, _DAYS_AHEAD, _MINUTES_IN, _NOW))
+    stems = (bare, re.sub("(?:dagi|dan?|gi)$", "", bare))
+    tables = (_MONTH_OF, _WEEKDAY_OF, _DAYS_AHEAD, _MINUTES_IN, _NOW)
+    is_listed = any(stem in words for stem in stems for words in tables)
     return is_listed or is_day_part(bare) or re.fullmatch(f"{kinds.OTHER_TIME_WORD}|{_NOON.pattern}", bare) is not None
 
 

@@ -15,7 +15,8 @@ _EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|excep
 _AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
 _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
 _BOUND: Final = re.compile(
-    r"[<>≤≥]|gacha\b|[a-z]\+|\b(?:tyajelee|tyajeleye|krupneye|legche|ogir|between|minimum|maksimum)\b"
+    r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
+    r"|\b(?:ogir|between|than|minim[a-z]+|maksim[au][a-z]+|prevish[a-z]+|exceed[a-z]*)\b"
 )
 
 
@@ -76,6 +77,6 @@ def _compares_in_words(words: list[str]) -> bool:
         is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
         if bounds_amount(word) and word not in ("do", "ot", "up", "gacha") and is_amount:
             return True
-        if following in ("ortiq", "kop", "kam", "ziyod") and word.endswith("dan"):
+        if bounds_amount(following) and word.endswith("dan"):
             return True
     return False

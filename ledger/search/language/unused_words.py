@@ -81,10 +81,11 @@ _NEGATIONS: Final = (
 _DENIALS: Final = (  # they take back what stands beside them
     r"neverno|nevern[a-z]+|nepravil[a-z]+|oshib[a-z]+|nepodtver[a-z]+|otri(?:t?s)atel[a-z]+|otsut?stv[a-z]+|yakobi"
     r"|notogri|xato[a-z]*|[a-z]{3,}ma(?:di|gan)|wrong|incorrect|mistake[a-z]*|false|unconfirmed|negative|never|isnt|wasnt"
+    r"|vmesto|orniga|instead|mulyaj|imita[a-z]+|soxta|fake"
 )
 _AMOUNT_BOUNDS: Final = (
     r"do|ot|svishe|boleye|bolshe|meneye|menshe|over|under|above|below|more|less|least|up|gacha|ortiq|ziyod|kop|kam"
-    r"|[<>≤≥±]"
+    r"|vishe|nije|lishnim|kamida|oshiq|(?:kop|kam|ortiq|oshiq)roq|tyajeley?e|krupneye|legche|[<>≤≥±]"
 )
 _BOUNDS: Final = (
     rf"{_AMOUNT_BOUNDS}|{kinds.ABOUT}|posle|raneye|ranshe|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]"
@@ -116,6 +117,8 @@ def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
     words = meaningful_words(unused, kind)
     if not words:
         return "ignore"
+    if kind == "remark" and any(map(denies, words)):
+        return "ask"
     verdict = _UNKNOWN_WORD_VERDICTS.get(kind, "refuse")
     return "ask" if verdict == "keep" and any(map(changes_meaning, words)) else verdict
 

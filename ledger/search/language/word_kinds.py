@@ -70,9 +70,11 @@ MATERIAL: Final = _kind(
 )
 CONTAINER: Final = _kind(
     nouns="пакет пакетик сверток свёрток свертк свёртк упаковок пачк пачек коробк коробок брикет мешок мешк сумк "
-    "сумок банк банок бутылк бутылок контейнер конверт флакон блистер фольг шприц",
-    uzbek="paket paketcha o‘ram o‘rama qadoq quti quticha xalta xaltacha qop sumka idish banka briket bog‘lam folga",
-    english="bag sachet packet pack package parcel wrap bundle brick box sack jar bottle container envelope blister",
+    "сумок банк банок бутылк бутылок контейнер конверт флакон ампул блистер фольг шприц",
+    uzbek="paket paketcha o‘ram o‘rama qadoq quti quticha xalta xaltacha qop sumka idish banka briket bog‘lam folga "
+    "flakon ampula",
+    english="bag sachet packet pack package parcel wrap bundle brick box sack jar bottle container envelope blister "
+    "vial",
     fixed="упаковка упаковки упаковке упаковку упаковках foil matchbox",  # «с упаковкой» is a gross mass
 )
 PACKED: Final = _kind(
@@ -105,7 +107,9 @@ NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPI
 GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:{COLOUR}|{MATERIAL}) )*(?:{_WRAPPING}|{CONTAINER})"
-    f"|(?:{_WRAPPING}|{CONTAINER}) (?:bilan(?: birga(?:likda)?)?|included)|(?:ves|mass)[a-z]* {CONTAINER}(?= so? )"
+    f"|(?:vmeste s|s|s uchy?[eo]tom|vklyuchaya) (?:ves|mass)[a-z]* (?:{_WRAPPING}|{CONTAINER})"
+    f"|(?:{_WRAPPING}|{CONTAINER}) (?:(?:ogirligi|vazni) )?(?:bilan(?: birga(?:likda)?)?|included)"
+    f"|(?:ves|mass)[a-z]* {CONTAINER}(?= so? )"
 )
 _ABOUT_WORDS: Final = _kind(
     adjectives="примерн приблизительн ориентировочн",
@@ -116,7 +120,7 @@ ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)
 SUSPECTED: Final = (
     f"{_kind(adjectives='похож схож сходн')}(?: (?:na|so?))?"
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
-    "|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m? na|po vneshn[a-z]+ (?:priznakam|vidu)"
+    "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m? na|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}|(?<!oziga )xos|typical of|[?]"
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"
@@ -209,7 +213,8 @@ OTHER_TIME_WORD: Final = "|".join((  # those that `date_words.py` does not list
     THIS,
     LAST,
     _one_of(
-        "утр вечер ноч полноч полуноч полудн обед рассвет закат сумерк час минут недел месяц сутк накануне назад "
+        "утр вечер ноч полноч полуноч полудн обед ужин завтрак рассвет закат сумерк час минут недел месяц "
+        "сутк накануне назад abed nonushta iftor dinner breakfast "
         "спустя следующ позапрошл московск мск tong sahar kech oqshom kunduz tush peshin soat daqiqa hafta keyingi "
         "ertasi moskv morning evening night tonight midnight dawn dusk lunch hour minute week month moscow",
         "[a-z]*",

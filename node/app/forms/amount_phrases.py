@@ -4,6 +4,7 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from decimal import Decimal
 from functools import cache, lru_cache
+from itertools import takewhile
 from typing import Final, NamedTuple
 
 from keys.translatable import translatable
@@ -53,6 +54,8 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы))", re.IGNORECASE
 )
 _TWO_MASSES: Final = re.compile(r"\d ?[^\W\d]+\.?, ?\d")
+_COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
+_IN_SEVERAL: Final = ("ax", "larda", "lardagi", "s")  # the endings of «во флаконах»
 _STRONGEST_TABLET_G: Final = Decimal("0.5")
 _CHARS_MAX: Final = 300
 
@@ -128,12 +131,35 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
         check_numbers(text, (rest, *declared), _EXAMPLE)
         _refuse_size(text, drug, amount)
     except StrayNumberError as error:
-        question = _("{text}: is {amount} all that was seized, in all packages together?")
-        yes = _("yes, and keep the text as written")
-        confirm_or_raise(error, question.format(text=text, amount=amount), yes, choose)
+        _confirm_whole_amount(error, text, amount, choose)
 
 
-def _refuse_size(text: str, drug: Mapping[str, Value], amount: str) -> None:
+def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, Value], choose: Choose) -> None:
+    """Do the same for a name and an amount in two cells, such as «Лирика (4 упаковки)» and «300 мг».
+
+    A column of amounts holds totals, so only the size of a dose or a vial is doubted.
+    """
+    text, unit = f"{name} {written_amount}", str(drug.get("unit"))
+    if len(text) > _CHARS_MAX or not (unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
+        return
+    amount = amount_text(str(drug.get("amount")), unit)
+    try:
+        _refuse_size(text, drug, amount, has_count=unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
+    except StrayNumberError as error:
+        _confirm_whole_amount(error, text, amount, choose)
+
+
+def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
+    question = _("{text}: is {amount} all that was seized, in all packages together?")
+    confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
+
+
+def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
+    unit = str(drug.get("unit"))
+    return unit in GRAMS and (decimal(drug.get("amount")) or 0) * GRAMS[unit] <= _STRONGEST_TABLET_G
+
+
+def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count: bool = False) -> None:
     """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
     unit, is_in_tablets = str(drug.get("unit")), bool(_find("tablet", text))
     if unit == "tablet":  # «трамадол-225 таблетки»
@@ -145,8 +171,9 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str) -> None:
     else:
         is_packed = bool(_find("container", text))
         is_medicine = is_in_tablets or (is_packed and counted_form(str(drug.get("substance")), "") == "tablet")
-        is_small = unit in GRAMS and (decimal(drug.get("amount")) or 0) * GRAMS[unit] <= _STRONGEST_TABLET_G
-        may_be_size = (is_medicine and is_small) or (is_packed and unit == "mg") or _has_uncounted_packages(text)
+        is_dose = (is_medicine and _is_as_light_as_tablet(drug)) or (is_packed and unit == "mg")
+        is_vial = unit == "ml" and any(vial.last_word.endswith(_IN_SEVERAL) for vial in _find("container", text))
+        may_be_size = is_dose or is_vial or has_count or _has_uncounted_packages(text)
     if may_be_size:
         raise StrayNumberError(
             "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
@@ -221,12 +248,26 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
     if len(text) > _CHARS_MAX:
         return QualifiedText(text)
     text, qualifiers = _cut(text, _find("net", text)), []
-    text = _cut(text, _find("own smell", text))
+    text = _cut(text, [*filter(_is_own_smell, _find("own smell", text))])
     for qualifier in wanted:
         if phrases := [phrase for phrase in _find(qualifier, text) if not _doubts_amount(phrase)]:
             text = _cut(text, phrases)
+            qualifiers += ["suspected"] * any(map(_presumes_drug, phrases))
             qualifiers.append(qualifier)
-    return QualifiedText(text, tuple(qualifiers))
+    return QualifiedText(text, tuple(dict.fromkeys(qualifiers)))
+
+
+def _is_own_smell(smell: _Phrase) -> bool:
+    """Return False if the drug only describes the smell: «с запахом (марихуана)», "nashaga o‘ziga xos hidli"."""
+    if "".join(smell.before[-1:]).endswith(("ga", "ning")):
+        return False
+    before_drug = [*takewhile(lambda word: not concepts([word]), smell.after)]
+    return bool(concepts(smell.before)) or {"(", ":"}.isdisjoint(before_drug)
+
+
+def _presumes_drug(phrase: _Phrase) -> bool:
+    """Before a drug's name, "taxminan" also means "presumably"."""
+    return phrase.last_word in ("taxminan", "tahminan") and bool(concepts(phrase.after[:1]))
 
 
 def _doubts_amount(phrase: _Phrase) -> bool:

@@ -26,7 +26,7 @@ from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, can_ask, choose
-from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amount_phrases import check_amount_beside_name, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     PIECES,
     WrittenUnit,
@@ -439,6 +439,10 @@ class _FieldPlan:
                 self._fit_qualified_amount(fitted, value, factor, fields.get("substance"))
             elif amount := self._parse_amount(name, value, "g" if name.endswith("_g") else ""):
                 fitted[name] = value if amount[1] and not name.endswith("_g") else rounded(amount[0])
+        drug_name = fields.get("substance") if self._has_unit else None
+        if isinstance(drug_name, str) and drug_name != fitted["substance"] and decimal(fitted.get("amount")):
+            choose = self._context.about(f"{self._where}.amount")
+            check_amount_beside_name(drug_name, str(fields["amount"]), fitted, choose)
         return fitted
 
     def _fit_drug(self, fields: Mapping[str, Value], drug: dict[str, Value]) -> Decimal | int:

@@ -82,6 +82,7 @@ _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, 
 )
 _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
+_JOINED_COUNT: Final = re.compile(r"\W?\d+[^\W\d]{2,}\W*")  # such as «30фл.»
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
 _NUMBERED_LOT: Final = re.compile(r"\s*[№#] ?\d+")  # its number is no part of the amount after it
@@ -212,6 +213,8 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     needs_words_after = bool(drug.value.code) and not name_before.value.code
     strays = _find_stray_words(drug.unused, other_words, is_named_before=is_named_before and not needs_words_after)
     strays += [word for word in name.split() if word in drug.unused and _counts_or_denies(word) and word not in strays]
+    if drug.value.code:
+        strays += [word for word in name.split() if _JOINED_COUNT.fullmatch(word) and word not in strays]
     accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)

@@ -24,6 +24,9 @@ from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
 _SHORT_COUNTRIES: Final = ("РТ", "КР", "РК", "РФ")
+_ABBREVIATED_COUNTRY: Final = re.compile(
+    r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
+)
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
 
@@ -60,6 +63,8 @@ def _names_other_country(place: str) -> bool:
     for part in re.split("[,;()/]", place):
         words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
         if "," in place and part.strip(" .") in _SHORT_COUNTRIES:
+            return True
+        if _ABBREVIATED_COUNTRY.search(fold(part)):
             return True
         if len(words) == 2 and means_region(words[1]) and _is_other_province(part):
             return True

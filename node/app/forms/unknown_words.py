@@ -2,15 +2,17 @@
 
 import re
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from keys.errors import UsageError
 from ledger.search.language.date_words import is_time_word
-from ledger.search.language.unused_words import UnusedWordsError, may_be_confirmed, may_be_number
+from ledger.search.language.folding import fold
+from ledger.search.language.unused_words import UnusedWordsError, changes_meaning, may_be_confirmed, may_be_number
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
 _Value = TypeVar("_Value")
+_PLACE: Final = re.compile(r"^\W*(?:u|na|pri|vozle|bliz|xode|near|during) |[a-z]{3}da\W*$")  # or an occasion; folded
 
 
 def confirm_reading(
@@ -47,7 +49,14 @@ def _may_change_value(error: UnusedWordsError) -> bool:
     if error.kind == "phone":
         return False
     parts = [part for word in error.words for part in (word, *word.split("-"))]
-    return any(map(may_be_number, parts)) or (error.kind == "date" and any(map(is_time_word, parts)))
+    if error.kind == "date" and (any(map(is_time_word, parts)) or not _is_place_or_bound(error.words)):
+        return True
+    return any(map(may_be_number, parts))
+
+
+def _is_place_or_bound(words: tuple[str, ...]) -> bool:
+    """Return whether words beside a time are like «у КПП», "postda" or «после». Any others may be a misspelt day."""
+    return all(map(changes_meaning, words)) or _PLACE.search(fold(" ".join(words))) is not None
 
 
 def without_words(text: str, words: tuple[str, ...]) -> str:

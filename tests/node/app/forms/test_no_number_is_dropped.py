@@ -239,3 +239,58 @@ def test_items_and_their_parts_can_be_removed():
     assert removed_fields(["handling.tlp", "place"], fields) == {"handling": None, "place": None}
     with pytest.raises(UsageError, match="no such item"):
         removed_fields(["items[3]"], fields)
+
+
+@pytest.mark.parametrize(
+    ("name", "amount"),
+    [
+        ("Лирика капсулы", "300 мг"),
+        ("Лирика (4 упаковки)", "300 мг"),
+        ("тропикамид (30 флаконов)", "10 мл"),
+        ("geroin (tasdiqlanmadi)", "10 г"),
+        ("героин (тест отрицательный)", "10 г"),
+    ],
+)
+def test_count_or_denial_in_the_cell_of_a_drugs_name_is_not_signed_away(name, amount):
+    assert read("items", [{"substance": name.split()[0], "amount": amount, "form": "unspecified"}]) is not None
+    assert read("items", [{"substance": name, "amount": amount, "form": "unspecified"}]) is None
+
+
+@pytest.mark.parametrize(
+    ("field", "text"),
+    [
+        ("items", "тропикамид 10 мл во флаконах"),
+        ("region", "Респ. Тадж., Зафарабад"),
+        ("region", "Кирг., с. Учкурган"),
+        ("vehicles", "80B456CA вместо 80B465CA"),
+        *(("seized_at", f"{words} 9:30") for words in ("вчера после ужина в", "dushanbada", "пн", "позовчера")),
+    ],
+)
+def test_abbreviation_or_slip_leads_to_no_proposal(field, text):
+    assert read(field, text, agree) is None
+
+
+def test_count_of_vials_is_no_part_of_the_drugs_name():
+    assert read("items", "тропикамид 30фл. 10 мл", lambda _question, _options: 0) is None
+
+
+@pytest.mark.parametrize(
+    ("text", "qualifier"),
+    [
+        ("вещество с характерным запахом (марихуана) 20 г", "suspected"),
+        ("marixuanaga o'ziga xos hidli modda 20 g", "suspected"),
+        ("taxminan geroin 20 g", "suspected"),
+        ("героин 20 г под вопросом", "suspected"),
+        ("героин 20 г с весом упаковки", "gross"),
+        ("героин 20 г с лишним", "approximate"),
+    ],
+)
+def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
+    [(_drug, grams, qualifiers)] = read_items(text, agree)
+    assert (grams, qualifier in qualifiers) == (20, True)
+
+
+@pytest.mark.parametrize("query", ["gashish kamida 100 g", "gashish 100 grammdan yuqori", "гашиш тяжелее килограмма"])
+def test_further_comparisons_get_the_filter(query):
+    with pytest.raises(UsageError, match="substance:hashish"):
+        refuse_misread_words(query)
