@@ -22,7 +22,7 @@ from itertools import takewhile
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
 from ledger.records.lookalikes import compact_number
-from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
+from ledger.search.language.document_numbers import DECLARATION, isolate_document, latinize_series, separate_numbers
 from ledger.search.language.folding import Remembered, fold, words_of
 from ledger.search.language.fragments import find_initials, fragment_tokens, list_fragment_keys, list_inner_parts
 from ledger.search.language.name_words import POLITE_ENDING
@@ -50,6 +50,7 @@ from ledger.search.language.targets import (
     find_numbers,
     find_plates,
     read_target,
+    read_target_numbers,
 )
 from ledger.search.language.unknown_plates import find_unknown_plates
 from ledger.search.query import Query, any_of, make_sound_term
@@ -61,7 +62,9 @@ WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
 _MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
-_SOLID_NUMBER: Final = re.compile(r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{17})(?!\w)", re.ASCII)
+_SOLID_NUMBER: Final = re.compile(
+    r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{10,24})(?!\w)", re.ASCII
+)
 _NATIONAL_PHONE: Final = re.compile(  # wherever it begins in a run of digits, unless that is after a country's code
     r"(?<![\d+])(?<!99\d[ .-])(?<!99\d \()(?<!\+\d\d[ .-])(?=(\d\d\)?[ .–-]?\d{3}[ .–-]?\d\d[ .–-]?\d\d)(?!\d))"
 )
@@ -240,6 +243,8 @@ class WantedList:
             alert = self._alerts[place.position]
             if place.target:
                 verdict = find_person(person, [{"targets": [place.target]}])
+                if verdict.sameness == Sameness.SAME and person.readings and _has_only_numbers(place.target):
+                    verdict = verdict._replace(sameness=Sameness.POSSIBLY, doubt="part_of_name")
             else:  # a text that repeats a target's name means that person, with that year of birth
                 verdict = find_person(person, [{"targets": [*alert.targets], "instruction": [*alert.texts]}])
             has_initial = any(fits_initial(person, *short) for short in self._initials_in_texts.get(place, ()))
@@ -277,6 +282,11 @@ class WantedList:
     def _places_with_part_of_name(self) -> set[_Place]:
         targets = (_Place(position, target) for position, alert in enumerate(self._alerts) for target in alert.targets)
         return {*self._initials_in_texts, *(place for place in targets if _may_have_part_of_name(place.target))}
+
+
+def _has_only_numbers(target: str) -> bool:
+    reading = read_target(target)
+    return bool(reading.numbers) and not reading.persons
 
 
 def _may_have_part_of_name(target: str) -> bool:
@@ -348,7 +358,9 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
         known_plates = find_plates(text)
         yield from (Sought("plate", plate) for plate in known_plates)
         unknown_plates = find_unknown_plates(text, with_parts=True)
-        others = (other for other in unknown_plates if not any(plate in other for plate in known_plates))
+        others = (
+            other for other in unknown_plates if not any(plate in other or other in plate for plate in known_plates)
+        )
         yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
         if _MAY_HAVE_LONG_NUMBER.search(text):
             yield from _list_long_numbers(text)
@@ -426,14 +438,21 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "number" if DECLARATION.search(text):
             return read_sought(text)
         case "number":
-            numbers = dict.fromkeys(map(compact_number, (text, isolate_document(text) or separate_numbers(text))))
-            return [Sought("number", number) for number in numbers if number]
+            return _read_number_field(latinize_series(text))
         case "own_name":
             return [Sought("name", text, read_stated_birth(fields.get("date_of_birth")))]
         case "person":
             return [Sought("name", part) for part in split_people(text)]
         case _:
             return read_sought(text)
+
+
+def _read_number_field(text: str) -> list[Sought]:
+    """The field may have a label or a country beside its number, or the two IMEIs of one phone."""
+    spellings = [text, isolate_document(text) or separate_numbers(text)]
+    if not text.isalnum():
+        spellings += (number.value for number in read_target_numbers(text) if number.kind == "number")
+    return [Sought("number", number) for number in dict.fromkeys(map(compact_number, spellings)) if number]
 
 
 def _read_plate_field(text: str, country: str) -> list[Sought]:

@@ -5,12 +5,12 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.name_words import is_surname
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.selectors import phone_written
-from ledger.search.language.targets import UnderstoodTarget, read_target
+from ledger.search.language.targets import UnderstoodTarget, looks_like_name, read_target
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
@@ -38,7 +38,7 @@ def describe_target(target: str) -> TargetDescription:
         )
     if reading.is_ambiguous and not is_usual_phone:
         return TargetDescription(" / ".join(numbers), _("It can be read in several ways, and all of them are wanted."))
-    persons = [person for person in reading.persons if _looks_like_name(person) or not numbers]
+    persons = [*reading.persons]
     if not persons and all(len(number.value) < PART_CHARS_MIN for number in reading.numbers):
         doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
         return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
@@ -59,7 +59,7 @@ def _describe_person(person: PersonDescription) -> str:
 
 def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> str:
     for person in persons:
-        if not _looks_like_name(person):
+        if not (looks_like_name(person) or reading.numbers):
             return _("These words do not look like a name, but they are compared only with names.")
         dates = [] if person.born else [*list_possible_births(fold(_LONG_NUMBER.sub(" ", person.text)))]
         years = [date.year for date in dates if not any(date.year in number.value for number in reading.numbers)]
@@ -90,7 +90,3 @@ def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
             text = _("{digits} may be only a part of a phone or number. The whole is then only possibly wanted.")
             return text.format(digits=value)
     return ""
-
-
-def _looks_like_name(person: PersonDescription) -> bool:
-    return bool(person.fathers or person.born) or any(is_surname(word) or is_given_name(word) for word in person.names)

@@ -26,6 +26,7 @@ _ENDING: Final = re.compile(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
 _AFTER_SERIES: Final = re.compile(
     r"(?<=\b[A-ZА-Я]{2})(?i:,? ?(?:№|номер|nomer|raqami|number)| (?:seriya|серия)\w{0,2},?(?: №| raqami)?) ?(?=\d{7}\b)"
 )
+_CYRILLIC_SERIES: Final = re.compile(r"\b(?:[А-Я]{2}(?=[ -]?(?:№ ?)?\d{7}\b)|[а-я]{2}(?=\d{7}\b))")
 # A customs declaration: the post, the date, and a number that begins anew every year.
 DECLARATION: Final = re.compile(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2} ?/ ?\d{6,7}(?!\d)")
 
@@ -37,6 +38,15 @@ def separate_numbers(text: str) -> str:
     'серия AA 1234567 ,'
     """
     return _APART.sub(",", _AFTER_SERIES.sub(" ", _ENDING.sub("", drop_line_number(text))))
+
+
+def latinize_series(text: str) -> str:
+    """Return a text in which a passport's series has Latin letters, also those that look different.
+
+    >>> latinize_series("паспорт АД 1234567, фа1234567")
+    'паспорт AD 1234567, FA1234567'
+    """
+    return _CYRILLIC_SERIES.sub(lambda series: fold(compact_number(series[0])).upper(), text)
 
 
 def drop_line_number(text: str) -> str:

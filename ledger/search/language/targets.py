@@ -5,8 +5,9 @@ from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.records.lookalikes import LOOKALIKES, compact_number
-from ledger.search.language.document_numbers import DECLARATION, isolate_document, separate_numbers
+from ledger.search.language.document_numbers import DECLARATION, isolate_document, latinize_series, separate_numbers
 from ledger.search.language.labels import split_label
+from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import pair_other_surnames, read_person
@@ -25,6 +26,7 @@ _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
+_CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
 _OTHER_ENDINGS: Final = re.compile(r"(\+?\d(?:[ ()-]{0,2}\d){6,14})((?: ?/ ?\d\d(?![ -]?\d))+)")  # 90 123 45 67/68
@@ -56,20 +58,35 @@ class UnderstoodTarget(NamedTuple):
 @lru_cache(_CACHED_TARGETS_MAX)
 def read_target(text: str) -> UnderstoodTarget:
     """Read a target, which is typed freely. Cost: about 0.3 ms if it has words."""
-    text = _spell_out_phones(text)
+    text = _spell_out_phones(latinize_series(text))
     if several := _read_several_numbers(text):
         return UnderstoodTarget(several, (), is_ambiguous=False)
     if whole_number := _read_whole_number(text):
         return UnderstoodTarget(whole_number, (), is_ambiguous=len(whole_number) > 1)
     persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
-    return UnderstoodTarget(
-        find_numbers(text), tuple(person for person in persons if person.readings), is_ambiguous=False
+    found_numbers = find_numbers(text)
+    named = (person for person in persons if person.readings and not _only_describes(person, found_numbers))
+    return UnderstoodTarget(found_numbers, tuple(named), is_ambiguous=False)
+
+
+def looks_like_name(person: PersonDescription) -> bool:
+    return bool(person.fathers or person.born) or any(is_surname(word) or is_given_name(word) for word in person.names)
+
+
+def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]) -> bool:
+    """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
+    if not beside or looks_like_name(person):
+        return False
+    return (
+        person.name.split()[0].islower()
+        or person.name.split()[-1].islower()
+        or any(number.kind == "plate" for number in beside)
     )
 
 
 def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the `numbers` of `read_target`, which is quicker."""
-    text = _spell_out_phones(text)
+    text = _spell_out_phones(latinize_series(text))
     return _read_several_numbers(text) or _read_whole_number(text) or find_numbers(text)
 
 
@@ -105,7 +122,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     if not any(map(str.isdigit, text)):
         return ()
     readings = [NumberReading("number", number) for number in find_declarations(text)]
-    text = _spell_out_phones(DECLARATION.sub(",", text))
+    text = _spell_out_phones(DECLARATION.sub(",", latinize_series(text)))
     found_plates = find_plates(text)
     readings += [NumberReading("plate", plate) for plate in found_plates]
     text = _PASSPORT.sub(r"; \g<0>;", _drop_plates(text, found_plates))  # no number runs on into its neighbour
@@ -143,7 +160,9 @@ def _find_other_numbers(text: str) -> list[str]:
     in_any_case = [value for value in numbers(text.upper()) if value in solid or _SERIES.fullmatch(value)]
     values = [
         value
-        for value in dict.fromkeys([*in_capitals, *in_any_case, *find_unknown_plates(text)])
+        for value in dict.fromkeys(
+            [*in_capitals, *in_any_case, *_CONTAINER.findall(text.upper()), *find_unknown_plates(text)]
+        )
         if not (split_label(value).kind or _YEARS.fullmatch(value))
     ]
     return [value for value in values if not any(value != other and value in other for other in values)]

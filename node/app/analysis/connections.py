@@ -5,8 +5,9 @@ A person is linked to the vehicles and phones that a record names with them, and
 
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Final, Literal, NamedTuple, NotRequired, TypedDict
+from typing import Final, NamedTuple, NotRequired, TypedDict
 
+from ledger.search.language.targets import TargetKind
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
@@ -30,8 +31,9 @@ from protocol import list_limits
 # Any two words may be a name. If no field of so many of their latest matches has it, nor a person's record, it is none.
 _SAMPLE_MATCHES: Final = 200
 _SAMPLE_MATCHES_OF_ORDINARY_WORDS: Final = 20
-_TARGET_KINDS: Final[dict[str, Literal["plate", "phone", "name"]]] = {
+_TARGET_KINDS: Final[dict[str, TargetKind]] = {
     "Vehicle": "plate",
+    "Number": "other",
     "Phone": "phone",
     "Person": "name",
 }
@@ -40,7 +42,7 @@ _TARGET_KINDS: Final[dict[str, Literal["plate", "phone", "name"]]] = {
 class WayToAlert(TypedDict):
     """What a program is told of the way to an alert that is not among the matches."""
 
-    kind: Literal["plate", "phone", "name"]
+    kind: TargetKind
     value: str  # what the alert names
     linked: bool  # False if that is the person who was looked up, written in another way
     may_be_namesake: bool

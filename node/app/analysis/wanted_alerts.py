@@ -17,7 +17,7 @@ from node.api.row_state import is_in_force
 from node.api.wanted_alerts import list_alert_targets
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
-from node.app.subjects.identity import Likeness, is_unlikely_name, read_subject
+from node.app.subjects.identity import Likeness, Subject, is_unlikely_name, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.wanted import WantingAlert, grade_match, label_alert, load_wanted
 from node.client import Node
@@ -50,8 +50,7 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     if has_filters:
         return WantedAnswer(alerts, [])
     subject = read_subject(words or selectors[0])  # `sought` came from one of the two
-    if subject is None:
-        return WantedAnswer(alerts, [])
+    subject = subject or Subject("Number", sought[0].value, name=words)
     lead = SubjectLead(subject, Likeness.SAME)
     return WantedAnswer(alerts, [LinkedRecord(row, lead, grade_match(match)) for row, match in alerts])
 

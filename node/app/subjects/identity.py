@@ -50,7 +50,7 @@ class Likeness(IntEnum):
 class Subject:
     """A plate, phone or person. Two are equal if they differ only in script, spaces, ё or the order of words."""
 
-    kind: str  # "Vehicle", "Phone" or "Person"
+    kind: str  # "Vehicle", "Phone" or "Person"; "Number" for any other words that only the wanted list has answered
     key: str
     year: str = ""  # of birth
     name: str = field(default="", compare=False)  # as it is shown, without the year

@@ -232,3 +232,28 @@ def test_a_man_who_is_wanted_by_his_initial_is_not_missed_in_another_spelling(ta
     wanted = WantedList([WantedAlert("alert", [target])])
     assert [match.kind for match in wanted.compare([Sought("name", name)])] == ["possibly_wanted"]
     assert wanted.compare([Sought("name", "Karimov Bobur")]) == []
+
+
+@pytest.mark.parametrize("words", ["белая Нексия", "oq Cobalt", "Chevrolet Lacetti"])
+def test_another_car_of_the_same_colour_and_make_is_not_wanted(words):
+    wanted = WantedList([WantedAlert("alert", [f"{words} 85N121NA"])])
+    assert wanted.compare(read_sought(f"{words} 85N555XX")) == []
+    assert [match.kind for match in wanted.compare(read_sought(words))] == ["possibly_wanted"]
+    assert read_alert_target(f"{words} 85N121NA") == [("plate", "85N121NA")]
+
+
+@pytest.mark.parametrize(
+    ("target", "fields"),
+    [
+        ("AD9912340", {"number": "АД9912340"}),
+        ("паспорт ФА 7001234", {"number": "FA7001234"}),
+        ("FA1112223", {"number": "AD5512340, FA1112223"}),
+        ("TGHU1234567", {"narrative": "konteyner TGHU1234567"}),
+        ("konteyner TGHU1234567", {"number": "TGHU 1234567"}),
+        ("Wang Lei, E12345678", {"suspects": ["Wang Lei"]}),
+        ("Sultonov Bahrom, Ким Сергей 1995 г.р.", {"suspects": ["Sultonov Bahrom 1970"]}),
+        ("Qodirov Aziz/Hamidov Laziz", {"suspects": ["Hamidov Laziz"]}),
+    ],
+)
+def test_number_or_companion_is_wanted_however_it_is_typed(target, fields):
+    assert verdict(WantedAlert("alert", [target]), **fields) == ["wanted"]

@@ -62,6 +62,8 @@ class AlertRules(AddressedRules):
             if link["relation"] == "updates" and earlier.end_cause == "cancelled":
                 text = _("alert {id} is cancelled, so this update will not be in force").format(id=earlier.short)
                 yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
+            elif link["relation"] == "updates" and not earlier.values.get("targets"):
+                yield from _warn_of_dropped_numbers(earlier, change)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
@@ -172,6 +174,19 @@ class AlertRules(AddressedRules):
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")
             advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} targets={','.join(named_plates)}")
             yield Notice(text.format(plates=", ".join(named_plates)), advice)
+
+
+def _warn_of_dropped_numbers(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
+    """An alert without targets wants what its text names, and an update replaces that text."""
+    from ledger.search.language.targets import find_numbers  # imported late: most alerts have targets
+
+    new_texts = [str(update.fields.get("instruction", "")), *names(update.fields.get("targets"))]
+    still_named = {number for text in new_texts for number in find_numbers(text)}
+    numbers = find_numbers(str(earlier.values.get("instruction", "")))
+    if dropped := [number.value for number in numbers if number not in still_named]:
+        text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
+        notice = Notice(text.format(numbers=", ".join(dropped)), is_alarm=True, kind="target")
+        yield RuleFinding(notice, question=_("Send it?"))
 
 
 def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:

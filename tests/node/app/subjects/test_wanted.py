@@ -432,3 +432,17 @@ def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
     assert "NOT compared" not in "".join(town.run("news", "Karimov")[1:])
     town.ok("add seizure seized_at=now region=UZ-SU items='heroin 1 kg' vehicles=01B111BB", "Tosheva")
     assert "marked alerts that were NOT compared" in "".join(town.run("news", "Karimov")[1:])
+
+
+@pytest.mark.parametrize(
+    ("target", "words"),
+    [("паспорт АД 8812340", "AD8812340"), ("тел. 555-66-77", "+998905556677"), ("4412345", "AA4412345")],
+)
+def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(town, target, words):
+    alert = town.json(f"alert send --to scc-hq --target '{target}' Stop --yes", "Karimov")["ids"][0]
+    assert alert in json.dumps(town.json(f"find {words}"))
+
+
+def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
+    alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
+    assert "20A555BB: no longer wanted" in town.ok(f"alert send --update {alert} Armed --yes", "Karimov")
