@@ -1,4 +1,4 @@
-"""Check that the links and `make` targets in every Markdown file exist, and that the manual stays short."""
+"""Check that the links and `make` targets in Markdown files exist, and that the manual is short and has every label."""
 
 import os
 import re
@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote
 
+from tests.support.catalogues import translated
 from tests.support.paths import ROOT
 
 GENERATED_FOLDERS = {"node_modules", "build", "dist", "__pycache__"}
@@ -20,6 +21,28 @@ MANUAL_WORDS_MAX = 58_000
 GUIDE_WORDS_MAX = 2_900
 CHANGELOG_WORDS_MAX = 2_800
 PRINTED_BY_A_PROGRAM = {"docs/reference.md"}  # It counts towards the total, but is not a guide.
+
+CAPITALS = re.compile(r"\b[A-Z]{2,}(?:,? [A-Z]+)*\b")
+# Words that messages write in capitals although they are no labels.
+ABBREVIATIONS = """
+    AMBER BC BY CC CEXF CRDT CSV DNS DU GB HTML HTTP IMEI IMSI ISO JSON KB LF LMDB MB MISP PEM PNG QR RED SHA SIM SPEC
+    SSH STRICT SU TCP TJ TLP TLS TOML UNODC USB UTC UTF UZ VIN VPN WGS XML
+"""
+PLACEHOLDERS = """
+    ADDRESS AGENCY ALERT CARD CHARTER COLUMN DATE DIR FIELD FILE GRAMS HOST ID KEY KM LAT LATITUDE LON LONGITUDE NAME
+    NEW NUMBER OLD ONE OTHER PASSWORD PLATE PORT PROPOSAL TEXT TIME TYPE UNIT USER VALUE WHO WORD WORDS
+"""
+OTHER_WORDS = "BEGIN END HAMKOR EDITOR HOME LANG TMPDIR NOT"
+NOT_LABELS = {*ABBREVIATIONS.split(), *PLACEHOLDERS.split(), *OTHER_WORDS.split()}
+# The catalogue has these in small letters, and the program prints them in capitals.
+CAPITALISED_WHEN_PRINTED = {
+    "Alert in force",
+    "Possibly wanted",
+    "Only mentioned in an alert",
+    "flash",
+    "immediate",
+    "priority",
+}
 
 
 def markdown_files() -> Iterator[str]:
@@ -96,6 +119,30 @@ def test_no_guide_is_too_long() -> None:
 def test_every_page_is_linked_from_the_readme() -> None:
     linked = set(map("".join, LINK.findall((ROOT / "README.md").read_text("utf-8"))))
     assert set(words_of_the_manual()) - linked == {"README.md"}
+
+
+def labels_in(text: str) -> set[str]:
+    return {phrase for phrase in CAPITALS.findall(text) if not set(re.findall(r"\w+", phrase)) <= NOT_LABELS}
+
+
+def labels_of_the_product() -> set[str]:
+    labels = set()
+    for message in translated("ru"):
+        forms = [message.id] if isinstance(message.id, str) else message.id
+        for text in forms:
+            labels |= labels_in(text.upper() if text in CAPITALISED_WHEN_PRINTED else text)
+    return labels
+
+
+def test_table_of_labels_explains_every_label_of_the_product_and_no_other() -> None:
+    page = (ROOT / "docs/labels.md").read_text("utf-8")
+    first_cells_of_full_rows = re.findall(r"^\| (.+) \| .+ \| .+ \|$", page, re.MULTILINE)
+    assert labels_in("\n".join(first_cells_of_full_rows)) == labels_of_the_product()
+
+
+def test_labels_are_told_from_abbreviations_and_placeholders() -> None:
+    message = "NOT SENT: do NOT use TLP RED or --to WHO. A step is SIGNED, BUT NOT ATTESTED."
+    assert labels_in(message) == {"NOT SENT", "SIGNED, BUT NOT ATTESTED"}
 
 
 def test_missing_files_and_headings_are_reported(tmp_path: Path) -> None:
