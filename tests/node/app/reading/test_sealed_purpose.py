@@ -71,3 +71,15 @@ def test_writing_on_a_sealed_record_publishes_no_purpose_for_the_plain_ones_that
         patch.setenv("HAMKOR_WHY", "operation Lochin")
         town.ok(line.format(case=case, exhibit=exhibit), "Karimov")
     assert "Lochin" not in town.ok(f"consultations {seizure}")
+
+
+@pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
+@pytest.mark.parametrize("line", ["find {}", "export t.csv Qoplon", "report Qoplon -o r.html"])
+def test_search_that_misses_its_sealed_case_does_not_publish_the_purpose(town, line, readers):
+    town.ok("add vehicle plate=20D222DD handling.tlp=AMBER", "Karimov")
+    town.ok("add seizure seized_at=now region=UZ-SU items='opium 1 kg' handling.tlp=AMBER", "Karimov")
+    case = town.json(f"add case title=Qoplon handling.tlp=AMBER --to {readers} --yes", "Tosheva")["ids"][0]
+    town.run(f"{line.format(case[:7])} --why 'the governor'", "Karimov")
+    readings = [row for row in town.json("consultations")["pending"] if case not in row["records"]]
+    assert readings
+    assert "the governor" not in [row["why"] for row in readings]
