@@ -135,7 +135,7 @@ class OpenWorkIndex(Protocol):
         """Return the folded names to which exhibits were given and not taken yet. Cost: O(names in open work)."""
 
     def list_examined(self) -> list[EntryId]:
-        """Return the ids of the listed exhibits that have a laboratory's result, newest first."""
+        """Return the ids of the exhibits that have a laboratory's result, even if retracted, newest first."""
 
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
         """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""

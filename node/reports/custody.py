@@ -9,9 +9,10 @@ from itertools import islice
 from typing import Any, Final
 
 from ledger.proof import signers
-from ledger.records.exhibit_accounts import CAME_BACK, GONE
+from ledger.records.exhibit_accounts import CAME_BACK, GONE, may_reseal
 from ledger.records.exhibits import GIVEN_TWICE, NOT_HELD, RECLAIMED, compare_with_last
 from ledger.records.field_values import decimal
+from ledger.records.holder_statements import LATER, UNKNOWN
 from node.reports.html import when_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import caveat_text, describe_condition_correction, describe_uncertain_condition
@@ -173,6 +174,22 @@ def summarise_remarks(view: _Row, _: Translate) -> list[str]:
             lines.append(_label_unattested(trip, row, _))
         elif row.get(name) and not _only_ends_trip(row):
             lines.append(_label_unattested(_(text).format(who=who(row, _), text=value_text(row[name])), row, _))
+    return _flatten(lines)
+
+
+def summarise_new_seals(view: _Row, _: Translate) -> list[str]:
+    """Return a sentence for each result or account that puts another seal on the exhibit, which is no alarm."""
+    lines, last_seal = [], None
+    text = _("The seal {old} was replaced by {new}, as {who} states.")
+    for row in _merge_rows(view):
+        seal = row.get("corrected", row).get("seal_no")
+        is_late = (row.get("timing") or {}).get("signed") in (LATER, UNKNOWN)
+        if not seal or is_late or any(map(row.get, ("is_withdrawn", "lacks_receipt", "has_no_effect"))):
+            continue
+        if may_reseal(row["step"], row) and compare_with_last({"seal_no": last_seal}, row)[1]:
+            line = text.format(old=value_text(last_seal), new=value_text(seal), who=who(row, _))
+            lines.append(_label_unattested(line, row, _))
+        last_seal = seal
     return _flatten(lines)
 
 

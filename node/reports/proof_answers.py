@@ -12,6 +12,7 @@ from node.reports.custody import (
     summarise_last_signers,
     summarise_limits,
     summarise_missing,
+    summarise_new_seals,
     summarise_remarks,
     summarise_results,
     summarise_uncertain,
@@ -103,7 +104,7 @@ def answer_custody(view: _View, _: Translate) -> list[ProofAnswer]:
 
 def _answer_changes(view: _View, _: Translate, *, is_complete: bool) -> list[Sentence]:
     alarms, uncertain = _alarms(summarise_differences(view, _)), summarise_uncertain(view, _)
-    lines = [*uncertain, *summarise_remarks(view, _), *summarise_uses(view, _)]
+    lines = [*uncertain, *summarise_remarks(view, _), *summarise_new_seals(view, _), *summarise_uses(view, _)]
     if not is_complete:
         lines.append(_("This proof cannot tell what the missing steps say."))
     elif not (alarms or lines):
@@ -129,8 +130,13 @@ def answer_case_handover(view: _View, _: Translate) -> list[ProofAnswer]:
 def answer_origin(view: _View, _: Translate) -> list[ProofAnswer]:
     """Return what the page's maker says of the proof itself, and of laboratories that contradict its seizure."""
     answers = []
-    if lines := view.get("contradictions"):
-        answers.append(ProofAnswer(_("What has a laboratory reported?"), _alarms(lines)))
+    if view["type"] == "seizure" and "contradictions" in view:
+        limit = _(
+            "This page does not confirm the drug. It cannot mention a result on an exhibit that was erased, is more "
+            "protected, or does not name this seizure. Ask for the proof of each exhibit."
+        )
+        sentences = [*_alarms(view["contradictions"]), Sentence(limit)]
+        answers.append(ProofAnswer(_("What has a laboratory reported?"), sentences))
     if maker := view.get("made"):
         text = _("On {time}, at the node {node}. Later entries are not in it.")
         text = text if "key" in maker else _("On {time}, from a bundle or a copy. Entries that it lacks are not in it.")

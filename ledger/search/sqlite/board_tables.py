@@ -42,9 +42,9 @@ work w WHERE +w.type = 'evidence' AND +w.stage BETWEEN {QUIET} AND {SETTLED} AND
   WHERE s.type IN {CUSTODY_STEPS}
   UNION SELECT d.arrival FROM bare b CROSS JOIN docs d ON d.record = b.record
 )"""  # noqa: S608  # the values are constants
-_EXAMINED: Final = f"""
-work w WHERE +w.type = 'evidence' AND +w.stage < {RETRACTED}
-AND w.doc IN (SELECT doc FROM steps INDEXED BY steps_results WHERE type = 'result')"""  # noqa: S608  # as above
+_EXAMINED: Final = """
+work w WHERE +w.type = 'evidence'
+AND w.doc IN (SELECT doc FROM steps INDEXED BY steps_results WHERE type = 'result')"""
 _OF_UNIT: Final = "u.unit = :unit AND u.type = :type"
 _WITH_UNITS: Final = "work_units u INDEXED BY work_units_unit CROSS JOIN work w ON w.doc = u.doc"
 # Whether a unit that has not acknowledged an alert is missing from the alerts that end it. See `units_owing`.

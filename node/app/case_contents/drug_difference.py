@@ -6,6 +6,7 @@ from shlex import quote
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
+from ledger.records.holder_statements import LATER
 from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.gazetteer import substance_name
 from node.api.calls.records import ShowAnswer
@@ -114,11 +115,12 @@ def load_drug_differences(session: Session, node: RecordLookup, exhibits: Sequen
 def list_drugs_in_report(exhibit: ExhibitRow, unit: str, stated: Mapping[str, object]) -> set[str]:
     """Return the substances in a unit's standing results that belong to the same report as the `stated` one.
 
-    They cite one number and leave one mass. «б/н» is no number.
+    They cite one number and leave one mass. «б/н» is no number. A result that was added after the handover may be a
+    correction, so the earlier ones do not excuse it.
     """
 
-    def identify(result: Mapping[str, object]) -> tuple[object, object]:
-        return result["report_no"], decimal(str(result.get("net_mass_g")))
+    def identify(result: Mapping[str, object]) -> tuple[object, ...]:
+        return result["report_no"], decimal(str(result.get("net_mass_g"))), result.get("timing") == LATER
 
     if not any(map(str.isdigit, str(stated["report_no"]))):
         return set()

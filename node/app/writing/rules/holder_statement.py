@@ -15,6 +15,7 @@ from ledger.records.conditions import to_compared_fields
 from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, NO_DRUG, may_use_up
 from ledger.records.exhibits import RECALL
 from ledger.records.field_values import decimal
+from ledger.records.holder_statements import LATER
 from node.api.calls.teamwork import CustodyMove, StatementRow
 from node.api.row_duties import holder, holding_units, is_pending
 from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report, list_possible_drugs
@@ -103,13 +104,15 @@ class StatementRules:
     def check_withdrawal(self, withdrawal: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         """Say what else changes in the chain when a statement is withdrawn."""
         row = load_exhibit(self._session, exhibit)
-        for statement in list_statements(row):
-            if statement["id"] != withdrawal.fields.get("comment") or not statement.get("is_in_sequence"):
+        standing = [statement for statement in list_statements(row) if statement.get("is_in_sequence")]
+        for statement in standing:
+            if statement["id"] != withdrawal.fields.get("comment"):
                 continue
-            if statement["give"] and (decimal(statement["used_g"]) or statement.get("seal_no")):
+            is_followed = statement["give"] or statement.get("precedes") or statement is not standing[-1]
+            if is_followed and (decimal(statement["used_g"]) or statement.get("seal_no")):
                 text = _(
-                    "Your unit has handed the exhibit on since. A sample or a new seal that this statement accounts "
-                    "for will become an alarm, and no new statement can remove that."
+                    "Later steps are compared with this one. A sample or a new seal that this statement accounts "
+                    "for may become an alarm, and no new statement can remove that."
                 )
                 advice = _("To put only its words right, leave it and add a comment or a second result.")
                 yield RuleFinding(
@@ -196,13 +199,17 @@ class StatementRules:
             return
         with open_reading(self._session) as node:
             seizures = load_linked(self._session, node, [seizure_id])
+        timing = "" if self._unit in holding_units(row) and not any(map(is_pending, row["moves"])) else LATER
         found_substance = str(result.fields["substance"])
-        others = list_drugs_in_report(row, self._unit, result.fields)
+        others = list_drugs_in_report(row, self._unit, {**result.fields, "timing": timing})
         if not seizures or seizures[0].get("masked"):
             text = _("The drug was not compared with the seizure's: that is marked, sealed for others or not here.")
             yield Notice(text)
         elif difference := compare_drug(found_substance, row, seizures[0], others):
             yield difference.to_notice(self._session.officer.agency)
+        elif others - {found_substance}:
+            text = _("The same report names another substance too, so both are taken as parts of one mixture.")
+            yield Notice(text, _("If the other result is wrong, withdraw it."), kind="custody")
         elif len({*list_possible_drugs(row, seizures[0]).values()}) > 1:
             text = _("The seizure has several drugs, and the exhibit's description names none. Compare them yourself.")
             yield Notice(text, command=f"hamkor show {seizures[0]['short']}")

@@ -444,7 +444,7 @@ def test_active_substance_does_not_contradict_its_plant_or_family(town, seized, 
 def test_withdrawing_a_result_after_the_return_warns_that_its_sample_becomes_an_alarm(town, in_laboratory):
     result = report(in_laboratory)
     in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")
-    assert "will become an alarm" in " ".join(town.ok(f"retract {result} mistyped", "Tosheva").split())
+    assert "may become an alarm" in " ".join(town.ok(f"retract {result} mistyped", "Tosheva").split())
 
 
 def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_laboratory):
@@ -452,3 +452,25 @@ def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_l
     town.ok(f"erase {result} --ground court --reason order --yes", "scc")
     [sentence] = list_contradictions(KARIMOV.start_session(), bytes.fromhex(in_laboratory.seizure))
     assert "may have been a laboratory's result" in sentence
+
+
+def test_first_page_names_the_new_seal_of_a_laboratory_without_an_alarm(in_laboratory):
+    report(in_laboratory, figures="--left 1000 --used 0 --seal Z9")
+    page = in_laboratory.first_page()
+    assert "The seal A1 was replaced by Z9" in page
+    assert "No difference was found" not in page
+    assert in_laboratory.proof_alarms() == []
+
+
+def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_laboratory):
+    report(in_laboratory)
+    in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")
+    report(in_laboratory, "tramadol")
+    assert "has found tramadol" in town.page(in_laboratory.seizure)
+    town.ok(f"retract {in_laboratory.id} twice", "Karimov")
+    assert "something else: 1" in " ".join(town.ok("stats").split())
+
+
+def test_seizures_proof_says_which_results_it_cannot_mention(town, in_laboratory):
+    town.run(f"prove {in_laboratory.seizure} --partial -o seizure.html")
+    assert "cannot mention a result on an exhibit that was erased" in Path("seizure.html").read_text()
