@@ -38,7 +38,7 @@ from ledger.search.language.person_comparison import (
     list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
-from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, read_wanted_plates
+from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, plate_readings, read_wanted_plates
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import (
@@ -167,6 +167,8 @@ class WantedList:
         for part in parts:
             for token in self._list_beginning_with(part) if is_beginning else [part]:
                 yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
+        for token in _list_doubles(sought):
+            yield from (self._match(place, "country") for place in self._numbers.get(token, ()))
         for token in _list_tokens_within(sought):
             yield from (self._match(place, "similar") for place in self._numbers.get(token, ()))
 
@@ -302,14 +304,31 @@ def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:
     """
     kinds: tuple[NumberKind, ...] = ("phone",) if sought.kind == "phone" else ("plate", "number")
     exact = [NumberReading(kind, sought.value).token for kind in kinds]
-    if complete_imei(sought.value[:IMEI_DIGITS]) == sought.value:
-        exact.append(NumberReading("number", sought.value[:IMEI_DIGITS]).token)
+    exact += (NumberReading("number", imei).token for imei in _list_other_imeis(sought.value))
     is_short = len(sought.value) < PART_CHARS_MIN
     if sought.kind == "phone" or (sought.kind == "number" and is_short):
         return exact, [], False
     if sought.kind == "plate":
         return exact, *list_fragment_keys(sought.value, "p" if is_short else "pn")
     return exact, *list_fragment_keys(sought.value, "ptn")
+
+
+def _list_other_imeis(number: str) -> list[str]:
+    """Return the other forms of one handset's number. Operators end it with 0, or with two digits for its software."""
+    handset, ending = number[:IMEI_DIGITS], number[IMEI_DIGITS:]
+    checked = complete_imei(handset)
+    if checked is None or not (ending in ("", "0", checked[-1]) or (len(ending) == 2 and ending.isdigit())):
+        return []
+    return [imei for imei in (handset, checked, f"{handset}0") if imei != number]
+
+
+def _list_doubles(sought: Sought) -> list[str]:
+    """Return the tokens of what a number is if one side has left out its country, as the small KG on a plate."""
+    if sought.kind == "plate" and sought.value.startswith("0"):
+        return [NumberReading("plate", plate).token for plate in plate_readings(sought.value) if plate != sought.value]
+    if sought.kind == "number" and sought.value.isdigit() and len(sought.value) == NATIONAL_DIGITS:
+        return [NumberReading("phone", f"+{HOME_CODE}{sought.value}").token]  # a Tajik passport, sent without a label
+    return []
 
 
 def _list_tokens_within(sought: Sought) -> list[str]:
@@ -338,7 +357,9 @@ def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
             terms += map(make_sound_term, list_name_words(describe_suspect(sought_value.value)))
         else:
             exact, parts, is_beginning = list_number_keys(sought_value)
-            terms += (f'"{token}"' for token in (*exact, *_list_tokens_within(sought_value)))
+            terms += (
+                f'"{token}"' for token in (*exact, *_list_doubles(sought_value), *_list_tokens_within(sought_value))
+            )
             terms += (f'"{part}"{" *" * is_beginning}' for part in parts)
     return replace(query, exact=_NO_WORD, coarse=any_of(terms) or _NO_WORD)  # only `coarse` is matched with all keys
 

@@ -34,6 +34,7 @@ _INITIAL: Final = re.compile(r"(?<![^\W\d_])(?:[^\W\d_]|Sh|Ch|Kh|Zh|Y[aoue])(?![
 _ALIKE_INITIALS: Final = ("aou", "hxkqg", "eiy", "jdz", "vw")  # Алим is Olim, and Джамшид is Jamshid
 _CACHED_PERSONS_MAX: Final = 64  # the records of one person repeat a few names, which are slow to read
 _PARTIAL_WORDS_MAX: Final = 3  # of a text that may be a part of a name
+_SYLLABLE_CHARS_MAX: Final = 6  # of a Chinese or Korean name
 _NAMES_MAX: Final = 4  # of one person, without the patronymic
 LAST_LIKELY_BIRTH: Final = "2009"  # in a text, a later date without a word for "born" is that of some event
 
@@ -353,6 +354,9 @@ def _list_readings(person: PersonName, text: str) -> Iterator[tuple[str, str]]:
             [word.folded, *respellings(word.typed), *spell_hard_signs(word.typed)] for word in pair
         )
         yield from product(surnames, given_names)
+    words = [word.folded for word in person.names]
+    if len(words) == 3 and all(len(word) <= _SYLLABLE_CHARS_MAX and not name_words.is_surname(word) for word in words):
+        yield words[0], words[1] + words[2]  # Wang Xiao Ming is Wang Xiaoming
 
 
 # -- patronymics --------------------------------------------------------------------------------------

@@ -26,6 +26,11 @@ _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
+_SHORT_MAKE: Final = re.compile(
+    r"(?<!\d )(?<![\w-])(?i:daf|man|bmw|kia|byd|jac|faw|howo|ford|audi|opel|lada|[gvum]az|zil"
+    r"|даф|ман|бмв|[гвум]аз|зил) "
+    r"(?=\d\d ?[A-Z]{1,3} ?\d{2,4}\b|[A-Z]{1,3}[ -]?\d{3})"
+)
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
@@ -58,7 +63,7 @@ class UnderstoodTarget(NamedTuple):
 @lru_cache(_CACHED_TARGETS_MAX)
 def read_target(text: str) -> UnderstoodTarget:
     """Read a target, which is typed freely. Cost: about 0.3 ms if it has words."""
-    text = _spell_out_phones(latinize_series(text))
+    text = _spell_out_phones(_tidy(text))
     if several := _read_several_numbers(text):
         return UnderstoodTarget(several, (), is_ambiguous=False)
     if whole_number := _read_whole_number(text):
@@ -77,16 +82,13 @@ def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]
     """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
     if not beside or looks_like_name(person):
         return False
-    return (
-        person.name.split()[0].islower()
-        or person.name.split()[-1].islower()
-        or any(number.kind == "plate" for number in beside)
-    )
+    has_ordinary_word = any(word.islower() or word in ("VIN", "IMEI") for word in person.name.split())
+    return has_ordinary_word or any(number.kind == "plate" for number in beside)
 
 
 def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the `numbers` of `read_target`, which is quicker."""
-    text = _spell_out_phones(latinize_series(text))
+    text = _spell_out_phones(_tidy(text))
     return _read_several_numbers(text) or _read_whole_number(text) or find_numbers(text)
 
 
@@ -122,7 +124,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     if not any(map(str.isdigit, text)):
         return ()
     readings = [NumberReading("number", number) for number in find_declarations(text)]
-    text = _spell_out_phones(DECLARATION.sub(",", latinize_series(text)))
+    text = _spell_out_phones(DECLARATION.sub(",", _tidy(text)))
     found_plates = find_plates(text)
     readings += [NumberReading("plate", plate) for plate in found_plates]
     text = _PASSPORT.sub(r"; \g<0>;", _drop_plates(text, found_plates))  # no number runs on into its neighbour
@@ -133,6 +135,11 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         if not any(spelling in value or value in spelling for value in known_values):
             readings.append(NumberReading("number", number))
     return tuple(dict.fromkeys(readings))
+
+
+def _tidy(text: str) -> str:
+    """Return a text without the short makes that would be read as letters of a foreign plate: "DAF 34 KRS 226"."""
+    return _SHORT_MAKE.sub("", latinize_series(text))
 
 
 def _spell_out_phones(text: str) -> str:

@@ -82,7 +82,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("тел. 234-44-56", {"phones": ["+998712344457"]}, None),
         ("90 123 45 67/68", {"phones": ["+998901234567"]}, "wanted"),
         ("Karimov Olim, tel. 90 123 45 67/68", {"phones": ["+998901234568"]}, "wanted"),
-        ("DAF 34 ABC 123", {"plate": "34ABC123"}, "similar"),
+        ("DAF 34 ABC 123", {"plate": "34ABC123"}, "wanted"),
         ("Volvo 35 DEF 789 TR", {"plate": "35DEF789"}, "similar"),
         ("MAN 01 H 012345", {"plate": "01H012345"}, "similar"),
         ("16 PRS 333", {"plate": "TR16PRS333"}, "similar"),
@@ -114,8 +114,8 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Karimovlar Olim va Botir", {"suspects": ["Karimov Botir"]}, "further_name"),
         ("Karimovlar Olim va Botir", {"suspects": ["Karimov Olim"]}, "further_name"),
         ("01A777BC", {"plate": "01A777BC", "country": "TJ"}, "country"),
-        ("01 KG 123 ABC", {"plate": "01123ABC"}, None),
-        ("01123ABC", {"plate": "01KG123ABC"}, None),
+        ("01 KG 123 ABC", {"plate": "01123ABC"}, "country"),
+        ("01123ABC", {"plate": "01KG123ABC"}, "country"),
         ("Camry 01 123 ABC KG", {"plate": "01KG123ABC"}, "wanted"),
         ("01KG123ABC", {"plate": "01123ABC", "country": "KG"}, "wanted"),
         ("Каримов Олим, паспорт aa 1234567", {"number": "AA1234567"}, "wanted"),
@@ -245,6 +245,12 @@ def test_another_car_of_the_same_colour_and_make_is_not_wanted(words):
 @pytest.mark.parametrize(
     ("target", "fields"),
     [
+        ("IMEI 35-693803-564380-9", {"imei": "356938035643800"}),
+        ("IMEI 35-693803-564380-9", {"imei": "3569380356438001"}),
+        ("Wang Xiaoming 1984", {"suspects": ["Wang Xiao Ming 1984"]}),
+        ("Ли Мен Хо 1974", {"suspects": ["Ли Менхо 1974"]}),
+        ("DAF 34 KRS 226", {"vehicles": ["34KRS226"]}),
+        ("MAN AB 4471-7", {"vehicles": ["AB44717"]}),
         ("AD9912340", {"number": "АД9912340"}),
         ("паспорт ФА 7001234", {"number": "FA7001234"}),
         ("FA1112223", {"number": "AD5512340, FA1112223"}),
@@ -257,3 +263,15 @@ def test_another_car_of_the_same_colour_and_make_is_not_wanted(words):
 )
 def test_number_or_companion_is_wanted_however_it_is_typed(target, fields):
     assert verdict(WantedAlert("alert", [target]), **fields) == ["wanted"]
+
+
+@pytest.mark.parametrize(
+    ("target", "fields"),
+    [
+        ("07 KG 912 ABC", {"vehicles": ["07912ABC"]}),
+        ("05 412 ABD Киргизия", {"vehicles": ["05KG412ABD"]}),
+        ("902817364", {"number": "902817364"}),
+    ],
+)
+def test_country_that_one_side_leaves_out_is_a_doubt_and_hides_no_alert(target, fields):
+    assert verdict(WantedAlert("alert", [target]), **fields) == ["country"]
