@@ -114,6 +114,7 @@ _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»
     rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
 )
 _LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
+_DOTTED_CLOCK: Final = re.compile(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
 _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may also be meant 12 hours later
     "morning": range(1, 12),
     "day": range(10, 19),
@@ -275,6 +276,8 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
     day_part = re.search(_DAY_PART, words)
     patterns = (*_CLOCKS, _HOUR_OF_DAY_PART) if day_part else _CLOCKS
     match = next(filter(None, (re.search(pattern, words) for pattern in patterns)), None)
+    if match is None and day_part and words[: day_part.start()].strip():  # «вчера вечером 9.30»
+        match = _DOTTED_CLOCK.fullmatch(words, day_part.end())
     if match is None:
         rest = _without_fillers(words)
         if (last := _LAST_CLOCK.search(rest)) is None:

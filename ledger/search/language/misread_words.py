@@ -28,7 +28,7 @@ def refuse_misread_words(query: str) -> None:
     tokens = split_tokens(query)
     filters = [token for token in tokens if ":" in token]
     text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
-    words = words_of(text)
+    words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
     wanted: dict[str, list[str]] = {"substance": [], "region": []}
     excluded: dict[str, list[str]] = {"substance": [], "region": []}
     is_excluding, last_end = False, -2
@@ -77,6 +77,6 @@ def _compares_in_words(words: list[str]) -> bool:
         is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
         if bounds_amount(word) and word not in ("do", "ot", "up", "gacha") and is_amount:
             return True
-        if bounds_amount(following) and word.endswith("dan"):
+        if bounds_amount(following) and (word.endswith("dan") or word in ("i", "ili", "or", "and", "va")):
             return True
     return False

@@ -34,6 +34,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "suspected": kinds.SUSPECTED,
     "own smell": kinds.OWN_SMELL,
     "total": kinds.TOTAL,
+    "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
@@ -51,11 +52,13 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
 _EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
 _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
-    r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы))", re.IGNORECASE
+    r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})"
+    r"|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы|в |in |[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
+    re.IGNORECASE,
 )
 _TWO_MASSES: Final = re.compile(r"\d ?[^\W\d]+\.?, ?\d")
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
-_IN_SEVERAL: Final = ("ax", "larda", "lardagi", "s")  # the endings of «во флаконах»
+_EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
 _STRONGEST_TABLET_G: Final = Decimal("0.5")
 _CHARS_MAX: Final = 300
 
@@ -137,14 +140,18 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
 def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, Value], choose: Choose) -> None:
     """Do the same for a name and an amount in two cells, such as «Лирика (4 упаковки)» and «300 мг».
 
-    A column of amounts holds totals, so only the size of a dose or a vial is doubted.
+    A column of amounts holds totals, so only the size of a dose or a vial is doubted, or an amount "in each".
     """
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
-    if len(text) > _CHARS_MAX or not (unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
+    if len(text) > _CHARS_MAX:
         return
+    is_for_each = _EACH_IN_NAME.search(fold(name)) is not None
+    if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
+        return
+    has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
     amount = amount_text(str(drug.get("amount")), unit)
     try:
-        _refuse_size(text, drug, amount, has_count=unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
+        _refuse_size(text, drug, amount, has_count=has_count)
     except StrayNumberError as error:
         _confirm_whole_amount(error, text, amount, choose)
 
@@ -166,14 +173,16 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = drug.get("amount") in {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
     elif _TWO_MASSES.search(text) and merge_two_units(text)[1]:  # «1 кг, 950 г нетто»
         may_be_size = bool(_find("gross", text) or _find("net label", text))
-    elif unit == "package" or _labels_amount("mass label", text):
+    elif unit == "package" or _labels_amount("total", text) or _labels_amount("quantity", text):
+        may_be_size = False
+    elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
+        may_be_size = True
+    elif _labels_amount("mass label", text):
         may_be_size = False
     else:
-        is_packed = bool(_find("container", text))
-        is_medicine = is_in_tablets or (is_packed and counted_form(str(drug.get("substance")), "") == "tablet")
-        is_dose = (is_medicine and _is_as_light_as_tablet(drug)) or (is_packed and unit == "mg")
-        is_vial = unit == "ml" and any(vial.last_word.endswith(_IN_SEVERAL) for vial in _find("container", text))
-        may_be_size = is_dose or is_vial or has_count or _has_uncounted_packages(text)
+        is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
+        is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
+        may_be_size = (is_dose and bool(_find("container", text))) or has_count or _has_uncounted_packages(text)
     if may_be_size:
         raise StrayNumberError(
             "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
@@ -181,6 +190,12 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
             amount=amount,
             example=_EXAMPLE,
         )
+
+
+def _may_be_capacity(text: str, unit: str) -> bool:
+    """Return whether an amount may say what a container can hold: «в банке 3 л», "50 kg lik qopda"."""
+    is_adjective = bool(_find("adjective ending", _UZBEK_SUFFIX.sub(_detach_suffix, text)))
+    return bool(_find("container", text)) and (unit in ("l", "ml") or is_adjective)
 
 
 def _has_uncounted_packages(text: str) -> bool:

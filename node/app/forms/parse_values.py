@@ -171,7 +171,9 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
     numbers = _amounts_in(text)
     if len(numbers) != 1:
         raise UsageError(
-            "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder", text=repr(original)
+            "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder",
+            text=repr(original),
+            hint=translatable("give the total in digits, and put a strength or the packages into the description"),
         )
     number = _without_name_digits(numbers[0], choose)
     before = text[: number.start()].strip(" ,;:-–—")

@@ -23,7 +23,7 @@ from protocol.codec import Value
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_SHORT_COUNTRIES: Final = ("РТ", "КР", "РК", "РФ")
+_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ"))
 _ABBREVIATED_COUNTRY: Final = re.compile(
     r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
 )
@@ -54,6 +54,14 @@ def find_regions(place: str) -> list[str]:
     return sorted(stated.union(*(_regions_of(name) for name in names if name.is_bare_region)))
 
 
+def _list_outer_words(part: str) -> list[str]:
+    """Return the words that can say where a place lies. The last one of «на границе с РТ» does not."""
+    words = words_of(part)
+    if any(re.match("grani|chegara|[kq].ra[kq]alp", fold(word)) for word in words):  # «РК» is also Karakalpakstan
+        return []
+    return words[:1] + (words[-1:] if "".join(words[-2:-1]).istitle() else [])
+
+
 def _names_other_country(place: str) -> bool:
     """Return whether a text says that it lies abroad, as «Таджикистан, г. Гулистан» does. A border does not."""
     stated = [name for name in read_place_names(place) if name.is_stated]
@@ -62,7 +70,7 @@ def _names_other_country(place: str) -> bool:
         return True
     for part in re.split("[,;()/]", place):
         words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
-        if "," in place and part.strip(" .") in _SHORT_COUNTRIES:
+        if not has_own_region and words_of(place)[1:] and not _SHORT_COUNTRIES.isdisjoint(_list_outer_words(part)):
             return True
         if _ABBREVIATED_COUNTRY.search(fold(part)):
             return True

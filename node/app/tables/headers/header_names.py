@@ -50,7 +50,7 @@ _PARTS: Final = {  # the columns that together make one field
 }
 _OF_THE_EVENT: Final = re.compile(  # folded words that only say "of the seizure": "Aniqlangan sana", «Дата выявления»
     r"^(?:aniqlangan|olingan|ushlangan|topilgan|(?:musodara|fosh) (?:qilingan|etilgan)|olib qoyilgan|[hx]odisa|voqea"
-    r"|(?:izyat|viyavlenn|obnarujenn)(?:[oi]ye|oe|iy|ogo)|seizure|detection|incident) "
+    r"|(?:izyat|viyavlenn|obnarujenn|predpolagay?em)(?:[oi]ye|oe|iy|ogo)|suspected|seizure|detection|incident) "
     r"| (?:viyavleniya|obnarujeniya|izyatiya|zaderjaniya|of (?:seizure|detection)|seized|detected|found)$"
 )
 _EVENT_FIELDS: Final = ("seized_at", "region", "place")

@@ -12,7 +12,7 @@ from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, add_qualifiers
 from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
-from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import multiplied
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
@@ -131,6 +131,8 @@ def plan_field(source: FieldSource, type_name: str, column_map: Map, index_of: C
         plan.original_field = head + AS_WRITTEN + bracket + rest
     if head == "items" and rest.endswith("].amount") and source.columns:
         plan.qualifiers = split_amount_qualifiers(source.columns[0]).qualifiers
+    if head == "items" and rest.endswith("].substance") and source.columns:
+        plan.qualifiers = split_name_qualifiers(source.columns[0]).qualifiers
     if source.grams:
         plan.grams = plan_field(FieldSource(source.field, (source.grams,)), type_name, column_map, index_of)
     if (head, rest[:3]) == ("items", "0].") and rest[3:].isidentifier():

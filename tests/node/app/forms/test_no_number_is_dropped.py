@@ -2,6 +2,7 @@
 
 import re
 from decimal import Decimal
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -13,6 +14,7 @@ from node.app.forms.coordinates import read_coordinate, read_coordinates
 from node.app.forms.fields import removed_fields
 from node.app.forms.normalize import record_filler
 from protocol.schema import record_problems
+from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
 
 SEEDS = [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 30))]
@@ -290,7 +292,44 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
     assert (grams, qualifier in qualifiers) == (20, True)
 
 
-@pytest.mark.parametrize("query", ["gashish kamida 100 g", "gashish 100 grammdan yuqori", "гашиш тяжелее килограмма"])
+@pytest.mark.parametrize(
+    "query",
+    [
+        "gashish kamida 100 g",
+        "gashish 100 grammdan yuqori",
+        "гашиш тяжелее килограмма",
+        "гашиш -Навои",
+        "гашиш полкило и больше",
+    ],
+)
 def test_further_comparisons_get_the_filter(query):
     with pytest.raises(UsageError, match="substance:hashish"):
         refuse_misread_words(query)
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("items", "опий в 4 бутылках объемом 1,5 л"),
+        ("items", "марихуана в банке объемом 3 л"),
+        ("items", "50 kg lik qopda marixuana"),
+        ("items", "Лирика капсулы массой 300 мг"),
+        ("items", "Лирика 300 в капсулах"),
+        ("items", "Tramadol 225 tabletkalari"),
+        ("items", [{"substance": "героин (в каждом из 3 свертков)", "amount": "5 г", "form": "powder"}]),
+        ("region", "РТ г. Гулистан"),
+        ("region", "с. Учкурган КР"),
+    ],
+)
+def test_capacity_strength_or_place_abroad_is_not_signed_as_the_value(field, value):
+    assert read(field, value) is None
+
+
+def test_time_with_a_point_follows_a_part_of_the_day():
+    assert read("seized_at", "14.03.2026 вечером 9.30") == "2026-03-14T21:30:00+05:00"
+
+
+def test_header_that_calls_its_drugs_suspected_qualifies_each(town):
+    Path("t.csv").write_text("Дата;Область;Предполагаемое вещество;Вес, г\n13.04.2026;Бухара;героин;250\n")
+    town.ok("import t.csv --yes", "Karimov")
+    assert "suspected" in town.ok("stats")
