@@ -1,6 +1,7 @@
 """Compares the drug that a laboratory has found in an exhibit with the one that the exhibit's seizure states."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from shlex import quote
 
@@ -13,6 +14,7 @@ from node.api.calls.records import ShowAnswer
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, ResultRow
 from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.forms.substances import read_drug
 from node.app.reading.linked import RecordLookup, load_linked
@@ -147,3 +149,14 @@ def load_exhibits_of(session: Session, node: Node, seizure: ShowAnswer) -> Seque
             raise
         return []
     return load_exhibits(session, node, exhibit_ids)
+
+
+@contextmanager
+def warning_of_marked_exhibits(node: Node) -> Iterator[None]:
+    """Look for a seizure's contradictions without making the answer about the seizure itself a partial one."""
+    with node.coverage.unchanged():
+        marked_count = node.coverage.marked
+        yield
+        if node.coverage.marked > marked_count:
+            text = _("A laboratory's results on marked exhibits were not looked at.")
+            notify(Notice(text, _("add --why TEXT to include them")))

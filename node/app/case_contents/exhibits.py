@@ -11,6 +11,7 @@ from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.calls.teamwork import CustodyRequest, ExhibitRow
 from node.api.request import send
+from node.api.row_duties import is_pending
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
@@ -76,8 +77,13 @@ def _find_naming(session: Session, node: Node, type_name: str, seizure_ids: Sequ
 
 
 def _is_still_shown(exhibit: ExhibitRow) -> bool:
-    """Return whether a seizure lists one of its exhibits. Retracting that withdraws no laboratory's result."""
-    return not exhibit.get("retracted") or any(not result["is_withdrawn"] for result in exhibit.get("results", ()))
+    """Return whether a seizure lists one of its exhibits. Retracting that undoes no handover and no result."""
+    has_moved = any(move["take"] or is_pending(move) for move in exhibit["moves"])
+    return (
+        not exhibit.get("retracted")
+        or has_moved
+        or any(not result["is_withdrawn"] for result in exhibit.get("results", ()))
+    )
 
 
 def load_exhibits(session: Session, node: Node, exhibit_ids: Iterable[str]) -> Sequence[ExhibitRow]:

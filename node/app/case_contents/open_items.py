@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import CustodyMove, ExhibitRow
+from node.api.calls.teamwork import ExhibitRow
 from node.api.case_rows import list_transfers
 from node.api.row_duties import has_uncounted_take, holder, is_pending, units_owing
 from node.api.row_state import is_withdrawn
@@ -78,39 +78,42 @@ def _seizure_tasks(counted: Sequence[StateRow], exhibit_ids: Mapping[str, Sequen
 
 
 def _exhibit_tasks(exhibit: ExhibitRow, record: ShowAnswer | None) -> Iterator[CaseTask]:
-    """Yield the pending handovers, and the differences that neither the taker nor a later remark has explained."""
+    """Yield the pending handovers, and the differences. Only a person can tell whether a remark explains one."""
     steps = record["steps"] if record else []
     last_comment_ms = max((step["time_ms"] for step in steps if _is_remark(step)), default=-1)
     commented_ids = {step["id"] for step in steps if step["time_ms"] <= last_comment_ms}
+    commented_ids.update(move["take"]["id"] for move in exhibit["moves"] if move["take"] and move["take"].get("remark"))
     if exhibit.get("missing_steps"):
         text = _("The chain of custody of {exhibit} may lack a step")
         yield CaseTask(text.format(exhibit=exhibit["exhibit_no"]), exhibit["id"])
-    unexplained = _("No explanation that you can read for {exhibit}: {differences}")
-    for statement in list_statements(exhibit):
-        lines = describe_differences(statement.get("last_recorded", {}), statement.get("compared", {})).values()
-        if lines and not (statement["is_withdrawn"] or statement["id"] in commented_ids):
-            text = unexplained.format(exhibit=exhibit["exhibit_no"], differences="; ".join(lines))
-            yield CaseTask(text, exhibit["id"])
     for move in exhibit["moves"]:
         if is_pending(move):
             text = _("{exhibit} has not been accepted by {taker} yet")
             if has_uncounted_take(move):
                 text = _("{taker} must sign for {exhibit} again: the first signature does not count")
             yield CaseTask(text.format(exhibit=exhibit["exhibit_no"], taker=move["give"].get("to")), exhibit["id"])
-        if differences := _list_unexplained(move, commented_ids):
-            text = unexplained.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences))
-            yield CaseTask(text, exhibit["id"])
+    for step_id, differences in _list_differences(exhibit):
+        text = _("No explanation that you can read for {exhibit}: {differences}")
+        if step_id in commented_ids:
+            text = _("Read whether the remarks on {exhibit} explain this: {differences}")
+        if differences:
+            yield CaseTask(
+                text.format(exhibit=exhibit["exhibit_no"], differences="; ".join(differences)), exhibit["id"]
+            )
 
 
-def _list_unexplained(move: CustodyMove, commented_ids: set[str]) -> list[str]:
-    give, take = move["give"], move["take"]
-    differences = []
-    if give["id"] not in commented_ids:
-        differences += describe_condition_changes(move.get("last_recorded"), give)
-        differences += describe_uncertain_condition(move.get("maybe_recorded"), give)
-    if take is not None and not (take.get("remark") or take["id"] in commented_ids):
-        differences += describe_exhibit_handover_differences(give, take)
-    return differences
+def _list_differences(exhibit: ExhibitRow) -> Iterator[tuple[str, list[str]]]:
+    """Yield the id of each step of custody, with how it differs from the one before."""
+    for statement in list_statements(exhibit):
+        if not statement["is_withdrawn"]:
+            lines = describe_differences(statement.get("last_recorded", {}), statement.get("compared", {}))
+            yield statement["id"], [*lines.values()]
+    for move in exhibit["moves"]:
+        give, take = move["give"], move["take"]
+        changes = describe_condition_changes(move.get("last_recorded"), give)
+        yield give["id"], changes + describe_uncertain_condition(move.get("maybe_recorded"), give)
+        if take is not None:
+            yield take["id"], describe_exhibit_handover_differences(give, take)
 
 
 def _is_remark(step: EntryView) -> bool:

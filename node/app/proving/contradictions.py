@@ -3,7 +3,7 @@
 from ledger.records.handling import is_weaker
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
-from node.app.case_contents.drug_difference import load_drug_differences, load_exhibits_of
+from node.app.case_contents.drug_difference import load_drug_differences, load_exhibits_of, warning_of_marked_exhibits
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -15,7 +15,7 @@ from protocol.entry import EntryId
 def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
     """Return a sentence for each result that contradicts a seizure. The officer is told of those left out too."""
     sentences = []
-    with open_reading(session) as node, node.coverage.unchanged():
+    with open_reading(session) as node, warning_of_marked_exhibits(node):
         seizure = send(node, ShowRequest(prefix=seizure_id.hex(), **session.purpose()))
         exhibits = load_exhibits_of(session, node, seizure) if seizure else ()
         # Each with the records that it quotes. A difference's seizure may be another agency's report.

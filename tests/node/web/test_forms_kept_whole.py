@@ -106,6 +106,17 @@ def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancel
     until(lambda: units.run("karimov", "find", "type:seizure", "75L604TB")["hits"], 60, "the sender reads it")
 
 
+def test_plain_record_of_a_truck_does_not_unseal_the_seizure_that_its_sealed_alert_leads_to(units, window):
+    units.write("karimov", "add", "vehicle", "plate=75L605TB")
+    arrive(
+        units, units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L605TB", "--yes", "Stop")
+    )
+    screen = window.get(window.send("/find", {"words": "75L605TB"}))
+    link = re.search(r'href="(/[^"]+/new/seizure)"', screen)[1]
+    address = window.request("GET", link, Accept="application/json").json["go"]
+    assert form_inputs(window.get(address))[":readers"] == ["imt-4, oct"]
+
+
 def save_draft(window, type_name, fields):
     window.request("POST", f"/new/{type_name}/draft", urlencode(fields).encode())
 
@@ -137,14 +148,3 @@ def test_guest_sees_their_own_step_at_once(units):
     units.nodes["karimov"].stop()
     units.write("tosheva", "comment", case, "Seen by us")
     assert [step["type"] for step in units.run("tosheva", "show", case)["steps"]] == ["tell", "comment"]
-
-
-def test_plain_record_of_a_truck_does_not_unseal_the_seizure_that_its_sealed_alert_leads_to(units, window):
-    units.write("karimov", "add", "vehicle", "plate=75L605TB")
-    arrive(
-        units, units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L605TB", "--yes", "Stop")
-    )
-    screen = window.get(window.send("/find", {"words": "75L605TB"}))
-    link = re.search(r'href="(/[^"]+/new/seizure)"', screen)[1]
-    address = window.request("GET", link, Accept="application/json").json["go"]
-    assert form_inputs(window.get(address))[":readers"] == ["imt-4, oct"]

@@ -93,9 +93,10 @@ class CaseRules(Rules):
     def _list_staying_exhibits(self, case: Target, unit: str) -> Iterator[RuleFinding]:
         from node.app.case_contents.open_items import describe_staying_exhibits
 
-        contents, _doubts = self._read_contents(case)
+        contents, doubts = self._read_contents(case)
         if contents is not None and (exhibits := contents.list_exhibits_not_at(unit)):
             yield RuleFinding(describe_staying_exhibits(exhibits))
+        yield from map(RuleFinding, doubts)
 
     def _check_source_link(self, link: RecordChange, case: Target) -> None:
         """Without that link, the limits of the first agency would no longer apply."""

@@ -118,6 +118,9 @@ class ExhibitRules(Rules):
         moves, for_dissolved = check_holder(self.session, exhibit)
         _refuse_filled_fields(give, for_dissolved)
         yield from map(RuleFinding, warn_before_giving(moves, for_dissolved))
+        if exhibit.marked:
+            text = _("This exhibit is marked, so it does not wait on its receiver's first screen. Tell them its id.")
+            yield RuleFinding(Notice(text, kind="custody"))
         if earlier := self._find_earlier_in_file(give, exhibit):
             yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
         last = last_condition(load_exhibit(self.session, exhibit), self.session.officer.unit)

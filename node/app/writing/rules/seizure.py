@@ -33,6 +33,9 @@ class SeizureRules(Rules):
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
         yield from self._doubt_future_time(change)
+        is_retraction = change.step == "retract" and "undo" not in change.fields
+        if change.target is not None and is_retraction and not (change.is_imported or change.position):
+            yield from self._warn_of_exhibits(change.target.record.hex())
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
             yield from note_stated_masses(change)
@@ -40,6 +43,18 @@ class SeizureRules(Rules):
                 from node.app.writing.second_reports import not_counted_notice  # imported late: few reports are joined
 
                 yield RuleFinding(not_counted_notice(change, counted))
+
+    def _warn_of_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
+        """A second report of one seizure is often retracted, and its exhibits then belong to the other."""
+        from node.app.case_contents.exhibits import find_own_exhibits  # imported late: few seizures are retracted
+        from node.app.reading.reader import open_reading
+
+        with open_reading(self.session) as node, node.coverage.unchanged():
+            exhibits = find_own_exhibits(self.session, node, [seizure_id])
+        text = _("Exhibit {id} names this seizure. Its results are shown with no other, until you correct that.")
+        for row in exhibits:
+            command = f"hamkor fix {row['short']} record=SEIZURE"
+            yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
 
     def _doubt_future_time(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Yield a question about a time that has not come yet, such as «сегодня 23:40» typed after midnight."""

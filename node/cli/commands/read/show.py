@@ -58,9 +58,10 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
 
 
 def _describe_contradictions(session: TerminalSession, node: Node, seizure: ShowAnswer) -> list[str]:
-    from node.app.case_contents.drug_difference import find_contradictions  # imported late: it loads the drugs' names
+    # imported late: it loads the drugs' names
+    from node.app.case_contents.drug_difference import find_contradictions, warning_of_marked_exhibits
 
-    with node.coverage.unchanged():
+    with warning_of_marked_exhibits(node):
         return [difference.text for difference in find_contradictions(session, node, seizure)]
 
 

@@ -474,3 +474,24 @@ def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_lab
 def test_seizures_proof_says_which_results_it_cannot_mention(town, in_laboratory):
     town.run(f"prove {in_laboratory.seizure} --partial -o seizure.html")
     assert "cannot mention a result on an exhibit that was erased" in Path("seizure.html").read_text()
+
+
+def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in_laboratory):
+    bag, case = in_laboratory, town.json("add case title=Shamol", "Karimov")["ids"][0]
+    add_to_case(KARIMOV.start_session(), bag.seizure, case)
+    bag.do("Tosheva", "give", "--to sss-hq --seal A1 --mass 1000")
+    bag.do("Umarov", "take", "--seal A1 --mass 700 --remark 'bag cut open'")
+    town.ok(f"retract {bag.id} twice", "Karimov")
+    assert "Read whether the remarks on E1 explain this" in town.page(case)
+
+
+def test_retracting_a_seizure_names_the_exhibit_whose_results_it_takes_along(town, in_laboratory):
+    assert f"Exhibit {in_laboratory.id[:7]} names" in town.ok(f"retract {in_laboratory.seizure} twice", "Karimov")
+
+
+def test_marked_exhibit_is_not_passed_over_in_silence(town):
+    seizure = town.json(SEIZURE, "Karimov")["ids"][0]
+    assert "marked exhibits" not in town.page(seizure)
+    bag = Bag(town, more=f"record={seizure} handling.tlp=AMBER")
+    assert "marked exhibits were not looked at" in town.page(seizure)
+    assert "Tell them its id" in town.ok(f"evidence give {bag.id} --to scc-hq --seal A1 --mass 1000", "Karimov")
