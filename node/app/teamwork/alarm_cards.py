@@ -10,9 +10,9 @@ from node.app.teamwork.alert_card_changes import AlertCardChange, load_card_chan
 from node.app.teamwork.alert_cards import AlertCard, AlertCards, load_alert_cards, reveal_marked_alerts
 from node.app.teamwork.alert_memory import dismiss_alarm_cards
 from node.app.teamwork.signal_cards import (
+    CardEntry,
+    CardView,
     SignalCard,
-    SignalCardEntry,
-    SignalCardView,
     load_signal_cards,
     notify_of_uncompared,
     reveal_marked,
@@ -107,14 +107,12 @@ def dismiss(session: Session, names: Sequence[str]) -> None:
     dismiss_signals(session, names)
 
 
-def view_alarm_card(card: AlarmCard) -> SignalCardView:
+def view_alarm_card(card: AlarmCard) -> CardView:
     if isinstance(card, SignalCard):
         return card.as_view()
     row = card.row
     fields = {**fields_of(card.state)}
-    entry = SignalCardEntry(
-        id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row)
-    )
+    entry = CardEntry(id=row["id"], author=row["author"], time_ms=row["time_ms"], fields=fields, text=row_text(row))
     is_masked = bool(row.get("masked"))
-    view = SignalCardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
+    view = CardView(kind="alert", record=row["id"], precedence=card.precedence, masked=is_masked, entries=[entry])
     return {**view, "cause": card.cause} if card.cause else view

@@ -48,7 +48,7 @@ _TITLES: Final = {
 }
 
 
-class SignalCardEntry(TypedDict):
+class CardEntry(TypedDict):
     """A step or a record on a card."""
 
     id: str
@@ -58,14 +58,14 @@ class SignalCardEntry(TypedDict):
     text: str
 
 
-class SignalCardView(TypedDict):
+class CardView(TypedDict):
     """A card for a program."""
 
     kind: str  # "alert", or a `SignalKind`
     record: str  # the alert or the request
     precedence: str
     masked: bool
-    entries: list[SignalCardEntry]  # the latest few, the oldest first
+    entries: list[CardEntry]  # the latest few, the oldest first
     cause: NotRequired[str]  # of an alert that is no longer in force: why
 
 
@@ -142,8 +142,8 @@ class SignalCard:
         targets = (signal.target or fields_of(signal.entry).get("target") for signal in reversed(self.latest))
         return [*dict.fromkeys(str(target) for target in targets if target)]
 
-    def as_view(self) -> SignalCardView:
-        entries: list[SignalCardEntry] = [
+    def as_view(self) -> CardView:
+        entries: list[CardEntry] = [
             {
                 "id": signal.entry["id"],
                 "author": signal.entry["author"],
@@ -153,7 +153,7 @@ class SignalCard:
             }
             for signal in self.latest
         ]
-        return SignalCardView(
+        return CardView(
             kind=self.kind, record=self.row["id"], precedence=self.precedence, masked=self.is_masked, entries=entries
         )
 
