@@ -25,7 +25,6 @@ from node.app.analysis.periods import words_for_period_before
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.reading.purpose import withhold_purpose_of_plain_search
 from node.app.reading.reader import agency_titles, open_reading
 from node.app.records.find import read_search
 from node.app.records.stats import fetch_stats
@@ -119,7 +118,6 @@ def gather_report(
     elif session.purpose():  # merely counting a marked plain record of another type would publish the purpose
         session.memory.is_about_sealed, counts_all_types = True, False
     with open_reading(session) as node:
-        withhold_purpose_of_plain_search(session, node, words)
         typed, words = words, read_search(session, node, words, for_figures=True)
         query = parse_query(words, wall_ms())
         status, titles = status or send(node, StatusRequest()), agency_titles(node)

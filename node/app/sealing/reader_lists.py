@@ -178,6 +178,11 @@ def _confirm_change(
             "{readers}"
         )
         notify(Notice(text.format(readers=grantees_text(catalogue, removed))))
+        text = _(
+            "They can then no longer write on this list's alerts, tasks, exhibits and cases, even their own, and "
+            "will not learn that an alert has ended. First share with them what they still work on."
+        )
+        notify(Notice(text, command="hamkor tell ID --to WHO", is_alarm=True))
         leaving_keys = {key for reader in removed for key in people.of(reader)}
         staying = {*members_of(catalogue, reader_list), *added} - set(removed)
         if overlapping := [reader for reader in staying if not leaving_keys.isdisjoint(people.of(reader))]:

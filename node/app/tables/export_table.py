@@ -13,7 +13,6 @@ from node.app.core.files import check_target
 from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.core.store import damage_notices
-from node.app.reading.purpose import withhold_purpose_of_plain_search
 from node.app.reading.reader import open_reading
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
@@ -73,7 +72,6 @@ def export_records(
     export_format, source = FORMATS[format_], open_source(session)
     counted, omissions = export_format.counts_seizures, SealedOmissions()
     with open_reading(session) as node:
-        withhold_purpose_of_plain_search(session, node, query_text)
         words = read_search(session, node, query_text, for_figures=counted, with_phrases=True, may_have_handles=True)
         if only is not None:
             selection = select_by_id(session, node, only)

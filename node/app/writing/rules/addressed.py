@@ -7,6 +7,8 @@ from ledger.records.field_values import names
 from node.app.writing.addressees import list_units, unknown_unit_errors
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding, Rules
+from node.text.i18n import _
+from node.text.notices import Notice
 
 
 class AddressedRules(Rules):
@@ -14,6 +16,22 @@ class AddressedRules(Rules):
         yield from super().check(change)
         if new_units := self.list_new_addressees(change):
             yield from map(RuleFinding.fault, unknown_unit_errors(self._existing_units, new_units))
+        if units := self._list_former_readers(change):
+            text = _("{units} can no longer read this record, and will not learn of this.").format(
+                units=", ".join(units)
+            )
+            notice = Notice(text, _("Share it with them again, or telephone."), is_alarm=True, kind="cannot_read")
+            yield RuleFinding(notice, question=_("Send it?"))
+
+    def _list_former_readers(self, step: RecordChange) -> list[str]:
+        """Return those for whom a step is meant, and who have lost its sealed record, as by leaving a list."""
+        target = step.target
+        if target is None or target.mine is None or target.record not in target.mine.opened.records.items:
+            return []
+        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
+
+        units = [unit for unit in self._list_counterparts(step) if unit in (target.unit, *target.to)]
+        return find_shut_out_units(target.mine.sealed, target.mine.opened.list_compartments(target.record), units)
 
     def list_new_addressees(self, change: RecordChange) -> list[str]:
         """Return the units that the change brings in."""
@@ -29,6 +47,10 @@ class AddressedRules(Rules):
         return find_shut_out_units(target.mine.sealed, target.mine.opened.list_compartments(target.record), units)
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
+        former_readers = self._list_former_readers(change)
+        return [unit for unit in self._list_counterparts(change) if unit not in former_readers]
+
+    def _list_counterparts(self, change: RecordChange) -> Iterable[str]:
         """The sender's steps are for the addressees, and theirs for the sender."""
         target = change.target
         if target is not None and self.session.officer.unit != target.unit:

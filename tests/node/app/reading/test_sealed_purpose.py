@@ -74,7 +74,7 @@ def test_writing_on_a_sealed_record_publishes_no_purpose_for_the_plain_ones_that
 
 
 @pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
-@pytest.mark.parametrize("line", ["find {}", "export t.csv Qoplon", "report Qoplon -o r.html"])
+@pytest.mark.parametrize("line", ["find {}", "export t.csv Qoplon", "report Qoplon -o r.html", "stats Qoplon"])
 def test_search_that_misses_its_sealed_case_does_not_publish_the_purpose(town, line, readers):
     town.ok("add vehicle plate=20D222DD handling.tlp=AMBER", "Karimov")
     town.ok("add seizure seized_at=now region=UZ-SU items='opium 1 kg' handling.tlp=AMBER", "Karimov")
@@ -83,3 +83,12 @@ def test_search_that_misses_its_sealed_case_does_not_publish_the_purpose(town, l
     readings = [row for row in town.json("consultations")["pending"] if case not in row["records"]]
     assert readings
     assert "the governor" not in [row["why"] for row in readings]
+
+
+def test_locked_key_does_not_publish_the_purpose_of_a_search_for_what_it_would_open(town, monkeypatch):
+    town.ok("add vehicle plate=20D222DD handling.tlp=AMBER", "Karimov")
+    town.ok("add case title=Qoplon handling.tlp=AMBER --to Karimov --yes", "Tosheva")
+    with monkeypatch.context() as patch:
+        patch.setenv("HAMKOR_KEY", "Karimov.key")
+        assert town.run("find Qoplon --why 'the governor'")[0] == 9
+    assert list_public_purposes(town) == ["the purpose is sealed"]

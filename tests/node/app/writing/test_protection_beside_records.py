@@ -171,3 +171,12 @@ def test_whole_agency_is_more_than_its_only_unit(town):
     seizure = town.json(f"add seizure {fields} --to scc-hq --yes", "Karimov")["ids"][0]
     exhibit = town.json(f"add evidence exhibit_no=1 object=sack record={seizure} --yes", "Tosheva")["ids"][0]
     assert "must share" in town.refused(f"tell {exhibit} --to scc --yes", "Tosheva")
+
+
+def test_sender_is_told_that_an_addressee_who_left_the_list_misses_a_new_target(town):
+    town.ok("readers lochin --add Umarov --yes", "Karimov")
+    line = "add alert kind=alert status=actual to=sss-hq targets=75K444MA instruction=Stop --to lochin --yes"
+    alert = town.json(line, "Karimov")["ids"][0]
+    assert "no longer read" not in town.ok(f"comment {alert} Armed", "Karimov")
+    assert "First share with them" in " ".join(town.ok("readers lochin --remove Umarov --yes", "Karimov").split())
+    assert "sss-hq can no longer read" in town.ok(f"fix {alert} targets+=75K666MA", "Karimov")
