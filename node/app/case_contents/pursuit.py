@@ -6,11 +6,12 @@ The case's story, its map and its printed file all take them from here.
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple, TypeVar
 
+from ledger.search.language.targets import find_numbers
 from ledger.search.wanted_list import WantedAlert, WantedList, is_meant_target, list_all_sought
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.row_state import is_standing
-from node.api.wanted_alerts import list_alert_targets
+from node.api.wanted_alerts import read_wanted_alert
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.contents import CaseContents
 from node.app.core.session import Session
@@ -43,9 +44,9 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
             found_alerts: list[CaseAlert] = [*contents.alerts, *_find_naming(search, "alert", records)]
         others = {alert["id"]: alert for alert in found_alerts if alert["id"] not in tied and _has_wanted(alert)}
         named = _select_named_targets(others.values(), records)
-        wanting = [alert for alert in others.values() if not named.isdisjoint(list_alert_targets(alert))]
+        wanting = [alert for alert in others.values() if not named.isdisjoint(_list_wanted(alert))]
         own_alerts = [*filter(_has_wanted, tied.values())]
-        targets = named.union(*map(list_alert_targets, own_alerts))
+        targets = named.union(*map(_list_wanted, own_alerts))
         # The records are searched by, and not the other alerts, whose further targets do not concern this case.
         with looking_aside(session):
             seizures = [*_find_naming(search, "seizure", [*own_alerts, *_select_naming(records, named)])]
@@ -70,10 +71,10 @@ def _has_wanted(alert: CaseAlert) -> bool:
 
 
 def _find_naming(search: DiscreetSearch, type_name: str, sources: Sequence[EntryView]) -> Iterator[SearchMatch]:
-    """Yield the records of a type that have the words of a plate, phone or person of these sources."""
+    """Yield the records of a type that have the words of a plate, phone, number or person of these sources."""
     for is_secret in (False, True):
         rows = (row for row in sources if search.is_secret(row) == is_secret)
-        queries = sorted({mention.subject.query for row in rows for mention in mentions_in(row["fields"])})
+        queries = sorted({query for row in rows for query in _list_queries(row)})
         for start in range(0, len(queries), _QUERIES_PER_REQUEST):
             batch = queries[start : start + _QUERIES_PER_REQUEST]
             request = FindRequest(words=f"type:{type_name}", any_words=batch, **search.session.purpose())
@@ -81,9 +82,22 @@ def _find_naming(search: DiscreetSearch, type_name: str, sources: Sequence[Entry
             yield from (row for row in matches if row["kind"] == "record" and not row.get("masked"))
 
 
+def _list_queries(source: EntryView) -> Iterator[str]:
+    yield from (mention.subject.query for mention in mentions_in(source["fields"]))
+    for sought in list_all_sought(source["fields"]):
+        if sought.kind != "name" and not sought.doubt:
+            yield sought.value if sought.kind == "number" else f"{sought.kind}:{sought.value}"
+
+
+def _list_wanted(alert: CaseAlert) -> list[str]:
+    """Return an alert's targets. Without any, it wants the numbers in its text."""
+    _id, targets, texts = read_wanted_alert(alert)
+    return [*targets] or [number.value for text in texts for number in find_numbers(text)]
+
+
 def _select_named_targets(alerts: Iterable[CaseAlert], records: Sequence[EntryView]) -> set[str]:
     """Return those targets of the alerts that the records surely name."""
-    targets = {target for alert in alerts for target in list_alert_targets(alert)}
+    targets = {target for alert in alerts for target in _list_wanted(alert)}
     sought = (sought_value for row in records for sought_value in list_all_sought(row["fields"]))
     matches = _make_list(targets).compare(sought)
     return {match.target for match in matches if not match.doubt}

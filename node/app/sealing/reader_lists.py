@@ -97,7 +97,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
     with session.node() as node:
         path, owner = session.key
         send(node, PrepareRequest(key=owner.public, kind="readers"))  # fails early if the key may not write
-        directory = build_directory(fetch(session.home, node, ()), node, owner.public)
+        directory = build_directory(fetch_keys(session.home, node), node, owner.public)
         catalogue, existing = directory.catalogue, directory.find_list(name, prefer_own=bool(add))
         if existing is None and not add:
             raise UsageError(NO_SUCH_LIST)

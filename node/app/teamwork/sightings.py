@@ -105,14 +105,13 @@ def _list_sought(words: str) -> list[Sought]:
 
 def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:
     """Return for each alert the typed words that it wants. The others may be what only a sealed alert wants."""
-    targets: dict[str, str] = {}
+    targets: dict[str, list[str]] = {}
     for sought_value in sought:
+        text = _keep_person(sought_value.value) if sought_value.kind == "name" else sought_value.value
         for row, match in loaded.compare([sought_value]):
             if not match.doubt:
-                targets.setdefault(
-                    row["id"], _keep_person(sought_value.value) if sought_value.kind == "name" else sought_value.value
-                )
-    return targets
+                targets.setdefault(row["id"], []).append(text)
+    return {alert_id: ", ".join(dict.fromkeys(texts)) for alert_id, texts in targets.items()}
 
 
 def _keep_person(words: str) -> str:

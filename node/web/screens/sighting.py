@@ -6,7 +6,7 @@ from typing import Final
 from starlette.responses import Response
 
 from ledger.records.field_values import names
-from ledger.search.wanted_list import Sought, find_target_of, read_sought
+from ledger.search.wanted_list import Sought, find_target_of, is_meant_target, read_sought
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import YesOrNo, agreed
@@ -42,6 +42,7 @@ def sighting_form(call: PageCall) -> Response:
         view=alert,
         targets=targets,
         chosen=_find_looked_up(call, words, targets),
+        words=words,
         back=f"/found/{token}" if words else record_address,
     )
 
@@ -76,8 +77,8 @@ def cancel_found(call: PageCall) -> Response:
 
 
 def _find_looked_up(call: PageCall, words: str, targets: Sequence[str]) -> str:
-    """Return the only target, or the one that a search was for; "" if the officer must choose."""
-    if len(targets) == 1:
+    """Return the target that a search was surely for, or without one the only target; otherwise ""."""
+    if len(targets) == 1 and (not words or is_meant_target(words, targets)):
         return targets[0]
     subject = read_subject(words)
     match = find_target_of([to_sought(subject)] if subject else read_sought(words), targets)

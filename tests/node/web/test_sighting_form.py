@@ -50,3 +50,11 @@ def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, 
     window.send(f"/r/{alert}/found", press=[AGREE])
     assert "60C415DA" not in town.run("wanted", "Karimov")[1]
     assert f"/r/{alert}/found" not in window.get("/frame")
+
+
+@pytest.mark.parametrize(("words", "is_doubtful"), [("Saidov Karim", True), ("Саидов Рустам 1984", False)])
+def test_stop_of_a_father_is_not_offered_as_that_of_his_wanted_son(window, words, is_doubtful):
+    alert = send(TOSHEVA, "mia-hq", "Saidov Rustam Karimovich 1984")
+    form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
+    assert ("may be somebody or something else" in form) == is_doubtful
+    assert ('type="hidden" name="target"' in form) != is_doubtful

@@ -22,5 +22,5 @@ def test_readings_before_a_sealed_write_look_like_any_other(town):
     town.ok(f"fix {marked} date_of_birth=1984 --why 'case 9'", "Karimov")
     answer = town.json(f"consultations {marked}")
     commands = {row["why"]: row["command"] for row in (*answer["rows"], *answer["pending"])}
-    assert commands == {"no purpose was stated": "show", "case 9": "fix"}
+    assert commands == {"no purpose is recorded": "show", "case 9": "fix"}
     assert sealed[:7] not in json.dumps(answer)

@@ -47,7 +47,7 @@ def test_marked_plain_record_that_is_only_counted_or_followed_gets_no_secret_pur
         assert "opium" in town.ok("find 60M600MM type:seizure", "Karimov")
     readings = town.ok(f"consultations {tip_id}")
     assert "Karimov" in readings
-    assert "no purpose was stated" in readings
+    assert "no purpose is recorded" in readings
     assert "Lochin" not in readings
 
 

@@ -3,7 +3,9 @@
 import json
 import random
 import shlex
+from itertools import chain, repeat
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -12,6 +14,7 @@ from ledger.hits.forms import read_selectors
 from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
 from node.app.core.session import Session
 from node.app.hits.on_record import find_on_record
+from node.app.reading import discreet_search
 from protocol import list_limits
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 from tests.support.sealed_town import town
@@ -446,3 +449,35 @@ def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(
 def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
     alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
     assert "20A555BB: no longer wanted" in town.ok(f"alert send --update {alert} Armed --yes", "Karimov")
+
+
+@pytest.mark.parametrize(
+    ("wanting", "naming"),
+    [
+        ("--target 'AC 1122334' Stop", "suspects='Aliyev Vali, pasport AC1122334'"),
+        ("--target XWB3L32EDCA123456 Stop", "narrative='VIN XWB3L32EDCA123456'"),
+        ("'Stop 30J333JA now'", "vehicles=30J333JA"),
+    ],
+)
+def test_case_offers_the_seizure_of_any_number_that_its_alert_wants(town, wanting, naming):
+    case = town.json("add case title=Shamol", "Karimov")["ids"][0]
+    alert = town.json(f"alert send --to scc-hq {wanting} --yes", "Karimov")["ids"][0]
+    town.ok(f"link {alert} {case} --relation part_of", "Karimov")
+    seizure = town.json(f"add seizure seized_at=now region=UZ-SU items='opium 1 kg' {naming}", "Tosheva")["ids"][0]
+    assert seizure[:7] in town.page(case)
+
+
+def test_stop_for_two_alerts_keeps_the_driver_with_his_car(town):
+    first = town.json("alert send --to scc-hq --target 20H222HA --target 'Tursunov Bekzod' Stop --yes", "Karimov")
+    town.ok("alert send --to scc-hq --target 90F955FA Stop --yes", "Karimov")
+    town.ok("alert sighting '20H222HA Tursunov Bekzod, 90F955FA' stopped", "Tosheva")
+    assert town.json(f"show {first['ids'][0]}")["steps"][-1]["fields"]["target"] == "20H222HA, Tursunov Bekzod"
+
+
+def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(town, monkeypatch):
+    town.ok(
+        "add alert kind=alert status=actual to=mia-hq targets=80E844EA instruction=Stop --to Karimov --yes", "Tosheva"
+    )
+    monkeypatch.setattr(discreet_search, "reader", Mock(side_effect=chain([None], repeat("the key"))))
+    notices = " ".join(town.ok("add vehicle plate=80E844EA", "Karimov").split())
+    assert notices.index("your key is locked") < notices.index("80E844EA is WANTED")

@@ -180,3 +180,9 @@ def test_sender_is_told_that_an_addressee_who_left_the_list_misses_a_new_target(
     assert "no longer read" not in town.ok(f"comment {alert} Armed", "Karimov")
     assert "First share with them" in " ".join(town.ok("readers lochin --remove Umarov --yes", "Karimov").split())
     assert "sss-hq can no longer read" in town.ok(f"fix {alert} targets+=75K666MA", "Karimov")
+
+
+def test_adding_a_reader_to_a_list_in_use_warns_of_its_red_records(town):
+    assert "TLP RED" not in town.ok("readers lochin --add Umarov --yes", "Karimov")
+    town.report("Denov --to lochin")
+    assert "TLP RED" in town.ok("readers lochin --add Tosheva --yes", "Karimov")
