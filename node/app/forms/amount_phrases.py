@@ -15,7 +15,7 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
-from node.app.forms.amounts import NUMBER, merge_two_units, read_unit
+from node.app.forms.amounts import NUMBER, has_two_listed_masses, merge_two_units, read_unit
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
@@ -35,6 +35,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "own smell": kinds.OWN_SMELL,
     "total": kinds.TOTAL,
     "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
+    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?{kinds.CONTAINER}(?= \d| :)",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
@@ -56,7 +57,6 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     r"|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы|в |in |[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
     re.IGNORECASE,
 )
-_TWO_MASSES: Final = re.compile(r"\d ?[^\W\d]+\.?, ?\d")
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
 _STRONGEST_TABLET_G: Final = Decimal("0.5")
@@ -145,7 +145,7 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
     if len(text) > _CHARS_MAX:
         return
-    is_for_each = _EACH_IN_NAME.search(fold(name)) is not None
+    is_for_each = says_each(name)
     if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
         return
     has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
@@ -154,6 +154,11 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
         _refuse_size(text, drug, amount, has_count=has_count)
     except StrayNumberError as error:
         _confirm_whole_amount(error, text, amount, choose)
+
+
+def says_each(remark: str) -> bool:
+    """Return whether a remark says that the amount beside it is that of each package. «по акту» does not."""
+    return _EACH_IN_NAME.search(fold(remark)) is not None
 
 
 def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
@@ -171,14 +176,14 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
     unit, is_in_tablets = str(drug.get("unit")), bool(_find("tablet", text))
     if unit == "tablet":  # «трамадол-225 таблетки»
         may_be_size = drug.get("amount") in {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
-    elif _TWO_MASSES.search(text) and merge_two_units(text)[1]:  # «1 кг, 950 г нетто»
+    elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         may_be_size = bool(_find("gross", text) or _find("net label", text))
     elif unit == "package" or _labels_amount("total", text) or _labels_amount("quantity", text):
         may_be_size = False
     elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
         may_be_size = True
     elif _labels_amount("mass label", text):
-        may_be_size = False
+        may_be_size = bool(_find("mass of a container", text))
     else:
         is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
         is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
@@ -298,6 +303,7 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
         return True
     count = text[packages.start : packages.end].split()[0]
     is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
+    is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in _find("container", text))
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 

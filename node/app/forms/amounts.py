@@ -175,6 +175,11 @@ def merge_two_units(text: str) -> tuple[str, bool]:
     return text[: match.start()] + amount + text[match.end() :], True
 
 
+def has_two_listed_masses(text: str) -> bool:
+    """Return whether the two parts of an amount have a comma between them, and so may be two amounts."""
+    return re.search(r"\d ?[^\W\d]+\.?, ?\d", text) is not None and merge_two_units(text)[1]
+
+
 def read_amount(text: str) -> WordReading[WrittenAmount] | None:
     """Read a number and the unit after it. Return None unless the text has one number, without a minus."""
     text, had_two_units = merge_two_units(text)
@@ -192,6 +197,8 @@ def parse_amount(text: str, unit: str, choose: Choose) -> tuple[str, str] | None
     """
     reading = read_amount(text)
     if reading is None:
+        return None
+    if reading.unused and has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         return None
     amount = accept_reading(reading, "amount", text)
     if not amount.unit.code or (amount.unit.code == PIECES and unit in COUNTED):

@@ -4,7 +4,10 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from ledger.records.qualifiers import add_qualifiers
+from ledger.search.language.unused_words import WordReading, accept_reading
 from node.app.core.interaction import choose
+from node.app.forms.amount_phrases import says_each, split_amount_qualifiers
 from node.app.forms.parse_values import parse_item_with_checks
 from node.app.forms.questions import parse_grams
 from node.text.labels import amount_text, describe_item, stated_mass_text
@@ -25,7 +28,17 @@ def parse_item_line(text: str, earlier: Sequence[Value] = ()) -> Value:
     if mass := _STATED_MASS.search(text):
         text, rare_parts["mass_g"] = text[: mass.start()], parse_grams(mass[1])
         rare_parts |= {"mass_from": mass[2]} if mass[2] else {}
-    return parse_item_with_checks(text.strip(), choose, earlier) | rare_parts
+    qualifiers = _read_source_of_mass(str(rare_parts.get("mass_from", "")), earlier)
+    return add_qualifiers(parse_item_with_checks(text.strip(), choose, earlier), qualifiers) | rare_parts
+
+
+def _read_source_of_mass(source: str, earlier: Sequence[Value]) -> Sequence[str]:
+    """Return the qualifiers in the brackets after a mass. Raises UsageError if it may be that of one package."""
+    if not source or any(isinstance(drug, dict) and drug.get("mass_from") == source for drug in earlier):
+        return ()
+    if says_each(source) and not any(map(str.isdigit, source)):  # "0.24 g each" says how the total was found
+        accept_reading(WordReading(source, (source,)), "item", source)
+    return split_amount_qualifiers(source).qualifiers
 
 
 def item_line(drug: Value) -> str:

@@ -86,7 +86,8 @@ def _make_lines(row: Mapping[str, Any], substances: Sequence[str]) -> Iterator[_
             quantity: _Line = [_UNIT_NAMES.get(unit, unit), Decimal(amount)]
         else:
             quantity = ["g", grams + Decimal(nanograms or 0).scaleb(-9)]
-        qualifiers = ", ".join(qualifiers_of_item(row["fields"], number))
+        counted = ["packages"] if quantity[0] == _UNIT_NAMES["package"] else []  # a "unit" may also be a tablet
+        qualifiers = ", ".join([*qualifiers_of_item(row["fields"], number), *counted])
         yield [*where, _name_drug(substance), *quantity, _NOT_AVAILABLE, _NOT_AVAILABLE, mark_cell(row), qualifiers]
 
 

@@ -330,8 +330,23 @@ class _Proposer:
         for index, name in enumerate(self._names):
             pair = {unit: amount_index, split_unit(name)[1]: index}
             is_same_mass = is_same_mass_in_other_unit(self._names[amount_index], name)
+            if index == amount_index - 1:  # a bare «гр» belongs to the «Вес брутто, кг» before it
+                is_same_mass |= is_same_mass_in_other_unit(name, self._names[amount_index])
             if index not in self.used and pair.keys() == {"kg", "g"} and is_same_mass:
                 self.used.add(index)
                 self._sources[AMOUNT] = FieldSource(AMOUNT, (self._column(pair["kg"]),), grams=self._column(pair["g"]))
                 self._sources[UNIT] = FieldSource(UNIT, value="kg")
+                self._guess_as_one(pair["kg"], pair["g"])
                 return
+
+    def _guess_as_one(self, kilograms: int, grams: int) -> None:
+        """Let the column of kilograms stand for both in a question, so that no answer drops a half of the weight."""
+        columns = (column for guess in self.guesses if guess.field == AMOUNT for column in guess.columns)
+        rivals = [column for column in columns if column not in map(self._column, (kilograms, grams))]
+        self.guesses[:] = [guess for guess in self.guesses if guess.field != AMOUNT]
+        match = self._candidates.get(AMOUNT, {}).get(kilograms)
+        if rivals:
+            self.guesses.append(Guess(AMOUNT, (self._column(kilograms), *rivals), "competing"))
+        elif match is not None and match.rest:
+            is_other = match.verdict == "ask"
+            self.guesses.append(Guess(AMOUNT, (self._column(kilograms),), "other_meaning" if is_other else "partial"))

@@ -13,7 +13,7 @@ from node.app.core.session import Session
 from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import FieldSource, Map, name_in_map, parse_map, position_of, written_map
 from node.app.tables.headers.column_samples import Samples, fits, sample_columns
-from node.app.tables.headers.header_names import normalize, split_unit, unit_named
+from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit, unit_named
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
@@ -196,13 +196,19 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
             question, options = _column_question(guess.columns[0], guess.field)
         chosen = guess.columns[choose(question, options) :][:1]
         accepted.update(chosen)
-        if rejected := {table.index_of(column) for column in guess.columns if column not in chosen}:
+        if rejected := {table.index_of(column) for column in _list_rejected(guess.columns, chosen)}:
             left_out |= rejected
             samples = samples or sample_columns(table.sheet.rows(), header)
             proposal = proposed(table.type, table.names, samples, left_out | table.layout.hidden_columns)
             ignore = [f"#{index + 1}" for index in sorted(left_out)]
             column_map, guesses = proposal.map.with_options(**{**table.map.options, "ignore": ignore}), proposal.guesses
     return table.with_map(column_map)
+
+
+def _list_rejected(columns: Sequence[str], chosen: Sequence[str]) -> list[str]:
+    """Return the columns that an answer leaves out. The grams that go with chosen kilograms stay, if others go."""
+    others = [column for column in columns if column not in chosen]
+    return [column for column in others if not (chosen and is_same_mass_in_other_unit(chosen[0], column))] or others
 
 
 def ask_about_vague_columns(table: Table) -> Table:

@@ -13,6 +13,8 @@ from ledger.search.language.misread_words import refuse_misread_words
 from node.app.forms.coordinates import read_coordinate, read_coordinates
 from node.app.forms.fields import removed_fields
 from node.app.forms.normalize import record_filler
+from node.app.submission.item_lines import parse_item_line
+from node.app.tables.propose_map import proposed
 from protocol.schema import record_problems
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
@@ -312,6 +314,8 @@ def test_further_comparisons_get_the_filter(query):
     [
         ("items", "опий в 4 бутылках объемом 1,5 л"),
         ("items", "марихуана в банке объемом 3 л"),
+        ("items", "героин в пакетах, 1 пакет 5 г"),
+        ("items", "героин, вес упаковки 12 г"),
         ("items", "50 kg lik qopda marixuana"),
         ("items", "Лирика капсулы массой 300 мг"),
         ("items", "Лирика 300 в капсулах"),
@@ -333,3 +337,31 @@ def test_header_that_calls_its_drugs_suspected_qualifies_each(town):
     Path("t.csv").write_text("Дата;Область;Предполагаемое вещество;Вес, г\n13.04.2026;Бухара;героин;250\n")
     town.ok("import t.csv --yes", "Karimov")
     assert "suspected" in town.ok("stats")
+
+
+@pytest.mark.parametrize(
+    "weights", [("Вес брутто, кг", "гр"), ("Вес изъятого вещества, кг", "Вес изъятого вещества, гр")]
+)
+def test_kilograms_and_grams_are_never_rivals(weights):
+    proposal = proposed("seizure", ["Дата", "Область", "Вид", *weights])
+    [amount] = [source for source in proposal.map.sources if source.field.endswith("amount")]
+    assert (*amount.columns, amount.grams) == weights
+    assert [guess.columns for guess in proposal.guesses] == [weights[:1]]
+
+
+def test_packages_return_from_our_unodc_table_as_packages(town):
+    town.ok("add seizure seized_at=2026-03-14 region=UZ-SU items='Лирика 4 упаковки'", "Karimov")
+    town.ok("export unodc.csv --format unodc")
+    Path("later.csv").write_text(Path("unodc.csv").read_text().replace("2026", "2025"))
+    town.ok("import later.csv --yes", "Karimov")
+    assert [row["fields"]["items"][0]["unit"] for row in town.json("find type:seizure")["hits"]] == ["package"] * 2
+
+
+def test_two_masses_of_an_exhibit_are_not_added(town):
+    assert "950" in town.refused("add evidence exhibit_no=1 object=bag net_mass_g='1 кг, 950 г нетто'", "Karimov")
+
+
+def test_brackets_after_a_stated_mass_are_read_too():
+    assert parse_item_line("героин порошок 2 пакета = 500 г (брутто)")["qualifiers"] == ["gross"]
+    with pytest.raises(UsageError, match="каждый"):
+        parse_item_line("героин порошок 2 пакета = 50 г (каждый)")
