@@ -102,7 +102,9 @@ TOTAL: Final = _kind(
     adjectives="общ суммарн совокупн", fixed="всего итого jami umumiy hammasi total totalling totaling altogether"
 )
 PART_OF_TOTAL: Final = _one_of("из_них из_которых в_том_числе в_т_ч shundan jumladan of_which including")
-_WRAPPING: Final = _kind(nouns="упаковк тар обертк обёртк", uzbek="qadoq qadog o‘ram idish", fixed="packaging wrapping")
+_WRAPPING: Final = _kind(
+    nouns="упаковк тар обертк обёртк", uzbek="qadoq qadog o‘ram idish", fixed="упак packaging wrapping"
+)
 NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
 GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
@@ -120,7 +122,9 @@ ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)
 SUSPECTED: Final = (
     f"{_kind(adjectives='похож схож сходн')}(?: (?:na|so?))?"
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
-    "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m? na|po vneshn[a-z]+ (?:priznakam|vidu)"
+    "|poxoje(?: na)?|vrode(?: bi)?|kajetsya|vidimo|naverno(?:ye)?|skoreye vsego|predvaritelno|po (?:zapaxu|vidu)"
+    "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
+    "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}|(?<!oziga )xos|typical of|[?]"
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"

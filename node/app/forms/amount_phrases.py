@@ -145,7 +145,10 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
     if len(text) > _CHARS_MAX:
         return
-    is_for_each = says_each(name)
+    repeats_amount = not {*NUMBER.findall(written_amount.replace(",", "."))}.isdisjoint(
+        NUMBER.findall(name.replace(",", "."))
+    )
+    is_for_each = says_each(name) or (repeats_amount and is_per_package(_UZBEK_SUFFIX.sub(_detach_suffix, name)))
     if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
         return
     has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)

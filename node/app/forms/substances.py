@@ -8,13 +8,14 @@ from hashlib import sha256
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
 from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, judge, meaningful_words
 from ledger.search.language.word_kinds import PRODUCT_WORDS
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
-from node.text.i18n import _, language
+from node.text.i18n import _, language, translate
 from protocol import list_limits
 from protocol.country import LANGUAGES
 
@@ -44,6 +45,10 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
     ("opium", "acetylated"): "acetylated_opium", ("cathinone", "synthetic"): "synthetic_cathinone",
 }  # fmt: skip
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
+_LIKE_OR_NOT: Final = re.compile(
+    r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|mas\b|siz\b)"
+)
+_HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
 _CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
 _SLANG_FOR_SEVERAL: Final = {  # no drug is signed for these unless a person chooses it
     r"sol(?:i|yu|ey)?|tuz(?:i|lar)?|(?:bath )?salts?|soli? dlya vann": _CATHINONES,
@@ -280,7 +285,13 @@ def _ask_which(name: str, codes: Sequence[str], new_code: str, choose: Choose, *
 
     If nobody can be asked, the name keeps its own code, unless it `needs_answer`.
     """
+    if _LIKE_OR_NOT.search(fold(name)):
+        raise UsageError("{text}: which substance?", text=repr(name), hint=_HOW_TO_QUALIFY)
     question = _("{name} is not a known drug; is it one of these?").format(name=name)
+    reading = read_drug(name)
+    if reading.value.code and (other_words := meaningful_words(reading.unused, "drug")):
+        warning = _("«{words}» will then not count, and the drug is signed as certain ({advice}).")
+        question += " " + warning.format(words=" ".join(other_words), advice=translate(_HOW_TO_QUALIFY))
     options = [substance_name(code, language()) for code in codes]
     options.append(_("none: keep the word {word}").format(word=new_code))
     try:

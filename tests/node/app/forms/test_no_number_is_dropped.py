@@ -283,6 +283,10 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
     [
         ("вещество с характерным запахом (марихуана) 20 г", "suspected"),
         ("marixuanaga o'ziga xos hidli modda 20 g", "suspected"),
+        ("похоже на героин 20 г", "suspected"),
+        ("geroin bo'lishi mumkin 20 g", "suspected"),
+        ("опий (по запаху) 20 г", "suspected"),
+        ("героин (с упак.) 20 г", "gross"),
         ("taxminan geroin 20 g", "suspected"),
         ("героин 20 г под вопросом", "suspected"),
         ("героин 20 г с весом упаковки", "gross"),
@@ -316,6 +320,8 @@ def test_further_comparisons_get_the_filter(query):
         ("items", "марихуана в банке объемом 3 л"),
         ("items", "героин в пакетах, 1 пакет 5 г"),
         ("items", "героин, вес упаковки 12 г"),
+        ("items", "героиноподобный порошок 12 г"),
+        ("items", "geroinmas 12 g kukun"),
         ("items", "50 kg lik qopda marixuana"),
         ("items", "Лирика капсулы массой 300 мг"),
         ("items", "Лирика 300 в капсулах"),
@@ -365,3 +371,15 @@ def test_brackets_after_a_stated_mass_are_read_too():
     assert parse_item_line("героин порошок 2 пакета = 500 г (брутто)")["qualifiers"] == ["gross"]
     with pytest.raises(UsageError, match="каждый"):
         parse_item_line("героин порошок 2 пакета = 50 г (каждый)")
+
+
+def test_question_about_a_drug_says_which_words_will_not_count():
+    questions = []
+    read("items", "как бы героин 5 г порошок", lambda question, _options: questions.append(question) or 0)
+    assert "«как бы» will then not count, and the drug is signed as certain" in questions[0]
+
+
+@pytest.mark.parametrize(("grams", "is_signed"), [("5", False), ("15", True)])
+def test_mass_of_one_packet_in_the_column_of_totals_is_doubted(grams, is_signed):
+    drug = {"substance": "опий (3 свертка по 5 г)", "amount": grams, "unit": "g", "form": "unspecified"}
+    assert (read("items", [drug], lambda _question, _options: 0) is not None) == is_signed
