@@ -1,7 +1,7 @@
 """Says from which other records a record is made. It takes their marks, and their limits on sharing."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 from ledger.records.case_words import CONTINUES
@@ -24,11 +24,15 @@ def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
     """
     ids = names(fields.get("record")) if type_name == "evidence" else []
     relations = (*_SOURCE_RELATIONS, CONTINUES) if type_name == "case" else _SOURCE_RELATIONS
-    links = fields.get("links")
-    for link in links if isinstance(links, list) else ():
-        if isinstance(link, dict) and link.get("relation") in relations:
-            ids.append(str(link.get("to")))
-    return [id_ for id_ in map(str.lower, ids) if _ID.fullmatch(id_)]
+    return [*filter(_ID.fullmatch, map(str.lower, ids)), *list_linked_ids(fields, relations)]
+
+
+def list_linked_ids(fields: Mapping[str, Value], relations: Sequence[str]) -> list[str]:
+    """Return the ids to which a new record has links of these relations."""
+    stated = fields.get("links")
+    links = [link for link in stated if isinstance(link, dict)] if isinstance(stated, list) else []
+    ids = (str(link.get("to")).lower() for link in links if link.get("relation") in relations)
+    return [*filter(_ID.fullmatch, ids)]
 
 
 def list_source_ids_ever(type_name: str, history: Iterable[HistoryRow]) -> list[str]:

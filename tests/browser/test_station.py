@@ -178,6 +178,16 @@ def test_browser_asks_before_a_reload_that_would_overtake_the_choice_of_readers(
     until(lambda: not officer.do("run", asks), HANGS_S, "the station has the choice")
 
 
+def test_choice_of_readers_that_never_reached_the_station_returns_with_its_text(officer: Officer) -> None:
+    officer.do("run", "void (window.fetch = () => Promise.reject(new TypeError('out of range')))")
+    never_asks = "{ preventDefault: { value() {} }, returnValue: { set() {} } }"  # as on an iPhone
+    officer.do("run", f"void Object.defineProperties(BeforeUnloadEvent.prototype, {never_asks})")
+    officer.fill("#only-for", "oct")
+    officer.go("location.reload()")
+    assert (officer.value("[name=narrative]"), officer.value("#only-for")) == ("Typed out of range", "oct")
+    until(lambda: officer.do("run", "history.state === null"), HANGS_S, "the station has the choice")
+
+
 def test_card_is_above_a_dialog_and_only_the_open_one_is_read(units: Units, officer: Officer) -> None:
     def is_read(alert: str) -> bool:
         return bool(

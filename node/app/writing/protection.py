@@ -9,12 +9,13 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from keys.errors import UsageError
+from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from ledger.records.handling import handling_level, is_weaker, list_stated_parts
+from ledger.records.sharing_limits import limits_sharing
 from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
-from node.api.source_ids import list_source_ids
+from node.api.source_ids import list_linked_ids, list_source_ids
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -118,8 +119,27 @@ class Protector:
             return protection
         self._session.memory.is_about_sealed = True
         planned = self.planner.plan(type_name, protection.fields, readers, sources)
-        notices = (*protection.notices, *planned.notices)
-        return Protection(protection.fields, planned.readers, planned.told, notices, planned.is_widened)
+        protection = Protection(
+            protection.fields, planned.readers, planned.told, protection.notices, planned.is_widened
+        )
+        warnings = self._warn_of_mentioned(type_name, protection)
+        return replace(protection, notices=(*protection.notices, *planned.notices, *warnings))
+
+    def _warn_of_mentioned(self, type_name: str, protection: Protection) -> Iterator[Notice]:
+        """A form that was begun on a record mentions it. That is no source, but its plates and names were copied."""
+        text = _(
+            "{id} is marked {mark}, and not all of these readers may have it. Without the consent of {agency}, leave "
+            "out all that comes from it."
+        )
+        for id_ in list_linked_ids(protection.fields, ("mentions",)):
+            sealed_id = self._finder.find_sealed(id_)
+            source = self._finder.find_source(id_) if sealed_id and self._finder.decrypt(sealed_id) else None
+            if source is None or source.agency == self._agency or not limits_sharing(source.mark):
+                continue
+            try:
+                self.planner.check_sources(self._list_audiences(type_name, protection), [source])
+            except HamkorError:
+                yield Notice(text.format(id=source.short, mark=source.mark, agency=source.agency), is_alarm=True)
 
     def is_secret_from_node(self, type_name: str, protection: Protection) -> bool:
         """Return whether the home's node will be unable to read a new record."""

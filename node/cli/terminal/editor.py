@@ -3,8 +3,10 @@
 import json
 import os
 import shlex
+import signal
 import subprocess
 import sys
+import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -39,7 +41,7 @@ class Typed:
     def edit(self, text: str) -> str:
         """Open the editor on a text, and return what was saved. Raises LocalError if the editor fails."""
         editor = os.environ.get("VISUAL") or os.environ.get("EDITOR") or "vi"
-        with secret_folder(prefers_memory=True) as folder:
+        with _ending_orderly(), secret_folder(prefers_memory=True) as folder:
             path = folder / "fields.json"
             try:
                 replace_file(path, text.encode())
@@ -79,6 +81,25 @@ class Typed:
         if self.path is not None and text:
             with suppress(OSError):  # on a full disk, the text can still be signed
                 replace_file(self.path, text.encode())
+
+
+@contextmanager
+def _ending_orderly() -> Iterator[None]:
+    """Treat a closed terminal as Ctrl-C, so that the text is saved and its unencrypted copy is removed."""
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    numbers = (signal.SIGHUP, signal.SIGTERM) if is_main_thread else ()
+
+    def interrupt(*_arguments: object) -> None:
+        for number in numbers:  # the shell and the kernel each send one
+            signal.signal(number, signal.SIG_IGN)
+        raise KeyboardInterrupt
+
+    earlier_handlers = {number: signal.signal(number, interrupt) for number in numbers}
+    try:
+        yield
+    finally:
+        for number, handler in earlier_handlers.items():
+            signal.signal(number, handler)
 
 
 def _read_text(path: Path, *, errors: str) -> str:

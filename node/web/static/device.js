@@ -8,6 +8,7 @@ const unreached = document.querySelector("#unreached");
 const probe = document.querySelector("[rel=icon]").href;
 let isLetThrough = false;
 let choicesUnderWay = 0;
+let hasLostChoice = false;
 
 // The browser would replace this screen with its own error page, and all that the tab keeps would be lost.
 async function leaveIfReached(leave) {
@@ -39,11 +40,12 @@ addEventListener("input", async ({ target }) => {
   if (!target.matches("[type=checkbox], [type=radio], select, [name=':readers']")) return;
   choicesUnderWay++;
   await reportAll();
+  hasLostChoice = unconfirmed(forms).length > 0;
   choicesUnderWay--;
 });
 
 addEventListener("beforeunload", event => {
-  const wouldLoseInput = unconfirmed(forms).length && (choicesUnderWay || !unreached.hidden);
+  const wouldLoseInput = unconfirmed(forms).length && (choicesUnderWay || hasLostChoice || !unreached.hidden);
   if (!isHolding() && !unconfirmed(files).length && !wouldLoseInput) return;
   event.preventDefault();
   event.returnValue = true; // before Chrome 119, only this makes the browser ask

@@ -142,7 +142,7 @@ form.addEventListener("refused", ({ detail }) => {
 form.addEventListener("traychange", keepSoon);
 form.addEventListener("submit", keep);
 addEventListener("pagehide", keep);
-if (form.elements[":began"]) history.replaceState(null, "", form.dataset.key); // Back and reload return to this very form
+if (form.elements[":began"]) history.replaceState(history.state, "", form.dataset.key); // Back and reload return here
 for (const field of form.querySelectorAll(TEXTS)) {
   const isTypedTime = "time" in field.dataset && choicesOf(field).value; // a correction's other lines are the record's own
   if (field.value && (form.elements[":began"] || isTypedTime)) read(field, true);

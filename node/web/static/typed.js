@@ -2,6 +2,7 @@
 // A form is always kept as the list of all its inputs, and comes back with all of them or with none. The form of a whole
 // record has a `data-key`, and arrives filled in, since its lines depend on that list. Any other is filled in here.
 const TEXTS = "[type=text], textarea, select";
+const PROTECTION = ["sealed", ":sealed", ":readers", ":choice", ":tlp"].map(name => `[name="${name}"]:not(button)`).join();
 const REPORT_MS = 15_000;
 const page = document.body.dataset;
 // By key: { fields, screen, isConfirmed }. One with an `action` only waits for its files, and is then sent there.
@@ -59,6 +60,7 @@ async function reportOne([key, kept]) {
   const options = { method: "POST", body, keepalive: `${body}`.length < 30_000, signal: AbortSignal.timeout(REPORT_MS) };
   kept.isConfirmed = (await fetch("/typed", options)).ok;
   if (kept.isConfirmed && kept.isEmpty && forms.get(key) === kept) forms.delete(key);
+  if (history.state && !unconfirmed(forms).length) history.replaceState(null, "");
 }
 
 // What cannot be reported now waits for the next call, which live.js makes when the connection is back.
@@ -115,9 +117,26 @@ function unfold(element) {
   for (let fold = element.closest("details"); fold; fold = fold.parentElement.closest("details")) fold.open = true;
 }
 
+// A reload may come before the report of a tick, and the text must not return without it. So the tab's history holds the
+// choice of readers and mark until it is reported. It never holds the text, because a browser may write it to disk.
+function holdProtection(form) {
+  const choices = [...form.querySelectorAll(PROTECTION)].map(control => (isChoice(control) ? control.checked : control.value));
+  history.replaceState({ ...history.state, [tokenOf(form)]: choices }, "");
+}
+
+function restoreProtection(form) {
+  const choices = history.state?.[tokens.get(form)];
+  if (!choices) return;
+  form.querySelectorAll(PROTECTION).forEach((control, position) => {
+    control[isChoice(control) ? "checked" : "value"] = choices[position];
+  });
+  remember(form);
+}
+
 addEventListener("input", ({ target }) => {
   if (target.matches("[data-time]")) stampTime(target);
   if (target.form && "command" in target.form.dataset) remember(target.form);
+  if (target.form && target.matches(PROTECTION)) holdProtection(target.form);
 });
 addEventListener("pagehide", reportChanges);
 for (const form of document.querySelectorAll("form[data-continued]")) {
@@ -128,4 +147,5 @@ for (const [name, fields] of Object.entries(JSON.parse(page.typed ?? "{}"))) {
   const form = [...document.forms].find(one => nameOf(one) === name);
   if (form) restore(form, fields);
 }
+[...document.forms].forEach(restoreProtection);
 delete page.typed;

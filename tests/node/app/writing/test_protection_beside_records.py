@@ -1,5 +1,8 @@
 """A purpose, `tell`, an exhibit and a paired device get round no record's protection."""
 
+import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -186,3 +189,19 @@ def test_adding_a_reader_to_a_list_in_use_warns_of_its_red_records(town):
     assert "TLP RED" not in town.ok("readers lochin --add Umarov --yes", "Karimov")
     town.report("Denov --to lochin")
     assert "TLP RED" in town.ok("readers lochin --add Tosheva --yes", "Karimov")
+
+
+@pytest.mark.parametrize(("unit", "is_warned"), [("sss-hq", True), ("scc-hq", False)])
+def test_alert_that_is_begun_on_another_agencys_h2_record_warns_before_it_goes_further(town, unit, is_warned):
+    tip = town.report("Denov vehicles=40A111BB handling.codes=H2 --to scc-hq")
+    line = f"add alert kind=alert status=actual to={unit} targets=40A111BB instruction=Stop --to {unit} --yes"
+    notices = " ".join(town.ok(f"{line} links[0].to={tip} links[0].relation=mentions", "Tosheva").split())
+    assert ("Without the consent of mia" in notices) == is_warned
+
+
+def test_closed_terminal_saves_the_editors_text_and_removes_its_open_copy(tmp_path):
+    editor = """sh -c 'echo Burgut >"$0"; echo "$0" >where; kill -HUP $PPID; exec sleep 60'"""
+    program = "import pathlib, node.cli.terminal.editor as editor; editor.Typed(pathlib.Path('draft')).edit('')"
+    subprocess.run([sys.executable, "-c", program], cwd=tmp_path, env=os.environ | {"VISUAL": editor}, check=False)
+    assert (tmp_path / "draft").read_text() == "Burgut\n"
+    assert not Path((tmp_path / "where").read_text().strip()).exists()
