@@ -35,7 +35,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "own smell": kinds.OWN_SMELL,
     "total": kinds.TOTAL,
     "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
-    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?{kinds.CONTAINER}(?= \d| :)",
+    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?= \d| :)"
+    rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,

@@ -10,11 +10,13 @@ from ledger.records.handling import handling_level
 from ledger.records.sharing_limits import forbids_sharing
 from node.api.calls.records import HistoryRequest, ShowRequest
 from node.api.request import send
-from node.api.source_ids import list_source_ids, list_source_ids_ever
+from node.api.source_ids import list_linked_ids, list_source_ids, list_source_ids_ever
 from node.app.core.session import Session
 from node.app.reading.sealed import decrypt_thread
 from node.client.connection import borrow_node
 from node.client.sealed_access import DecryptedView
+from node.text.consent import consent_notice
+from node.text.notices import Notice
 from protocol.body import parse_record
 from protocol.compartment import Definition, Grantee
 from protocol.entry import EntryId
@@ -24,18 +26,36 @@ def check_inherited_limits(
     session: Session, view: DecryptedView, record: EntryId, audiences: Sequence[Definition]
 ) -> None:
     """Raise LocalError if another agency's mark on a sealed source forbids the officer to add these audiences."""
-    agency = session.key[1].agency
     for source in _list_sealed_sources(session, view, record):
-        for audience in audiences if source.agency != agency else ():
-            is_forbidden = forbids_sharing(source.mark, stays_in_agency=stays_in_agency(view, audience))
-            if is_forbidden and adds_readers(source.view, source.read_as, audience):
-                raise LocalError(
-                    "{id} comes from {source}, which is marked {mark}. {agency} must share that with them first.",
-                    id=record.hex()[:7],
-                    source=source.id.hex()[:7],
-                    mark=source.mark,
-                    agency=source.agency,
-                )
+        if _forbids(session, view, source, audiences):
+            raise LocalError(
+                "{id} comes from {source}, which is marked {mark}. {agency} must share that with them first.",
+                id=record.hex()[:7],
+                source=source.id.hex()[:7],
+                mark=source.mark,
+                agency=source.agency,
+            )
+
+
+def warn_of_mentioned_limits(
+    session: Session, view: DecryptedView, record: EntryId, audiences: Sequence[Definition]
+) -> Iterator[Notice]:
+    """Only warn of the records that one was written from without being their part: nothing may have been copied."""
+    fields = parse_record(view.opened.records.items[record].entry.body or b"").fields
+    for id_ in list_linked_ids(fields, ("mentions",)):
+        source = (
+            _load_source(session, view, record, EntryId(bytes.fromhex(id_))) if len(id_) == 2 * len(record) else None
+        )
+        if source is not None and _forbids(session, view, source, audiences):
+            yield consent_notice(id_[:7], source.mark, source.agency)
+
+
+def _forbids(session: Session, view: DecryptedView, source: "_SealedSource", audiences: Sequence[Definition]) -> bool:
+    return source.agency != session.key[1].agency and any(
+        forbids_sharing(source.mark, stays_in_agency=stays_in_agency(view, audience))
+        and adds_readers(source.view, source.read_as, audience)
+        for audience in audiences
+    )
 
 
 def stays_in_agency(view: DecryptedView, audience: Definition) -> bool:

@@ -23,7 +23,7 @@ from node.app.core.sealed_signing import sign_drafts
 from node.app.core.session import Session
 from node.app.ids.suggestions import no_such
 from node.app.reading.sealed import cannot_decrypt_error, note_reading
-from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency
+from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency, warn_of_mentioned_limits
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
 from node.app.sealing.sealed_writing import share_step_keys
@@ -170,6 +170,8 @@ def notify_of_sharing(
     notify(Notice(describe_audiences(decrypted.sealed, audiences), is_detail=True))
     for record in records:
         for notice in describe_shown_ties(session, node, decrypted, record):
+            notify(notice)
+        for notice in warn_of_mentioned_limits(session, decrypted, record, audiences):
             notify(notice)
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
 

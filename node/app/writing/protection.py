@@ -24,6 +24,7 @@ from node.app.writing.change import RecordChange
 from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target
+from node.text.consent import consent_notice
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.body import encode_record
@@ -127,10 +128,6 @@ class Protector:
 
     def _warn_of_mentioned(self, type_name: str, protection: Protection) -> Iterator[Notice]:
         """A form that was begun on a record mentions it. That is no source, but its plates and names were copied."""
-        text = _(
-            "{id} is marked {mark}, and not all of these readers may have it. Without the consent of {agency}, leave "
-            "out all that comes from it."
-        )
         for id_ in list_linked_ids(protection.fields, ("mentions",)):
             sealed_id = self._finder.find_sealed(id_)
             source = self._finder.find_source(id_) if sealed_id and self._finder.decrypt(sealed_id) else None
@@ -139,7 +136,7 @@ class Protector:
             try:
                 self.planner.check_sources(self._list_audiences(type_name, protection), [source])
             except HamkorError:
-                yield Notice(text.format(id=source.short, mark=source.mark, agency=source.agency), is_alarm=True)
+                yield consent_notice(source.short, source.mark, source.agency)
 
     def is_secret_from_node(self, type_name: str, protection: Protection) -> bool:
         """Return whether the home's node will be unable to read a new record."""

@@ -14,6 +14,7 @@ from starlette.responses import JSONResponse, Response
 from keys.errors import HamkorError, UsageError
 from keys.translatable import TranslatableMessage
 from keys.workplace import workplace_of
+from ledger.records.sharing_limits import limits_sharing
 from node.api.calls.search import SearchMatch
 from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case
@@ -37,6 +38,7 @@ from node.app.writing.addressees import ADDRESSED
 from node.app.writing.protection import Protector
 from node.app.writing.record_readers import ReaderPlanner
 from node.system.clock import wall_ms
+from node.text.consent import consent_notice
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
 from node.text.notices import Notice, notice_of
@@ -104,6 +106,9 @@ def new_from_record(call: PageCall) -> Response:
         record = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
     if record is None or record.get("masked") or "summary" not in record:
         return call.go(f"/r/{call.part('id')}")  # that screen says why
+    agency = record["author"]["agency"]
+    if record.get("sealed") and limits_sharing(record["marked"]) and agency != call.shift.owner.agency:
+        call.shift.announce([(consent_notice(record["short"], record["marked"], agency).text, True)])
     return open_form(call, call.part("type"), start_from_record(record, call.part("type"), call.shift.owner.unit))
 
 

@@ -58,3 +58,10 @@ def test_stop_of_a_father_is_not_offered_as_that_of_his_wanted_son(window, words
     form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
     assert ("may be somebody or something else" in form) == is_doubtful
     assert ('type="hidden" name="target"' in form) != is_doubtful
+
+
+def test_form_that_copies_another_agencys_limited_record_says_so_even_if_its_link_is_unticked(town, window):
+    tip = town.report("Denov vehicles=40A111BB handling.codes=H2 --to mia-hq", "Tosheva")
+    window.send("/purpose", {"why": "case 7", ":back": f"/r/{tip}"})
+    address = window.request("GET", f"/r/{tip}/new/alert", Accept="application/json").json["go"]
+    assert "Without the consent of scc" in window.get(address)

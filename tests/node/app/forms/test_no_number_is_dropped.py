@@ -322,6 +322,7 @@ def test_further_comparisons_get_the_filter(query):
         ("items", "героин, вес упаковки 12 г"),
         ("items", "героиноподобный порошок 12 г"),
         ("items", "geroinmas 12 g kukun"),
+        ("items", "geroin, qadoq og'irligi 14 g"),
         ("items", "50 kg lik qopda marixuana"),
         ("items", "Лирика капсулы массой 300 мг"),
         ("items", "Лирика 300 в капсулах"),

@@ -14,11 +14,11 @@ ALLOWED = {  # each function that can sign a record or a step, and who may call 
     "session.write": {"writing/signing.py"},
     "write_sealed": {"writing/signing.py"},
     "seal": {"writing/signing.py", "sealing/seal.py"},
-    "session.sign": {"core/session.py", "reading/sealed.py", "admin/acts.py", "web/core/signing.py"},
+    "session.sign": {"core/session.py", "core/sealed_signing.py", "admin/acts.py", "web/core/signing.py"},
     "client.write": {"core/session.py"},
     # These sign what a node or a reader notes, keys, and hit queries. Sharing a record is a grant of keys, which one
     # step announces.
-    "sign_drafts": {"reading/sealed.py", "sealing/share.py", "hits/queries.py", "hits/keeping.py"},
+    "sign_drafts": {"core/sealed_signing.py", "sealing/share.py", "hits/queries.py", "hits/keeping.py"},
 }
 
 

@@ -197,6 +197,9 @@ def test_alert_that_is_begun_on_another_agencys_h2_record_warns_before_it_goes_f
     line = f"add alert kind=alert status=actual to={unit} targets=40A111BB instruction=Stop --to {unit} --yes"
     notices = " ".join(town.ok(f"{line} links[0].to={tip} links[0].relation=mentions", "Tosheva").split())
     assert ("Without the consent of mia" in notices) == is_warned
+    assert "Without the consent of mia" in " ".join(
+        town.ok(f"tell {notices.split()[0]} --to imt-4 --yes", "Tosheva").split()
+    )
 
 
 def test_closed_terminal_saves_the_editors_text_and_removes_its_open_copy(tmp_path):
