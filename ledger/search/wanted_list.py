@@ -167,7 +167,7 @@ class WantedList:
         for part in parts:
             for token in self._list_beginning_with(part) if is_beginning else [part]:
                 yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
-        for token in _list_doubles(sought):
+        for token in () if sought.doubt else _list_doubles(sought):
             yield from (self._match(place, "country") for place in self._numbers.get(token, ()))
         for token in _list_tokens_within(sought):
             yield from (self._match(place, "similar") for place in self._numbers.get(token, ()))

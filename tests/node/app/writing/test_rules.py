@@ -222,9 +222,10 @@ def test_ordinary_handover_cannot_be_reclaimed(town):
 
 @pytest.mark.parametrize(("writers_unit", "awaited"), [("mia-hq", ["imt-4"]), ("scc-hq", ["mia-hq"])])
 def test_sender_waits_for_the_new_addressees_to_get_a_step_and_an_addressee_for_the_sender(writers_unit, awaited):
-    rules = SimpleNamespace(session=SimpleNamespace(officer=SimpleNamespace(unit=writers_unit)))
-    change = SimpleNamespace(target=SimpleNamespace(unit="mia-hq", to=["scc-hq"]), after={"to": ["imt-4"]})
-    assert list(AddressedRules.list_addressees(rules, change)) == awaited
+    rules = AddressedRules.__new__(AddressedRules)
+    rules.session = SimpleNamespace(officer=SimpleNamespace(unit=writers_unit))
+    change = SimpleNamespace(target=SimpleNamespace(unit="mia-hq", to=["scc-hq"], mine=None), after={"to": ["imt-4"]})
+    assert list(rules.list_addressees(change)) == awaited
 
 
 @pytest.mark.parametrize(("conflicting", "is_settled"), [(["place"], True), (["retracted"], False)])

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from keys.keyfile import load_key_file
-from node.app.reading import delivery as sending
+from node.app.network import delivery as sending
 from node.cli import main
 from node.client import open_node
 from node.client.delivery import await_delivery

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from ledger.entries.rows import log_of
-from node.app.reading import settled_store as settled
+from node.app.core import settled_store as settled
 from node.home import Home
 from protocol.acts import Revoke, encode_act
 from protocol.frame import Run
