@@ -59,9 +59,10 @@ def encrypt_and_sign(
     With `is_guest`, the writer need not be a reader of the compartment. Without it, that raises LocalError.
     """
     try:
-        pen = (prepare_for_any_writer if is_guest else prepare)(
-            decrypted.sealed.held, decrypted.ring, definition, system_entropy
-        )
+        if is_guest:
+            pen = prepare_for_any_writer(decrypted.sealed.held, decrypted.ring, definition, system_entropy)
+        else:
+            pen = prepare(decrypted.sealed.held, decrypted.ring, definition, system_entropy)
     except NoWriterError:
         raise LocalError("you are not among its readers, so you cannot write to it") from None
     drafts = date_for_sealing(node, decrypted.ring.public, drafts)

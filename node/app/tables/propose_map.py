@@ -319,11 +319,19 @@ class _Proposer:
     def _take_country(self) -> None:
         """Note the column that says in which country the drugs were seized, if there is one."""
         country = self._parts.get("country")
-        if country is None and "departure_country" in self._sources:  # beside that, "country" is where it was seized
-            country = next((i for i, name in enumerate(self._names) if normalize(name) in ("country", "strana")), None)
+        if country is None:
+            country = next(filter(self._is_country_of_seizure, range(len(self._names))), None)
         if country is not None:
             self.options["country"] = self._column(country)
             self.used.add(country)
+
+    def _is_country_of_seizure(self, index: int) -> bool:
+        """A bare «Страна» says where it was seized if it precedes the place, or another column has the departure."""
+        match = match_name("vehicle", self._names[index])
+        if match is None or match.field != "country" or match.rest or match.is_specific:
+            return False
+        precedes_place = any(index + 1 in self._candidates.get(field, {}) for field in (REGION, PLACE))
+        return precedes_place or "departure_country" in self._sources
 
     def _add_grams(self, amount_index: int, unit: str) -> None:
         """Read the amount from two columns, if one has kilograms and the other grams."""

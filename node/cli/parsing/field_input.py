@@ -1,12 +1,31 @@
 """Reads the fields that a command is given: on its command line, in a file or on standard input."""
 
+import re
 import sys
 from collections.abc import Iterator
+from typing import Final
 
 from keys.errors import UsageError
+from node.app.core.interaction import can_ask, choose
+from node.app.forms.amounts import number_written
 from node.app.forms.fields import parse_fields, read_json
 from node.text.i18n import _
 from protocol.codec import Value
+
+_DOTTED_AMOUNT: Final = re.compile(r"(?P<name>[^=]*(?:_g|\.amount))=(?P<number>\d+\.\d{3})")
+
+
+def settle_amounts(words: list[str]) -> list[str]:
+    """Ask a person whether the point in `net_mass_g=1.020` marks decimals or thousands. A script's marks decimals."""
+    return [*map(_settle_amount, words)] if can_ask() else words
+
+
+def _settle_amount(word: str) -> str:
+    match = _DOTTED_AMOUNT.fullmatch(word)
+    if match is None:
+        return word
+    unit = "g" if match["name"].endswith("_g") else ""
+    return f"{match['name']}={number_written(match['number'], unit, choose)}"
 
 
 def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tuple[str, dict[str, Value]]]:
@@ -18,7 +37,7 @@ def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tu
     if source is None:
         if not fields and not empty:
             raise UsageError("no fields; give FIELD=VALUE, or --file FILE")
-        return [("", parse_fields(fields))]
+        return [("", parse_fields(settle_amounts(fields)))]
     if fields and fields != ["-"]:
         raise UsageError("give fields on the command line or in a file, not both")
     position = _("{source}, entry {number}")

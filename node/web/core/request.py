@@ -180,6 +180,8 @@ class PageCall:
     def screen(self, name: str, *, renews: bool = True, **values: object) -> Response:
         """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
         purpose = self.session.why
+        if purpose:
+            self.shift.offered_purpose = "" if self.session.memory.is_about_sealed else purpose
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False

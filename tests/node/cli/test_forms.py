@@ -84,9 +84,17 @@ def test_without_a_terminal_nothing_is_asked(town, command):
 
 
 @pytest.mark.usefixtures("store_stays_open")
+def test_person_is_asked_whether_a_point_marks_thousands_and_a_script_is_not(town, sit):
+    command = "add evidence object=bag place=Termiz exhibit_no=E-9 seal_no=S-9 net_mass_g=1.020"
+    assert fields(town, sit(command, "2"))["net_mass_g"] == "1020"
+    exhibit = town.json(command.replace("-9", "-10"), "Karimov")["ids"][0]
+    assert town.json(f"show {exhibit}")["fields"]["net_mass_g"] == "1.020"
+
+
+@pytest.mark.usefixtures("store_stays_open")
 def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
     record = town.json(SEIZURE, "Karimov")["ids"][0]
-    assert "a factor of 975" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "", status=2).err
+    assert "a factor of 975" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "1", "", status=2).err
     screen = sit(f"--lang uz fix {record}", "3", "geroin 2,410 g", "1", "", "", "3", "geroin 2,410 g", "2", "")
     assert "2 g 410 mg. Farq 975 baravar" in screen.err
     items = town.json(f"show {record}")["fields"]["items"]

@@ -84,6 +84,15 @@ def test_purpose_that_names_a_sealed_record_is_refused_where_it_is_typed(units, 
     assert "cannot name the sealed record" in window.post("/purpose", {"why": f"case {case[:7]}"}).json["dialog"]
 
 
+def test_purpose_for_a_sealed_record_is_not_offered_for_a_plain_one(units, window):
+    sealed = units.write("tosheva", "add", "case", "title=Burgut", "handling.tlp=AMBER", "--to=imt-4", "--yes")
+    plain = units.write("tosheva", "add", "case", "title=Ochiq", "handling.tlp=AMBER", "--yes")
+    assert "Burgut" in window.get(window.send("/purpose", {"why": "the deputy governor", ":back": f"/r/{sealed}"}))
+    assert "governor" not in window.get(f"/r/{plain}")
+    window.get(window.send("/purpose", {"why": "case 7", ":back": f"/r/{plain}"}))
+    assert 'value="case 7"' in window.get(f"/r/{sealed}")
+
+
 def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, window):
     fields = [f"{name}={text}" for name, text in SEIZURE.items()]
     seizure = units.write("tosheva", "add", "seizure", "region=UZ-SU", *fields, "--to=imt-4", "--yes")

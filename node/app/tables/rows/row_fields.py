@@ -196,9 +196,9 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
 
 
 def _add_item_qualifiers(fields: dict[str, Value], plan: FieldPlan, words: Sequence[str]) -> None:
+    """Qualify the item that a field is part of, if the row has it. Raises UsageError for an unknown word."""
     is_in_packages = "packages" in words  # our UNODC table says so, since its "unit" may also be a tablet
     words = [word for word in words if word != "packages"]
-    """Qualify the item that a field is part of, if the row has it. Raises UsageError for an unknown word."""
     if text := " ".join(word for word in words if word not in QUALIFIED_PARTS):
         raise UsageError("{text} is none of these: {choices}", text=text[:40], choices=", ".join(QUALIFIED_PARTS))
     for drug in cast("list[dict[str, Value]]", fields.get("items", []))[plan.item_index : plan.item_index + 1]:

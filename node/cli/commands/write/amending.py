@@ -12,6 +12,7 @@ from node.app.records.correct import read_form_correction
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_correction
 from node.app.writing.target import shown_target, target_of
+from node.cli.parsing.field_input import settle_amounts
 from node.cli.terminal.editor import edited_fields, editor_hints, typed
 from node.cli.terminal.output import note
 from node.cli.terminal.session import TerminalSession
@@ -40,7 +41,7 @@ def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[
             return write_changes(session, [read_form_correction(session, target, changed)])
     else:
         check_removal_alone(fields, unset or [], target.values)
-        changed = amended_fields(fields, target.values)
+        changed = amended_fields(settle_amounts(fields), target.values)
         for name, count in dropped(target.values, changed).items():
             message = _(
                 "{name}: {count} earlier values are replaced; to add a value instead: hamkor fix {id} '{name}+=...'"

@@ -26,6 +26,7 @@ from node.app.writing.read import read_correction
 from node.app.writing.target import Target, shown_target
 from node.cli.commands.write.amending import amend
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
+from node.cli.parsing.field_input import settle_amounts
 from node.cli.terminal.output import alarm, note
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.questionnaire import review
@@ -67,7 +68,7 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
     target = shown_target(session, id_=id_)
     if fields or unset:
         check_removal_alone(fields, unset or [], target.values)
-        changed = changes(target.type, fields, target.values)
+        changed = changes(target.type, settle_amounts(fields), target.values)
         changed |= removed_fields(unset or [], {**target.values, **changed})
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)

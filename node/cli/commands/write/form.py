@@ -31,6 +31,7 @@ from node.app.writing.path import preview, write_record
 from node.app.writing.protection import Protector
 from node.app.writing.read import check_named_fields, read_record
 from node.cli.parsing.arguments import Parser, add_key, list_of
+from node.cli.parsing.field_input import settle_amounts
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.session import TerminalSession
@@ -103,7 +104,7 @@ def new(
     """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
     owner, now_ms = session.officer, wall_ms()
     type_, fields = choose_type(type_, fields)
-    typed_fields = LedgerNames(session).read(type_, parse_fields(fields))
+    typed_fields = LedgerNames(session).read(type_, parse_fields(settle_amounts(fields)))
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])

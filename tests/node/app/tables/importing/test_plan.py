@@ -480,3 +480,9 @@ def test_marking_in_a_later_row_or_under_a_later_header_stops_the_import(feed: F
     Path(feed.file).write_text(f"plate,make,Статус\n{above.format(plate=feed.plate(1))}\n{feed.plate(2)},MAN,ДСП\n")
     status, out, err = feed.town.run(f"import {feed.file} --yes", "Karimov")
     assert (status, out, "restricts its rows (ДСП)" in err) == (2, "", True)
+
+
+def test_country_before_the_place_rules_out_an_uzbek_region(feed: Feed) -> None:
+    rows = "01.03.2026;Узбекистан;Гулистон;опий;5\n02.03.2026;Таджикистан;Гулистон;опий;6\n"
+    answer = feed.take("Дата;Страна;Место;Вид;Вес, г\n" + rows, "--dry-run", status=1)
+    assert (answer["would_write"], [row["line"] for row in answer["problems"]]) == (1, [3])
