@@ -48,7 +48,8 @@ def refuse_misread_words(query: str) -> None:
             text=query,
             filters=advice,
         )
-    if any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
+    has_denial = any(wanted.values()) and not {"ne", "not", "emas"}.isdisjoint(words)  # «героин не в мае»
+    if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
         raise UsageError(
             "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
             text=query,

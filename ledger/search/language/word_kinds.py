@@ -29,12 +29,12 @@ def _kind(*, adjectives: str = "", nouns: str = "", uzbek: str = "", english: st
 COLOUR: Final = _kind(
     adjectives="бел черн чёрн сер коричнев бур бежев кремов желт жёлт зелен зелён красн розов син голуб оранжев "
     "фиолетов светл темн тёмн прозрачн бесцветн беловат сероват желтоват зеленоват коричневат буроват розоват "
-    "серебрист разноцветн грязн",
+    "серебрист разноцветн",
     nouns="цвет оттенк",
     uzbek="rang tus jigarrang kulrang",
     fixed="oq oqish qora qoramtir sariq sarg‘ish sarg‘imtir yashil ko‘k qizil qizg‘ish pushti qo‘ng‘ir to‘q och "
     "shaffof rangsiz white whitish black grey gray brown brownish beige cream yellow yellowish green greenish red "
-    "pink blue orange purple light dark transparent clear colourless colorless colour color coloured colored",
+    "грязно pink blue orange purple light dark transparent clear colourless colorless colour color coloured colored",
 )
 CONSISTENCY: Final = _kind(
     adjectives="смолообразн смолист пастообразн мазеобразн пластилинообразн камнеобразн комкообразн комковат вязк "
@@ -103,14 +103,18 @@ TOTAL: Final = _kind(
 )
 PART_OF_TOTAL: Final = _one_of("из_них из_которых в_том_числе в_т_ч shundan jumladan of_which including")
 _WRAPPING: Final = _kind(
-    nouns="упаковк тар обертк обёртк", uzbek="qadoq qadog o‘ram idish", fixed="упак packaging wrapping"
+    nouns="упаковк тар обертк обёртк обмотк оболочк скотч изолент пленк плёнк целлофан полиэтилен",
+    uzbek="qadoq qadog o‘ram idish",
+    fixed="упак packaging wrapping",
 )
 NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
 GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
-    f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:{COLOUR}|{MATERIAL}) )*(?:{_WRAPPING}|{CONTAINER})"
+    f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
+    f"(?:{_WRAPPING}|{CONTAINER})"
+    f"|gryazn[a-z]+ ves[a-z]*|ves[a-z]* gryazn[a-z]+|gryaznimi|ves(?:om)? v {CONTAINER}"
     f"|(?:vmeste s|s|s uchy?[eo]tom|vklyuchaya) (?:ves|mass)[a-z]* (?:{_WRAPPING}|{CONTAINER})"
-    f"|(?:{_WRAPPING}|{CONTAINER}) (?:(?:ogirligi|vazni) )?(?:bilan(?: birga(?:likda)?)?|included)"
+    f"|(?:{_WRAPPING}|{CONTAINER}) (?:(?:ogirligi|vazni) )?(?:bilan(?! ora)(?: birga(?:likda)?)?|included)"
     f"|(?:ves|mass)[a-z]* {CONTAINER}(?= so? )"
 )
 _ABOUT_WORDS: Final = _kind(

@@ -129,10 +129,13 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     """
     if len(text) > _CHARS_MAX:  # nothing was taken out of it
         return
-    rest, _qualifiers, declared = split_amount_qualifiers(text)
+    rest, qualifiers, declared = split_amount_qualifiers(text)
     amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
         check_numbers(text, (rest, *declared), _EXAMPLE)
+        is_gross_and_net = "gross" in qualifiers and bool(_find("net label", text))
+        if is_gross_and_net or is_per_package(rest):
+            raise _doubt_amount(text, amount)
         _refuse_size(text, drug, amount)
     except StrayNumberError as error:
         _confirm_whole_amount(error, text, amount, choose)
@@ -193,12 +196,16 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
         may_be_size = (is_dose and bool(_find("container", text))) or has_count or _has_uncounted_packages(text)
     if may_be_size:
-        raise StrayNumberError(
-            "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
-            text=text,
-            amount=amount,
-            example=_EXAMPLE,
-        )
+        raise _doubt_amount(text, amount)
+
+
+def _doubt_amount(text: str, amount: str) -> StrayNumberError:
+    return StrayNumberError(
+        "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
+        text=text,
+        amount=amount,
+        example=_EXAMPLE,
+    )
 
 
 def _may_be_capacity(text: str, unit: str) -> bool:

@@ -134,6 +134,8 @@ def readings(number: str, *, counted: bool = False) -> list[str]:
         return [*readings(f"0{number}"), *(readings(number[1:]) if number[0] == "," else ())]
     has_gaps = re.search(r"[ '\u00a0\u202f]", number) is not None
     compact = re.sub(r"[ '\u00a0\u202f]", "", number)
+    if has_gaps and number.startswith("0"):  # «0 250» has lost its comma
+        return []
     separators = [letter for letter in compact if letter in ".,"]
     if not separators:
         return [compact]

@@ -1,8 +1,9 @@
 """Asks what the items of one line have to do with each other: one may be a total, or have a word for them all."""
 
+import re
 from collections.abc import Sequence
 from decimal import Decimal
-from itertools import product
+from itertools import pairwise, product
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
@@ -17,6 +18,7 @@ from node.text.i18n import _
 
 _LINES_MAX: Final = 100  # of a seizure; its schema refuses more
 _CHARS_MAX: Final = 2000
+_WORDS_AFTER_COMMA: Final = re.compile(r",([^\d()]+)$")
 _DOUBLE_READINGS_MAX: Final = 6  # of amounts such as "2,410"
 
 
@@ -62,6 +64,20 @@ def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
         )
         question = _("{text}: does «{words}» apply only to the drug beside it?").format(text=text, words=words)
         confirm_or_raise(error, question, _("yes, and keep the text as written"), choose)
+
+
+def check_words_between(lines: Sequence[str]) -> None:
+    """Raise UsageError if words between commas may go with either drug: «гашиш 5 г, возможно, кокаин 3 г»."""
+    for line, next_line in pairwise(lines):
+        tail = _WORDS_AFTER_COMMA.search(line)
+        if tail is None or read_drug(tail[1]).value.code:
+            continue
+        if split_amount_qualifiers(tail[1]).qualifiers or list_outer_qualifiers(next_line, ""):
+            raise UsageError(
+                "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
+                text=", ".join(lines)[:200],
+                words=tail[1].strip(),
+            )
 
 
 def _name_drug(text: str) -> str:

@@ -86,6 +86,7 @@ _JOINED_COUNT: Final = re.compile(r"\W?\d+[^\W\d]{2,}\W*")  # such as «30фл.�
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
 _NUMBERED_LOT: Final = re.compile(r"\s*[№#] ?\d+")  # its number is no part of the amount after it
+_LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 
@@ -154,7 +155,8 @@ def read_qualified(
     try:
         drug = add_qualifiers(read(rest), qualifiers)
     except UnusedWordsError as error:
-        if not may_confirm or is_per_package(rest) or any(map(_is_unit, error.words)):  # the amount is then in doubt
+        has_second_item = any(_is_unit(word) or read_drug(word).value.code for word in error.words)
+        if not may_confirm or is_per_package(rest) or has_second_item:  # the amount is then in doubt
             raise
         qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
         qualifiers += ("suspected", "approximate") * ("?" in error.words)
@@ -185,7 +187,7 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
         if isinstance(old_item, dict) and old_item.get("substance") == substance
     }
     amount = WrittenAmount(number[0].replace(" ", "") if had_two_units else number[0], unit, had_two_units)
-    if (plain_amount := amount.number(choose)) is None:
+    if _LOST_COMMA.fullmatch(number[0]) or (plain_amount := amount.number(choose)) is None:
         raise UsageError("{number} is not a number; write 24.35 or 1250", number=number[0])
     if len(forms) == 1:
         form = forms[0]

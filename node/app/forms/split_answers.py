@@ -10,7 +10,7 @@ from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
-from node.app.forms.lots import check_lots, check_shared_qualifiers
+from node.app.forms.lots import check_lots, check_shared_qualifiers, check_words_between
 from node.app.forms.parse_values import is_one_item, names_a_drug
 from node.text.i18n import _
 from protocol.field_meanings import fields_holding
@@ -39,6 +39,8 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
         return parts
     groups = [*map(split_items, parts)]
     lines = [drug for group in groups for drug in group]
+    for group in groups:
+        check_words_between(group)
     check_lots(lines, choose)
     for group in [lines] if _HEADING.match(text) else groups:
         check_shared_qualifiers(group, choose)
@@ -136,7 +138,7 @@ def _has_surname(words: list[str]) -> bool:
 def split_items(text: str) -> list[str]:
     """Split a line into drugs if each has its own name, amount and unit. Otherwise return it as one.
 
-    >>> items_in("geroin 2,5 kg, kukun, 40 tabletka tramadol"), items_in("geroin 2 kg, 350 g")
+    >>> split_items("geroin 2,5 kg, kukun, 40 tabletka tramadol"), split_items("geroin 2 kg, 350 g")
     (['geroin 2,5 kg, kukun', '40 tabletka tramadol'], ['geroin 2 kg, 350 g'])
     """
     parts = _split_where(text, lambda so_far, _between, piece: names_a_drug(piece) and is_one_item(so_far))

@@ -11,10 +11,12 @@ from ledger.records.document import FIELD, FILE
 from ledger.records.seized_items import without_calculated_mass
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
-from node.app.core.interaction import agreed, can_ask
+from node.app.core.interaction import agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
+from node.app.forms.amount_phrases import may_name_total
 from node.app.forms.fields import amended_fields, check_quotes, check_removal_alone, removed_fields
+from node.app.forms.lots import check_lots
 from node.app.forms.normalize import fit
 from node.app.forms.plates import split_plate_and_words
 from node.app.forms.questions import questions_of
@@ -33,7 +35,7 @@ from node.cli.views.questionnaire import review
 from node.client.unsent_texts import BASED_ON
 from node.system.clock import wall_ms
 from node.text.i18n import _, translate
-from node.text.labels import value_text
+from node.text.labels import item_text, value_text
 from protocol.codec import Value
 from protocol.field_meanings import kind_of
 from protocol.schema import resolve, type_names, type_schema
@@ -158,10 +160,12 @@ def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> d
         elements = list(current_value) if isinstance(current_value, list) else []
         if sign == "+" and not isinstance(current_value, list) and not _is_list(type_name, name):
             changed[name] = f"{current_value}\n{text}" if current_value else text
+        elif sign == "+" and name == "items":  # two parcels may be alike
+            if may_name_total(text):
+                check_lots([*map(item_text, elements), text], choose)
+            changed[name] = [*elements, text]
         elif sign == "+":
-            is_listed = (
-                name != "items" and _to_stored_form(type_name, name, text) in elements
-            )  # two parcels may be alike
+            is_listed = _to_stored_form(type_name, name, text) in elements
             changed[name] = elements if is_listed else [*elements, text]
         else:
             changed[name] = _remove_from_list(type_name, name, elements, text) or None

@@ -15,6 +15,7 @@ from node.app.forms.fields import removed_fields
 from node.app.forms.normalize import record_filler
 from node.app.submission.item_lines import parse_item_line
 from node.app.tables.propose_map import proposed
+from node.cli.commands.write.fix import changes
 from protocol.schema import record_problems
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
@@ -141,6 +142,10 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "тропикамид 10 мл флаконы"), ("items", "прегабалин капсулы 0,3 г"),
         ("items", "Лирика 0,3 г 1 упаковка"), ("items", "вещества, похожие на героин 5 г и опий 3 г"),
         ("items", "брутто: героин 5 г; опий 3 г"), ("items", "героин 5 г, опий 3 г, вес брутто"),
+        ("items", "гашиш 5 г, возможно, кокаин 3 г"), ("items", "гашиш 5 г, примерно, 3 г кокаина"),
+        ("items", "героин 5 г, порошок белого цвета, похожий на кокаин, 3 г"), ("items", "героин 0 250 г"),
+        ("items", "героин 05 г"), ("items", "героин брутто 1 кг 950 г нетто"), ("items", "героин 2 кг 350 г опия"),
+        ("items", "героин общим весом 105 г с 2 пакетами"), ("vehicles", "80B456CA непричастен"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
@@ -150,6 +155,25 @@ def test_joined_times_give_their_value_or_a_question():
 )  # fmt: skip
 def test_no_guess_is_signed_or_proposed(field, text):
     assert read(field, text, agree) is None
+
+
+@pytest.mark.parametrize("text", ["героин грязный вес 105 г", "героин 105 г со скотчем", "героин, вес в пакете 105 г"])
+def test_mass_with_its_wrapping_is_gross(text):
+    assert read_items(text) == [("heroin", 105, {"gross"})]
+
+
+def test_naming_the_drug_does_not_make_the_amount_in_each_packet_a_total():
+    assert read_items("героин в пакетиках по 2 г", lambda _question, _options: 0) is None
+
+
+def test_correction_adds_no_total_as_a_lot():
+    with pytest.raises(UsageError, match="may repeat the others"):
+        changes("seizure", ["items+=итого героин 7 г"], {"items": read("items", "героин 5 г; героин 2 г")})
+
+
+def test_search_that_denies_a_period_does_not_say_that_nothing_is_on_record():
+    with pytest.raises(UsageError, match="cannot leave something out"):
+        refuse_misread_words("героин не в мае")
 
 
 def test_uzbek_hour_needs_no_word_for_hour():
