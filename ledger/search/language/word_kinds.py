@@ -103,8 +103,8 @@ TOTAL: Final = _kind(
 )
 PART_OF_TOTAL: Final = _one_of("из_них из_которых в_том_числе в_т_ч shundan jumladan of_which including")
 _WRAPPING: Final = _kind(
-    nouns="упаковк тар обертк обёртк обмотк оболочк скотч изолент пленк плёнк целлофан полиэтилен",
-    uzbek="qadoq qadog o‘ram idish",
+    nouns="упаковк тар обертк обёртк обмотк оболочк скотч изолент пленк плёнк целлофан полиэтилен бумаг",
+    uzbek="qadoq qadog o‘ram idish qog‘oz",
     fixed="упак packaging wrapping",
 )
 NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
@@ -120,7 +120,7 @@ GROSS: Final = (
 _ABOUT_WORDS: Final = _kind(
     adjectives="примерн приблизительн ориентировочн",
     fixed="около ок прибл порядка почти about around approximately approximate approx roughly nearly almost circa "
-    "taxminan taxminiy tahminan taqriban qariyb deyarli",
+    "на_глаз где_то с_чем_то taxminan taxminiy tahminan taqriban qariyb deyarli",
 )
 ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)?)|larda"
 SUSPECTED: Final = (
@@ -128,6 +128,7 @@ SUSPECTED: Final = (
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
     "|poxoje(?: na)?|vrode(?: bi)?|kajetsya|vidimo|naverno(?:ye)?|skoreye vsego|predvaritelno|po (?:zapaxu|vidu)"
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
+    "|so slov"
     "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}|(?<!oziga )xos|typical of|[?]"

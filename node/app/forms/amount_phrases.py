@@ -35,8 +35,9 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "own smell": kinds.OWN_SMELL,
     "total": kinds.TOTAL,
     "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
-    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?= \d| :)"
+    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?! so? )"
     rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
+    "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
@@ -44,7 +45,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "approximate": f"{kinds.ABOUT}|ga yaqin|cha",
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? {kinds.CONTAINER}",
-    "each": r"po|kajd[a-z]+|each|apiece|per|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
+    "each": r"po|kajd[a-z]+|each|apiece|per|na paket|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
@@ -190,7 +191,7 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
     elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
         may_be_size = True
     elif _labels_amount("mass label", text):
-        may_be_size = bool(_find("mass of a container", text))
+        may_be_size = bool(_find("mass of a container", split_amount_qualifiers(text).text))
     else:
         is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
         is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
@@ -211,6 +212,7 @@ def _doubt_amount(text: str, amount: str) -> StrayNumberError:
 def _may_be_capacity(text: str, unit: str) -> bool:
     """Return whether an amount may say what a container can hold: «в банке 3 л», "50 kg lik qopda"."""
     is_adjective = bool(_find("adjective ending", _UZBEK_SUFFIX.sub(_detach_suffix, text)))
+    is_adjective = is_adjective or bool(_find("capacity", text))
     return bool(_find("container", text)) and (unit in ("l", "ml") or is_adjective)
 
 

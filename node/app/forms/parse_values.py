@@ -14,6 +14,7 @@ from keys.translatable import translatable
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
 from ledger.search.language.date_words import (
     date_parts,
+    distance_from_now,
     has_range_of_hours,
     is_day_part,
     is_last_night,
@@ -85,7 +86,10 @@ _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
 _JOINED_COUNT: Final = re.compile(r"\W?\d+[^\W\d]{2,}\W*")  # such as «30фл.»
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
-_NUMBERED_LOT: Final = re.compile(r"\s*[№#] ?\d+")  # its number is no part of the amount after it
+_NUMBERED_LOT: Final = re.compile(  # its number is no part of the amount after it
+    r"\s*(?:[№#] ?\d+|(?:пакет|св[её]рток|объект|paket|bag) \d(?= \d{3}))", re.IGNORECASE
+)
+_LETTER_FOR_DIGIT: Final = re.compile(r"\b(?:[ОоOoЗзlI][.,]?\d+|\d+[.,]?[ОоOoЗз]+)\b")  # «1О г»
 _LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
@@ -150,6 +154,8 @@ def read_qualified(
 ) -> dict[str, Value]:
     """Return the item that `read` makes of a text without its qualifiers, with those. Raises UsageError."""
     rest, qualifiers, _declared = split_amount_qualifiers(text)
+    if slip := _LETTER_FOR_DIGIT.search(rest):
+        raise UsageError("{number} is not a number; write 24.35 or 1250", number=slip[0])
     if lot := _NUMBERED_LOT.match(rest):
         check_numbers(text, [rest[lot.end() :]], _AMOUNT_EXAMPLE)
     try:
@@ -426,7 +432,8 @@ def qualifiers_of_time(text: str, now_ms: int | None, time: str) -> list[str]:
     """Return "approximate" in a list if the text of a `time` has "about" or «после», or is a range."""
     unused = read_time(text, now_ms).unused
     is_range = ":00:00" in time and has_range_of_hours(without_words(text, unused))
-    return ["approximate"] if is_range or says_about(text) or any(map(changes_meaning, unused)) else []
+    is_days_ago = (distance_from_now(text) or timedelta()) <= timedelta(days=-1)  # «2 дня назад» names no hour
+    return ["approximate"] if is_range or is_days_ago or says_about(text) or any(map(changes_meaning, unused)) else []
 
 
 def read_time(text: str, now_ms: int | None) -> WordReading[bool]:

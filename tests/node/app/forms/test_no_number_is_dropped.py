@@ -31,6 +31,7 @@ UNITS = {"г": 1, "gr": 1, "кг": 1000, "kg": 1000}
 AMOUNT_PARTS = {
     "{}": (), "весом {}": (), "{} нетто": (), "{} без пакета": (), "около {}": ("approximate",),
     "{} брутто": ("gross",), "{} с пакетом": ("gross",), "paketi bilan {}": ("gross",), "{} с половиной": None,
+    "{} на глаз": ("approximate",), "{} с бумагой": ("gross",),
 }  # fmt: skip
 # "{n}" is a number of packages. The value says whether the amount is then known to be that in all of them.
 PACKAGE_PARTS = {
@@ -146,6 +147,8 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "героин 5 г, порошок белого цвета, похожий на кокаин, 3 г"), ("items", "героин 0 250 г"),
         ("items", "героин 05 г"), ("items", "героин брутто 1 кг 950 г нетто"), ("items", "героин 2 кг 350 г опия"),
         ("items", "героин общим весом 105 г с 2 пакетами"), ("vehicles", "80B456CA непричастен"),
+        ("items", "героин 1О г"), ("items", "пакет 1 250 г героина"), ("items", "героин 5 г (вес упаковки)"),
+        ("items", "героин в 50 кг мешке"), ("items", "героин 5 г на пакет"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
@@ -174,6 +177,10 @@ def test_correction_adds_no_total_as_a_lot():
 def test_search_that_denies_a_period_does_not_say_that_nothing_is_on_record():
     with pytest.raises(UsageError, match="cannot leave something out"):
         refuse_misread_words("героин не в мае")
+
+
+def test_time_that_is_days_ago_is_approximate():
+    assert [read("seized_at", text).endswith("[approximate]") for text in ("2 дня назад", "час назад")] == [True, False]
 
 
 def test_uzbek_hour_needs_no_word_for_hour():
