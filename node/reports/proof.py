@@ -40,10 +40,11 @@ from node.reports.proof_answers import (
     render_answers,
 )
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
-from node.text.changes import change_lines
+from node.text.changes import change_lines, join_replaced
 from node.text.i18n import noted
 from node.text.labels import (
     describe_finding,
+    describe_tag_or_link,
     describe_use,
     gist,
     label,
@@ -439,9 +440,11 @@ def _describe_content(step: Mapping[str, Any], _: Translate) -> str:
     lines: list[str] = []
     for change in step["changes"]:
         name, value, old_values = change["field"], change.get("value"), change["replaces"]
-        if old_values:  # show the old value, too
-            before = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values))
-            lines += change_lines({name: before}, {name: value})
+        kind, _blank, tie = name.partition(" ")
+        if tie and kind in ("tag", "link"):
+            lines.append(describe_tag_or_link(kind, tie, gone=value is None))
+        elif old_values:  # show the old value, too
+            lines += change_lines({name: join_replaced(old_values)}, {name: value})
         else:
             lines.append(f"{label(name)}: {page_lines(name, value)}")
     lines += [

@@ -1,6 +1,6 @@
 """Describe a change in words: "heroin 24.350 → 24.410 kg", "suspects: Karimov Olim added"."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.seized_items import without_calculated_mass
@@ -49,8 +49,8 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         if old_value == new_value:
             continue
         title = label_beside(name, new_value or old_value)
-        if name == "items" and isinstance(new_value, list):
-            yield from _describe_item_changes(old_value if isinstance(old_value, list) else [], new_value)
+        if name == "items" and isinstance(new_value, list) and isinstance(old_value, list | None):
+            yield from _describe_item_changes(old_value or [], new_value)
         elif isinstance(old_value, list) and isinstance(new_value, list):
             removals = [_format_value(name, element) for element in old_value if element not in new_value]
             additions = [_format_value(name, element) for element in new_value if element not in old_value]
@@ -62,6 +62,13 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
             yield f"{title}: " + _("{value} removed").format(value=_format_value(name, old_value))
         else:
             yield f"{title}: {_format_change(name, old_value, new_value)}"
+
+
+def join_replaced(old_values: Sequence[Value]) -> Value:
+    """Return the value that a step has replaced, or a text with all of them if they differed."""
+    if all(value == old_values[0] for value in old_values):
+        return next(iter(old_values), None)
+    return " / ".join(map(value_text, old_values))
 
 
 def proposal_lines(proposal: "ProposedChange") -> list[str]:

@@ -157,6 +157,7 @@ _RELATIONS: Final[Mapping[str, str]] = {
     "left_out": noted("left out of the case"),
     "mentions": noted("mentions"),
     "related": noted("related"),
+    "written_again": noted("written again"),
 }
 _INCOMING_RELATIONS: Final[Mapping[str, str]] = {  # as they read at the record that a link leads to
     **_RELATIONS, "cancels": noted("cancelled by"), "updates": noted("updated by"), "mentions": noted("mentioned in"),

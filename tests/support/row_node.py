@@ -74,7 +74,8 @@ class RowNode:
             case "requests":
                 return {"rows": self._select(fields["only"])}
             case "new_seizures":
-                return {"rows": self._list_seizures(fields["after"]), "cursor": len(self.rows) - 1}
+                rows = [row for row in self._list_seizures(fields["after"]) if row["time_ms"] >= fields["since_ms"]]
+                return {"rows": rows, "cursor": len(self.rows) - 1}
             case "find":
                 return {"hits": self._find_wanted(fields["among"], fields["wanted_by"])}
         raise AssertionError(op)

@@ -17,11 +17,12 @@ from node.text.changes import (
     describe_condition_changes,
     describe_exhibit_handover_differences,
     describe_uncertain_condition,
+    join_replaced,
     with_caveat,
 )
 from node.text.holder_statements import describe_differences
 from node.text.i18n import _
-from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence, value_text
+from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label_beside, step_sentence
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
 from protocol.codec import Value
@@ -115,7 +116,7 @@ def _describe_changes(row: HistoryRow) -> list[str]:
             tie_lines.append(describe_tag_or_link(kind, tie, gone=value is None))
             continue
         old_values = [version.get("value") for version in change["replaces"] if not version.get("removed")]
-        before[name] = old_values[0] if len(old_values) == 1 else " / ".join(map(value_text, old_values)) or None
+        before[name] = join_replaced(old_values)
         after[name] = value
     # The words that were typed for a code change together with that code.
     words_fields = {name + AS_WRITTEN for name in after}

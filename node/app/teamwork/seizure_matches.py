@@ -22,13 +22,14 @@ from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.subjects.identity import describe_likeness
 from node.app.subjects.wanted import grade_match, load_wanted, select_wanted_records
-from node.app.teamwork.signals import NEWS_MS, HeardSignal, Listener
+from node.app.teamwork.signals import HeardSignal, Listener
 from node.text.summaries import describe_comparison
 from protocol import list_limits
 from protocol.codec import Value
 from protocol.schema import happened
 
 _IMPORT_LAG_MS: Final = 2 * 86_400_000  # a register that feeds the ledger at night reports yesterday's seizures
+_LATE_MS: Final = 31 * 86_400_000  # a team without a link may deliver its seizures weeks after it wrote them
 _PAIR: Final = re.compile("[0-9a-f]{64} [0-9a-f]{64}")
 _Pair: TypeAlias = tuple[str, str]  # the ids of a seizure and of an alert
 
@@ -80,7 +81,7 @@ def count_uncompared_alerts(listener: Listener, sent_ids: Sequence[str]) -> int:
 
 
 def _ask_for_seizures(listener: Listener, after: int) -> NewSeizuresAnswer:
-    return send(listener.node, NewSeizuresRequest(since_ms=listener.now_ms - NEWS_MS, after=after))
+    return send(listener.node, NewSeizuresRequest(since_ms=listener.now_ms - _LATE_MS, after=after))
 
 
 def _list_uncompared(listener: Listener, sent_ids: Sequence[str], last_look: Value) -> tuple[list[str], Value]:

@@ -38,7 +38,7 @@ from node.text.labels import or_not_stated, sighting_text, sighting_title
 from node.text.summaries import row_text
 
 SignalKind: TypeAlias = Literal["stopped", "seen", "comment", "seizure", "request", "answer", "sighting", "withdrawn"]
-NEWS_MS: Final = 7 * 86_400_000  # for which an answer or a seizure is new enough for a card
+NEWS_MS: Final = 7 * 86_400_000  # for which an answer is new enough for a card
 _AT_ONCE_MS: Final = 60_000
 _UNANSWERED_STATES: Final = ("undelivered", "open", "acknowledged")
 

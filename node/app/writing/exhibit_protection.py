@@ -35,7 +35,9 @@ def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) ->
     seizures = [record for record, body in bodies.items() if parse_record(body).type == "seizure"]
     for seizure in seizures:  # no exhibit is offered before a refusal
         check_may_share(session, view, seizure, audiences)
-    exhibits = [row for row in _find_exhibits(session, seizures) if row.get("sealed") and _id_of(row) not in records]
+    exhibits = [
+        row for row in find_exhibits_for_writing(session, seizures) if row.get("sealed") and _id_of(row) not in records
+    ]
     return share_if_confirmed(session, [*records, *_offer_sharing(session, exhibits, audiences, to)], audiences)
 
 
@@ -66,7 +68,7 @@ def _offer_sharing(
 def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: Target) -> list[RecordChange]:
     """Return the corrections that give a seizure's new mark to its exhibits, if the person agrees to them."""
     mark = handling_level(correction.after.get("handling"))
-    exhibits = [row for row in _find_exhibits(session, [seizure.record]) if is_weaker(row["marked"], mark)]
+    exhibits = [row for row in find_exhibits_for_writing(session, [seizure.record]) if is_weaker(row["marked"], mark)]
     if not exhibits:
         return []
     is_asked = session.is_answering and not correction.is_imported
@@ -87,7 +89,7 @@ def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: 
     ]
 
 
-def _find_exhibits(session: Session, seizures: Sequence[EntryId]) -> list[SearchMatch]:
+def find_exhibits_for_writing(session: Session, seizures: Sequence[EntryId]) -> list[SearchMatch]:
     if not seizures:
         return []
     reading = read_all_for_writing(session)

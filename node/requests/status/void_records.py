@@ -4,6 +4,8 @@ from typing import Final
 
 from ledger.authority.evaluate import Standing
 from ledger.entries.ledger import Ledger
+from ledger.records.document import fold_steps
+from ledger.search.operations import list_uncounted, step_operations
 from node.api.calls.status import WRITTEN_AGAIN, VoidRecord, VoidRecords
 from node.requests.views.rows import entry_row
 from node.requests.views.sources import Sources
@@ -14,7 +16,7 @@ _EXAMINED_MAX: Final = 500  # void entries of one key; a thief may have written 
 
 
 def find_void_records(sources: Sources) -> VoidRecords | None:
-    """Return the void records that nobody has written again or erased, or None if there are none.
+    """Return the void records that nobody has written again, taken back or erased, or None if there are none.
 
     They are those of the node's unit, and those of its agency unless the key was stolen. A sealed entry is listed
     whatever it holds. No row has any content of a record.
@@ -31,6 +33,7 @@ def find_void_records(sources: Sources) -> VoidRecords | None:
             rewritten = sources.index.link_targets([entry.id for entry in readable], WRITTEN_AGAIN)
             entries += [entry for entry in readable if entry.id not in rewritten and ledger.status(entry) == "void"]
             unexamined += log.held - size - len(stored)
+    entries = [entry for entry in entries if not _is_given_up(sources, entry)]
     if not entries and not unexamined:
         return None
     entries.sort(key=lambda entry: (-entry.time_ms, entry.id))
@@ -39,6 +42,13 @@ def find_void_records(sources: Sources) -> VoidRecords | None:
         "rows": [_describe(ledger, entry) for entry in entries[: list_limits.VOID_RECORDS]],
         "unexamined": unexamined,
     }
+
+
+def _is_given_up(sources: Sources, entry: Entry) -> bool:
+    ledger, step_ids = sources.ledger, sources.index.all_steps_of(entry.id)
+    author = ledger.authority.of(entry.key)
+    steps = [*step_operations(ledger, step_ids), *(step for step, _status in list_uncounted(ledger, step_ids))]
+    return author is not None and fold_steps(author.agency, steps).is_given_up
 
 
 def _is_own_officer(ledger: Ledger, author: Standing, node: Standing) -> bool:

@@ -1,6 +1,6 @@
 """A change of a seized drug names every part that a person has stated, and no part that was only calculated."""
 
-from node.text.changes import change_lines
+from node.text.changes import change_lines, join_replaced
 from node.text.labels import page_lines
 from protocol.codec import Value
 
@@ -33,3 +33,10 @@ def test_a_record_shows_a_weighed_mass_but_not_a_calculated_one() -> None:
     assert page_lines("items", [WEIGHED]).endswith(" = 120 g (scale)")
     heroin: dict[str, Value] = {"substance": "heroin", "amount": "2", "unit": "kg"}
     assert page_lines("items", [heroin | {"mass_g": "2000", "mass_from": "amount in kg"}]) == "heroin 2 kg"
+
+
+def test_resolving_a_conflict_adds_no_drug():
+    drug = {"substance": "heroin", "form": "powder", "unit": "kg"}
+    ours, theirs = ([drug | {"amount": amount}] for amount in ("3.24", "3.26"))
+    [line] = change_lines({"items": join_replaced([ours, theirs])}, {"items": ours})
+    assert line == "seized: heroin 3.24 kg powder / heroin 3.26 kg powder → heroin 3.24 kg powder"

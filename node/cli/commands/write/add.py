@@ -66,11 +66,11 @@ def add(
 ) -> int | WriteResult:
     """Write one record, or many from a file. If any of them is invalid, nothing is written."""
     if again is not None:
-        from node.app.records.write_again import copy_void_record  # imported late: it loads the code for reading
+        from node.app.records.write_again import write_again  # imported late: it loads the code for reading
 
         if type_ or file or edit:
             raise UsageError("--again takes the type and the fields from the void record; correct them afterwards")
-        return write_record(session, *copy_void_record(session, again), readers=readers)
+        return write_again(session, again, readers)
     if type_ is None and not can_ask():
         fault = translatable("the following arguments are required: {names}", names="type")
         raise UsageError("{fault}; see: {command} --help", fault=fault, command="hamkor add")

@@ -337,3 +337,10 @@ def test_renewal_names_silent_and_open_watches_apart(town, later):
     told = town.ok("hits --renew --yes --clock-is-right", "Karimov")
     assert f"now watches: {PLATE}\n" in told
     assert re.search("silently watch: 50A001AA(?!,)", told)
+
+
+def test_cancelling_by_the_first_id_names_the_targets_that_were_last_in_force(town):
+    first = town.json("alert send --to scc-hq --target 75M482OA Stop --yes", "Karimov")["ids"][0]
+    update = town.json(f"alert send --update {first} --target 30K246MM --yes", "Karimov")["ids"][0]
+    cancellation = town.json(f"alert cancel {first} Found --yes", "Karimov")["ids"][0]
+    assert [link["to"] for link in town.json(f"show {cancellation}")["links"]] == [update]

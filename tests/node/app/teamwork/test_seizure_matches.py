@@ -55,6 +55,12 @@ class TestWhatMatches:
         alert, seizure = node.want(), node.seize(**fields)
         assert node.look() == [(seizure, alert)]
 
+    def test_seizure_that_arrives_after_two_weeks_without_a_link_tells_the_sender(self, node):
+        alert, seizure = node.want(), node.seize()
+        for row in (alert, seizure):
+            row["time_ms"] -= 14 * 86_400_000
+        assert node.look() == [(seizure, alert)]
+
     def test_card_says_what_was_seized(self, node):
         node.want()
         node.seize()["summary"] = "heroin 1 kg"
