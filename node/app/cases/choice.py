@@ -42,6 +42,9 @@ def choose_case(session: Session, question: str) -> str | None:
 def _label_cases(cases: Sequence[SearchMatch]) -> list[str]:
     """Return the title and unit of each case, and its id if these do not tell it from another."""
     labels = [f"{fit(case_title(case), _OPTION_CHARS_MAX)} ({sender_name(case)})" for case in cases]
+    labels = [
+        f"{case['short']} {text}" if case.get("masked") else text for case, text in zip(cases, labels, strict=True)
+    ]
     return _tell_apart(labels, [case["short"] for case in cases])
 
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 def find_shut_out_units(sealed: Sealed, audiences: Iterable[Definition], units: Iterable[str]) -> list[str]:
     """Return those of the units in which nobody who could respond is among these audiences."""
-    readers, careers = _list_readers(sealed, audiences), sealed.postings.careers
+    readers, careers = list_reader_keys(sealed, audiences), sealed.postings.careers
     return [unit for unit in units if _are_shut_out(careers.list_staff(unit), readers)]
 
 
@@ -41,14 +41,14 @@ def find_shut_out_officers(
     meant = list_meant_officers(sealed.postings.careers, request, fold)
     if any(officer.unit in added_units for officer in meant):
         return []
-    if not _are_shut_out(meant, _list_readers(sealed, audiences)):
+    if not _are_shut_out(meant, list_reader_keys(sealed, audiences)):
         return []
     return sorted({f"{officer.agency} {officer.name}" for officer in meant})
 
 
 def can_any_read(view: DecryptedView, record: EntryId, people: "Sequence[Standing]") -> bool:
     """Return whether one of these people is a reader of a decrypted record."""
-    return not _are_shut_out(people, _list_readers(view.sealed, view.opened.list_compartments(record)))
+    return not _are_shut_out(people, list_reader_keys(view.sealed, view.opened.list_compartments(record)))
 
 
 def cannot_read_notice(names: Iterable[str]) -> Notice:
@@ -89,7 +89,7 @@ def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audienc
     return agreed(question, default=False)
 
 
-def _list_readers(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:
+def list_reader_keys(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:
     return {key for audience in audiences for key in compartment(sealed.held, audience).people}
 
 

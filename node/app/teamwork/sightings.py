@@ -189,9 +189,7 @@ def _list_audiences(alert: Target) -> frozenset[Definition]:
     """Return for whom an alert is sealed, and with whom it was shared; nothing if every agency reads it."""
     if alert.mine is None or alert.readers is None:
         return frozenset()
-    audiences = alert.mine.courier.audiences(alert.record)
-    shared = (alert.mine.sealed.held.definitions[space] for space in (audiences.tells if audiences else ()))
-    return frozenset({alert.readers, *shared})
+    return frozenset({alert.readers, *alert.mine.opened.list_compartments(alert.record)})
 
 
 def _describe_readers(alert: Target) -> str:

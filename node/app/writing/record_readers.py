@@ -13,13 +13,19 @@ from ledger.records.field_values import names
 from node.app.core.input_errors import as_usage_error
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.session import Session
-from node.app.sealing.addressee_access import cannot_read_notice, find_shut_out_officers, find_shut_out_units
+from node.app.sealing.addressee_access import (
+    cannot_read_notice,
+    find_shut_out_officers,
+    find_shut_out_units,
+    list_reader_keys,
+)
 from node.app.sealing.parse_readers import Directory, build_directory
 from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences
 from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.sources import RecordSource
 from node.client.sealed_access import DecryptedView, Sealed, fetch
+from node.requests.views.reader_names import compartment_text
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
@@ -51,6 +57,8 @@ class ReaderPlanner:
         planned = PlannedReaders(readers)
         if sealed_sources and not readers:
             planned = self._inherit(*sealed_sources[0])
+        elif sealed_sources and type_name == "alert" and isinstance(readers, list):
+            planned = self._plan_sequel(fields, readers, *sealed_sources[0])
         if type_name in ADDRESSED:
             planned = self._reach_addressees(type_name, fields, planned, sources)
         if sealed_sources:
@@ -113,6 +121,39 @@ class ReaderPlanner:
         further_compartments = tuple(where for where in compartments if where != home)
         text = _("It is sealed for the readers of {id}.").format(id=source.short)
         return PlannedReaders(home, further_compartments, (Notice(text, is_detail=True),))
+
+    def _plan_sequel(
+        self, fields: Mapping[str, Value], readers: list[str], source: RecordSource, view: DecryptedView
+    ) -> PlannedReaders:
+        """Return the readers of an update or cancellation that names them, usually as its addressees.
+
+        Adding an addressee takes no reader away, and in a unit that stays an addressee nobody becomes a reader.
+        """
+        present, is_asked = view.opened.list_compartments(source.id), self._session.is_answering
+        added_units = [unit for unit in readers if unit not in source.addressees]
+        if readers == names(fields.get("to")):
+            if added_units and {*source.addressees} <= {*readers}:
+                planned, shut_out = self._inherit(source, view), self.list_shut_out(present, added_units)
+                if not shut_out:
+                    return planned
+                return PlannedReaders(planned.readers, (*planned.told, self.define(shut_out)), is_widened=is_asked)
+            kept_units = (unit for unit in readers if unit in source.addressees)
+            readers = [*added_units, *(name for unit in kept_units for name in self._name_readers_in(unit, present))]
+        audience = self.resolve("alert", fields, readers)
+        told = tuple(present[1:]) if audience == present[0] else ()  # whoever was told of the alert gets this too
+        left_out = self.list_further(present, [audience, *told])
+        if not left_out or fields.get("kind") == "cancel":
+            return PlannedReaders(readers, told, is_widened=is_asked and bool(told))
+        text = _("For those who cannot read the update, the alert ends. That concerns: {readers}")
+        left_out_names = ", ".join(compartment_text(self._members[0].held, where) for where in left_out)
+        return PlannedReaders(readers, told, (Notice(text.format(readers=left_out_names), is_alarm=True),), is_asked)
+
+    def _name_readers_in(self, unit: str, audiences: Sequence[Definition]) -> list[str]:
+        """Return a unit's name, or its officers among these audiences if the others are not."""
+        sealed = self._members[0]
+        staff, keys = sealed.postings.careers.list_staff(unit), list_reader_keys(sealed, audiences)
+        officers = [f"{officer.agency} {officer.name}" for officer in staff if officer.key in keys]
+        return officers if 0 < len(officers) < len(staff) else [unit]
 
     def _reach_addressees(
         self, type_name: str, fields: Mapping[str, Value], planned: PlannedReaders, sources: Sequence[RecordSource]

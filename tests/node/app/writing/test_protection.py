@@ -83,6 +83,26 @@ def test_a_copy_of_a_void_record_keeps_its_readers(town):
     assert list_readers(town, [copy], "Tosheva", "Aliyev") == [{"Tosheva"}]
 
 
+@pytest.mark.parametrize(
+    ("units", "readers", "is_warned"),
+    [("imt-4,mia-hq,scc-hq", {"Yusupov", "Umarov", "Tosheva"}, False), ("imt-4", {"Yusupov"}, True)],
+)
+def test_changing_the_addressees_neither_leaks_in_a_joint_team_nor_drops_a_reader_silently(
+    town, units, readers, is_warned
+):
+    line = "add alert kind=alert status=actual to=imt-4,mia-hq instruction=Zarbof targets=01A901AA"
+    alert = town.json(f"{line} --to Yusupov,Umarov --yes", "Karimov")["ids"][0]
+    _status, update, said = town.run(f"alert send --update {alert} --to {units} --yes", "Karimov")
+    assert list_readers(town, [update.strip()], "Yusupov", "Aliyev", "Umarov", "Tosheva") == [readers]
+    assert ("the alert ends. That concerns: sss Umarov" in said) == is_warned
+
+
+def test_update_names_those_who_read_it_because_its_alert_was_shared(town):
+    alert = town.json("alert send --to imt-4 --target 01A555AA Zarbof --sealed --yes", "Karimov")["ids"][0]
+    town.ok(f"tell {alert} --to Umarov --yes", "Karimov")
+    assert "Umarov" in town.ok(f"alert send --update {alert} --to imt-4 Again --yes", "Karimov")
+
+
 def test_an_end_keeps_the_readers_of_its_alert_when_the_cancellation_has_others(town):
     alert = town.json("alert send --to scc-hq --target 01A555AA Stop --sealed --yes", "Karimov")["ids"][0]
     cancellation = town.json(f"alert send --cancel {alert} --to imt-4 Found --yes", "Karimov")["ids"][0]
