@@ -95,7 +95,8 @@ _NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
 )
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
 _UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
-    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi) (?=\d\d? ?(?:lar)?da\b)"
+    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda)"
+    r" (?=\d\d? ?(?:lar)?da\b)"
 )
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
 _NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
@@ -112,6 +113,11 @@ _CLOCKS: Final = (  # the first that matches counts. Few commands read a time in
 _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
     rf"(?:{_AT}|(?<!\S)(?!\d+ dnya))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
     rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
+)
+_HOUR_AFTER_DAY_PART: Final = rf"{_AT}(?P<hour>\d{{1,2}})$"  # «вчера вечером в 8»
+_NOT_ONE_DAY: Final = re.compile(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
+    r"^\D+ \d\d ?(?:g|god[au]?|y|-?yil)\b"
+    r"|(?:\d\.\d\d(?:\.\d+)? ?[-–—]|^\d\d?\.\d\d,) ?\d\d?\.(?:0[1-9]|1[0-2])$"
 )
 _LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
 _DOTTED_CLOCK: Final = re.compile(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
@@ -227,7 +233,7 @@ def date_parts(text: str) -> list[DateParts]:
 
     "About" and a part of the day are known only beside an hour. The numbers may be out of range.
     """
-    if len(text) > _CHARS_MAX or not _may_be_date(fold(text)):
+    if len(text) > _CHARS_MAX or not _may_be_date(fold(text)) or _NOT_ONE_DAY.search(fold(text)):
         return []
     words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
     words, is_about = re.subn(_ABOUT, " at ", words)
@@ -274,7 +280,7 @@ def _is_range(clock: re.Match[str]) -> bool:
 def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
     """Return each time of day that the words may give or None, the words for the day, and if it may be a range."""
     day_part = re.search(_DAY_PART, words)
-    patterns = (*_CLOCKS, _HOUR_OF_DAY_PART) if day_part else _CLOCKS
+    patterns = (*_CLOCKS, _HOUR_OF_DAY_PART, _HOUR_AFTER_DAY_PART) if day_part else _CLOCKS
     match = next(filter(None, (re.search(pattern, words) for pattern in patterns)), None)
     if match is None and day_part and words[: day_part.start()].strip():  # «вчера вечером 9.30»
         match = _DOTTED_CLOCK.fullmatch(words, day_part.end())

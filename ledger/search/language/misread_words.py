@@ -5,6 +5,7 @@ from itertools import pairwise
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.search.language.date_words import date_parts, is_day_part
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
@@ -14,6 +15,7 @@ from ledger.search.language.unused_words import bounds_amount, is_negation, may_
 _EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa")
 _AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
 _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
+_CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
     r"|\b(?:ogir|between|than|minim[a-z]+|maksim[au][a-z]+|prevish[a-z]+|exceed[a-z]*)\b"
@@ -21,7 +23,7 @@ _BOUND: Final = re.compile(
 
 
 def refuse_misread_words(query: str) -> None:
-    """Raise UsageError if a query that has found nothing compares an amount or excludes a name.
+    """Raise UsageError if a query that has found nothing compares an amount, excludes a name or has an hour.
 
     Such words were only looked for as text, so the lack of matches says nothing. The error gives the filters.
     """
@@ -47,6 +49,13 @@ def refuse_misread_words(query: str) -> None:
             "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
             text=query,
             filters=advice,
+        )
+    has_hour = any(map(is_day_part, words)) or any(map(_CLOCK.fullmatch, tokens))
+    if has_hour and (any(wanted.values()) or any(map(date_parts, filter(str.isalpha, words)))):
+        raise UsageError(
+            "{text}: a search does not read a time of day among its words. Leave it out, or write: {filters}",
+            text=query,
+            filters='since:"2026-03-14 18:00" until:"2026-03-14 23:59"',
         )
     has_denial = any(wanted.values()) and not {"ne", "not", "emas"}.isdisjoint(words)  # «героин не в мае»
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):

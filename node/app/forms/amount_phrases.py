@@ -56,9 +56,11 @@ _EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in 
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
 _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})"
-    r"|(?<![\d.,])(\d+)(?=, ?[^\W\d]| (?:таблетки|капсулы|в |in |[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
+    r"|(?<![\d.,])(\d+)(?=\W*$|, ?[^\W\d]| (?:таблетк[аи]|капсул[аы]|упаковка|пачка|в |in |"
+    r"[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
     re.IGNORECASE,
 )
+_PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
 _STRONGEST_TABLET_G: Final = Decimal("0.5")
@@ -182,11 +184,12 @@ def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
 def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count: bool = False) -> None:
     """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
     unit, is_in_tablets = str(drug.get("unit")), bool(_find("tablet", text))
-    if unit == "tablet":  # «трамадол-225 таблетки»
-        may_be_size = drug.get("amount") in {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
+    if unit in ("tablet", "package"):  # «трамадол-225 таблетки», "tramadol 10 talik pachka"
+        strengths = {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
+        may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         may_be_size = bool(_find("gross", text) or _find("net label", text))
-    elif unit == "package" or _labels_amount("total", text) or _labels_amount("quantity", text):
+    elif _labels_amount("total", text) or _labels_amount("quantity", text):
         may_be_size = False
     elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
         may_be_size = True
@@ -211,9 +214,12 @@ def _doubt_amount(text: str, amount: str) -> StrayNumberError:
 
 def _may_be_capacity(text: str, unit: str) -> bool:
     """Return whether an amount may say what a container can hold: «в банке 3 л», "50 kg lik qopda"."""
-    is_adjective = bool(_find("adjective ending", _UZBEK_SUFFIX.sub(_detach_suffix, text)))
-    is_adjective = is_adjective or bool(_find("capacity", text))
+    is_adjective = _is_adjective(text) or bool(_find("capacity", text))
     return bool(_find("container", text)) and (unit in ("l", "ml") or is_adjective)
+
+
+def _is_adjective(text: str) -> bool:
+    return bool(_find("adjective ending", _UZBEK_SUFFIX.sub(_detach_suffix, text)))
 
 
 def _has_uncounted_packages(text: str) -> bool:
@@ -312,6 +318,8 @@ def _doubts_amount(phrase: _Phrase) -> bool:
 
 def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> bool:
     """Return whether the words say that the amount beside a number of packages is that in them all."""
+    if "+" in text:  # «5 г + 1 пакет»
+        return False
     if _labels_amount("total", text):
         return True
     count = text[packages.start : packages.end].split()[0]

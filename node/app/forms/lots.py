@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from ledger.records.seized_items import GRAMS
+from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import list_outer_qualifiers, may_name_total, split_amount_qualifiers
@@ -38,8 +39,12 @@ def check_lots(lines: Sequence[str], choose: Choose) -> None:
     for lot in lots_by_drug.pop("", ()):
         if may_name_total(lot.line):
             raise UsageError("{text} names no drug; give each lot once, and no total", text=lot.line)
-    for lots in (lots for lots in lots_by_drug.values() if len(lots) > 1):
-        if any(may_name_total(lot.line) for lot in lots) or _has_sum(lots):
+    all_lots = [lot for lots in lots_by_drug.values() for lot in lots]
+    for drug, own_lots in lots_by_drug.items():
+        lots = own_lots if drug in substance_codes() else all_lots  # «всего обнаружено» may be no drug's name
+        if len(lots) > 1 and (
+            any(may_name_total(lot.line) for lot in own_lots) or any(map(_has_sum, (own_lots, lots)))
+        ):
             text = "; ".join(lot.line for lot in lots)[:200]
             error = UsageError(
                 "{text}: one of these amounts may repeat the others; give each lot once, and no total. For separate "

@@ -46,7 +46,7 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
 }  # fmt: skip
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
 _LIKE_OR_NOT: Final = re.compile(
-    r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|mas\b|siz\b)"
+    r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|(?:mas|siz|dek|day|mi)\b)"
 )
 _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
 _CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")

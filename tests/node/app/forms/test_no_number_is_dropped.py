@@ -149,6 +149,11 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "героин общим весом 105 г с 2 пакетами"), ("vehicles", "80B456CA непричастен"),
         ("items", "героин 1О г"), ("items", "пакет 1 250 г героина"), ("items", "героин 5 г (вес упаковки)"),
         ("items", "героин в 50 кг мешке"), ("items", "героин 5 г на пакет"),
+        ("items", "героин 2 кг; героин 1 кг; всего обнаружено 3 кг порошка"), ("items", "tramadol 10 talik pachka"),
+        ("items", "tramadol 20 tabletka; lirika 10 tabletka; barchasi 30 tabletka"), ("items", "лирика капсулы 300"),
+        ("items", "лирика 300 упаковка"), ("items", "geroindek kukun 5 g"), ("items", "героин 5 г + 1 пакет"),
+        ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
+        ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
@@ -174,9 +179,12 @@ def test_correction_adds_no_total_as_a_lot():
         changes("seizure", ["items+=итого героин 7 г"], {"items": read("items", "героин 5 г; героин 2 г")})
 
 
-def test_search_that_denies_a_period_does_not_say_that_nothing_is_on_record():
-    with pytest.raises(UsageError, match="cannot leave something out"):
-        refuse_misread_words("героин не в мае")
+@pytest.mark.parametrize(
+    ("query", "cause"), [("героин не в мае", "leave something out"), ("опий вчера вечером", "since:")]
+)
+def test_search_that_misreads_a_period_does_not_say_that_nothing_is_on_record(query, cause):
+    with pytest.raises(UsageError, match=cause):
+        refuse_misread_words(query)
 
 
 def test_time_that_is_days_ago_is_approximate():
@@ -196,6 +204,8 @@ def test_person_can_say_what_a_number_means():
     assert read("seized_at", "14.03.2026 10-11", choose_last) == "2026-03-14T10:00:00+05:00 [approximate]"
     assert read("seized_at", "14.03.2026 10-11", lambda _question, _options: 0) == "2026-03-14T10:11:00+05:00"
     assert read("seized_at", "вчера ночью", choose_last)[:10] == "2026-12-18"
+    for text in ("kecha tunda 2 da", "вчера ночью в 2"):
+        assert read("seized_at", text, choose_last)[:16] == "2026-12-18T02:00"
 
 
 @pytest.mark.parametrize(
