@@ -150,7 +150,7 @@ def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, V
         )
     if not readers and tlp == "AMBER+STRICT":
         return definition([Grantee(agency)])
-    grantees, lists = directory.resolve(readers or _stated_recipients(fields))
+    grantees, lists = directory.resolve(readers or list_stated_recipients(fields))
     if not lists:
         writer = Grantee(agency, name=standing.name) if tlp == "RED" else circles[0]
         return definition([writer, *grantees])
@@ -169,7 +169,7 @@ def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, V
     return lists[0]
 
 
-def _stated_recipients(fields: Mapping[str, Value]) -> list[str]:
+def list_stated_recipients(fields: Mapping[str, Value]) -> list[str]:
     """Return the names in the record's field "handling.recipients"."""
     handling = fields["handling"]
     recipients = handling.get("recipients") if isinstance(handling, dict) else None

@@ -14,6 +14,7 @@ from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from ledger.records.sharing_limits import forbids_sharing, sealed_level
 from node.api.calls.records import RecordRequest, ShowRequest
+from node.api.calls.states import StatesRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
@@ -173,7 +174,17 @@ def notify_of_sharing(
             notify(notice)
         for notice in warn_of_mentioned_limits(session, decrypted, record, audiences):
             notify(notice)
+        if _leaves_update_behind(decrypted, record):
+            text = _("{id} was replaced, and they will not get the update that is in force. Share that one too.")
+            notify(Notice(text.format(id=record.hex()[:7]), f"hamkor show {record.hex()[:7]}", is_alarm=True))
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
+
+
+def _leaves_update_behind(view: DecryptedView, record: EntryId) -> bool:
+    """Return whether all alerts that go with a record are replaced. An update may have other readers, or a limit."""
+    shared_ids = {view.opened.records.record_of(entry) for entry in view.courier.entries(record, view.ring.public)}
+    request = StatesRequest(records=sorted(shared_ids))
+    return {row["cause"] for row in request.answer_from(view.desk.look_up(request.as_map()))["rows"]} == {"replaced"}
 
 
 def name_sealed_record(session: Session, node: Node, decrypted: DecryptedView, record: EntryId) -> str:

@@ -10,6 +10,7 @@ from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from ledger.compartments.shared_node import is_shown_by_node
 from ledger.records.field_values import names
+from ledger.records.sharing_limits import sealed_level
 from node.app.core.input_errors import as_usage_error
 from node.app.core.plain_text_rules import Readers, never_plain
 from node.app.core.session import Session
@@ -20,7 +21,7 @@ from node.app.sealing.addressee_access import (
     list_reader_keys,
 )
 from node.app.sealing.parse_readers import Directory, build_directory
-from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences
+from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences, list_stated_recipients
 from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.sources import RecordSource
@@ -55,10 +56,8 @@ class ReaderPlanner:
         """Return the readers of a record that is sealed, or that is made from a sealed one. Raises HamkorError."""
         sealed_sources = [(source, source.view) for source in sources if source.view is not None]
         planned = PlannedReaders(readers)
-        if sealed_sources and not readers:
-            planned = self._inherit(*sealed_sources[0])
-        elif sealed_sources and type_name == "alert" and isinstance(readers, list):
-            planned = self._plan_sequel(fields, readers, *sealed_sources[0])
+        if sealed_sources:
+            planned = self._follow_source(type_name, fields, readers, *sealed_sources[0])
         if type_name in ADDRESSED:
             planned = self._reach_addressees(type_name, fields, planned, sources)
         if sealed_sources:
@@ -109,6 +108,27 @@ class ReaderPlanner:
             sealed = fetch(self._session.home, node, ())
             return sealed, build_directory(sealed, node, self._session.key[1].public)
 
+    def _follow_source(
+        self, type_name: str, fields: Mapping[str, Value], readers: Readers, source: RecordSource, view: DecryptedView
+    ) -> PlannedReaders:
+        """Return the readers of a record that is made from a sealed one, whose TLP level it may raise."""
+        tlp = never_plain(fields)
+        is_raised = bool(tlp) and sealed_level(source.mark) not in (tlp, "RED")
+        recipients = list_stated_recipients(fields) if tlp == "RED" else []
+        if is_raised and recipients and (not readers or readers == names(fields.get("to"))):
+            readers = recipients
+        if not readers:
+            planned = self._inherit(source, view)
+        elif type_name == "alert" and isinstance(readers, list):
+            planned = self._plan_sequel(fields, readers, source, view)
+        else:
+            return PlannedReaders(readers)
+        if isinstance(planned.readers, list) or not (is_raised or recipients):
+            return planned
+        text = _("TLP {tlp} will not narrow the readers: all who read {id} will read this too.")
+        notices = (*planned.notices, Notice(text.format(tlp=tlp, id=source.short), is_alarm=True))
+        return replace(planned, notices=notices, is_widened=self._session.is_answering)
+
     def _inherit(self, source: RecordSource, view: DecryptedView) -> PlannedReaders:
         """Return a source's present readers. A record must be sealed for a compartment that its writer is in."""
         compartments, key = view.opened.list_compartments(source.id), self._session.key[1].public
@@ -142,7 +162,7 @@ class ReaderPlanner:
         audience = self.resolve("alert", fields, readers)
         told = tuple(present[1:]) if audience == present[0] else ()  # whoever was told of the alert gets this too
         left_out = self.list_further(present, [audience, *told])
-        if not left_out or fields.get("kind") == "cancel":
+        if not left_out or fields.get("kind") == "cancel" or source.agency != self._session.key[1].agency:
             return PlannedReaders(readers, told, is_widened=is_asked and bool(told))
         text = _("For those who cannot read the update, the alert ends. That concerns: {readers}")
         left_out_names = ", ".join(compartment_text(self._members[0].held, where) for where in left_out)

@@ -103,6 +103,23 @@ def test_update_names_those_who_read_it_because_its_alert_was_shared(town):
     assert "Umarov" in town.ok(f"alert send --update {alert} --to imt-4 Again --yes", "Karimov")
 
 
+def test_first_id_of_a_narrowed_alert_shares_no_update_silently_and_cancels_for_the_last_readers(town):
+    alert = town.json("alert send --to imt-4,scc-hq --target 01A555AA Stop --sealed --yes", "Karimov")["ids"][0]
+    assert "not get the update" not in town.ok(f"tell {alert} --to scc --yes", "Karimov")
+    town.ok(f"alert send --update {alert} --to scc-hq --yes", "Karimov")
+    assert "not get the update" in town.ok(f"tell {alert} --to Umarov --yes", "Karimov")
+    cancellation = town.json(f"alert cancel {alert} Zarbof", "Karimov")["ids"][0]
+    assert list_readers(town, [cancellation], "Tosheva", "Yusupov") == [{"Tosheva"}]
+
+
+def test_exhibit_that_is_raised_to_red_is_for_its_recipients_or_says_that_it_is_not(town):
+    seizure = add_example(town, "seizure", "--to imt-4,scc-hq --yes")
+    line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} handling.tlp=RED"
+    exhibit = town.json(f"{line} handling.recipients=Yusupov --yes", "Karimov")["ids"][0]
+    assert list_readers(town, [exhibit], "Tosheva", "Yusupov") == [{"Yusupov"}]
+    assert "will not narrow the readers" in town.ok(line, "Karimov")
+
+
 def test_an_end_keeps_the_readers_of_its_alert_when_the_cancellation_has_others(town):
     alert = town.json("alert send --to scc-hq --target 01A555AA Stop --sealed --yes", "Karimov")["ids"][0]
     cancellation = town.json(f"alert send --cancel {alert} --to imt-4 Found --yes", "Karimov")["ids"][0]
