@@ -38,7 +38,13 @@ from ledger.search.language.person_comparison import (
     list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
-from ledger.search.language.plate_numbers import PLATE_CHARS_MAX, has_uzbek_shape, plate_readings, read_wanted_plates
+from ledger.search.language.plate_numbers import (
+    PLATE_CHARS_MAX,
+    has_uzbek_shape,
+    list_sound_doubles,
+    plate_readings,
+    read_wanted_plates,
+)
 from ledger.search.language.same_name import sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import (
@@ -169,7 +175,7 @@ class WantedList:
                 yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
         for token in () if sought.doubt else _list_doubles(sought):
             yield from (self._match(place, "country") for place in self._numbers.get(token, ()))
-        for token in _list_tokens_within(sought):
+        for token in _list_similar_tokens(sought):
             yield from (self._match(place, "similar") for place in self._numbers.get(token, ()))
 
     def _match(self, place: _Place, doubt: WantedDoubt, person: PersonVerdict | None = None) -> WantedMatch:
@@ -331,13 +337,17 @@ def _list_doubles(sought: Sought) -> list[str]:
     return []
 
 
-def _list_tokens_within(sought: Sought) -> list[str]:
-    """Return the tokens of the targets that would be this number without its region, series or operator's code."""
+def _list_similar_tokens(sought: Sought) -> list[str]:
+    """Return the tokens of the targets that would be this number without its region, series or operator's code.
+
+    A plate also gives the one for which it may have been typed in Cyrillic.
+    """
     if sought.kind == "phone":
         parts = [sought.value[-length:] for length in range(PART_CHARS_MIN, NATIONAL_DIGITS)]
     else:
         parts = list_inner_parts(sought.value) if len(sought.value) <= PLATE_CHARS_MAX else []
-    return [NumberReading("number", part).token for part in parts if len(part) >= PART_CHARS_MIN]
+    tokens = [NumberReading("number", part).token for part in parts if len(part) >= PART_CHARS_MIN]
+    return [*tokens, *(NumberReading("plate", plate).token for plate in list_sound_doubles(sought.value))]
 
 
 def list_name_words(person: PersonDescription) -> list[str]:
@@ -358,7 +368,7 @@ def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
         else:
             exact, parts, is_beginning = list_number_keys(sought_value)
             terms += (
-                f'"{token}"' for token in (*exact, *_list_doubles(sought_value), *_list_tokens_within(sought_value))
+                f'"{token}"' for token in (*exact, *_list_doubles(sought_value), *_list_similar_tokens(sought_value))
             )
             terms += (f'"{part}"{" *" * is_beginning}' for part in parts)
     return replace(query, exact=_NO_WORD, coarse=any_of(terms) or _NO_WORD)  # only `coarse` is matched with all keys

@@ -1,7 +1,7 @@
 """Reads a plate that was typed by itself: after a label, with O for 0, with or without its country's letters."""
 
 import re
-from itertools import combinations
+from itertools import combinations, permutations
 from typing import Final
 
 from ledger.records.lookalikes import compact_number
@@ -12,6 +12,12 @@ _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
 _KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
 _UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
+_IN_CYRILLIC: Final = re.compile(
+    r"\b(?:01|[1-9][05])[ -]?(?:[А-ЯҚҲ][ -]?\d{3}[ -]?[А-ЯҚҲ]{2}|\d{3}[ -]?(?-i:[А-ЯҚҲ]{3}))\b", re.IGNORECASE
+)
+_SOUNDS: Final = str.maketrans("АБВГДЕЖЗИЙКЛМНОПРСТУФХЦҚҲ", "ABVGDEJZIYKLMNOPRSTUFXCQH")
+_LOOKS_AND_SOUNDS: Final = ("BHPCY", "VNRSU")  # of the Cyrillic letters В, Н, Р, С and У
+_SAME_BOTH_WAYS: Final = "AEKMOTX0123456789"
 _LENGTH_MIN: Final = 6
 PLATE_CHARS_MAX: Final = 13  # letters and digits, with those of a country
 
@@ -51,6 +57,29 @@ def read_wanted_plates(text: str) -> list[str]:
     if len(readings) == 2 and _KYRGYZ.fullmatch(readings[0]):
         return [readings[0] if has_uzbek_shape(readings[0]) else max(readings, key=len)]
     return readings
+
+
+def latinize_plates(text: str) -> str:
+    """Return a text with 40 D 318 LB for «40 д 318 лб». Only a letter that looks like no Latin one shows that."""
+
+    def latinize(match: re.Match[str]) -> str:
+        words = {*re.findall(r"[^\W\d]+", match[0].upper())}
+        is_by_sound = not compact_number(match[0]).isascii() and words.isdisjoint(
+            ("ГР", "КГ", "МГ", "МЛ", "РУБ", "ТАБ")
+        )
+        return match[0].upper().translate(_SOUNDS) if is_by_sound else match[0]
+
+    return text if text.isascii() else _IN_CYRILLIC.sub(latinize, text)
+
+
+def list_sound_doubles(plate: str) -> list[str]:
+    """Return the other Uzbek plate that the same Cyrillic letters may mean: «50Р612НА» is 50P612HA or 50R612NA."""
+    doubles = (
+        plate.translate(str.maketrans(typed, meant))
+        for typed, meant in permutations(_LOOKS_AND_SOUNDS)
+        if not plate.strip(typed + _SAME_BOTH_WAYS)
+    )
+    return [double for double in doubles if double != plate and has_uzbek_shape(double)]
 
 
 def has_uzbek_shape(plate: str) -> bool:

@@ -12,7 +12,7 @@ from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import read_phone
-from ledger.search.language.plate_numbers import read_plate, read_wanted_plates
+from ledger.search.language.plate_numbers import latinize_plates, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import find_unknown_plates
 
@@ -139,7 +139,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
 
 def _tidy(text: str) -> str:
     """Return a text without the short makes that would be read as letters of a foreign plate: "DAF 34 KRS 226"."""
-    return _SHORT_MAKE.sub("", latinize_series(text))
+    return _SHORT_MAKE.sub("", latinize_plates(latinize_series(text)))
 
 
 def _spell_out_phones(text: str) -> str:

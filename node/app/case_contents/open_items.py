@@ -19,9 +19,10 @@ from node.text.changes import (
     describe_uncertain_condition,
 )
 from node.text.cut_list import cut_list
+from node.text.formatting import who_of
 from node.text.holder_statements import describe_differences, list_statements
 from node.text.i18n import _
-from node.text.labels import value_text
+from node.text.labels import code_label, is_bookkeeping, label, value_text
 from node.text.notices import Notice
 from node.text.record_state import sender_name
 from node.text.summaries import describe_comparison
@@ -43,10 +44,20 @@ def list_open_items(contents: CaseContents) -> list[CaseTask]:
     return [
         *(CaseTask(describe_wait(transfer), case["id"]) for transfer in list_transfers(case, "waiting")),
         *_message_tasks(contents),
+        *(CaseTask(text, row["id"]) for row in contents.standing for text in describe_conflicts(row)),
+        *(CaseTask(text, case["id"]) for text in describe_conflicts(case)),
         *(CaseTask(difference.text, difference.seizure["id"]) for difference in contents.drug_differences),
         *(task for row in contents.exhibits for task in _exhibit_tasks(row, views.get(row["id"]))),
         *_seizure_tasks(contents.count_seizures_once(), contents.exhibit_ids),
     ]
+
+
+def describe_conflicts(record: StateRow | ShowAnswer) -> Iterator[str]:
+    """Yield a sentence for each field that has several values, with who signed which."""
+    for name, versions in (record.get("conflicts") or {}).items():
+        if not is_bookkeeping(name):
+            values = " / ".join(f"{code_label(name, side.get('value'))} ({who_of(side)})" for side in versions)
+            yield _("Corrections disagree on «{field}»: {values}").format(field=label(name), values=values)
 
 
 def describe_staying_exhibits(exhibits: Sequence[ExhibitRow]) -> Notice:

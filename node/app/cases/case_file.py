@@ -14,7 +14,7 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.api.case_rows import continued_case_id, list_transfers
 from node.api.row_duties import has_uncounted_take, holder, units_owing
-from node.api.row_state import is_withdrawn
+from node.api.row_state import cause_in, is_withdrawn
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.open_items import CaseTask, list_open_items
@@ -96,7 +96,7 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         seized_by_name=_describe_totals(
             [row for row in counted if row.get("counted_as", row["id"]) not in certain_ids]
         ),
-        associates=count_associates(contents.standing),
+        associates=count_associates(_with_latest_alerts(contents)),
         exhibits=contents.exhibits,
         open_questions=[*filter(units_owing, contents.questions)],
         tasks=list_open_items(contents),
@@ -106,6 +106,18 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         handover=[*_describe_case_handover(contents), *_describe_second_thoughts(session, node, contents)],
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
+
+
+def _with_latest_alerts(contents: CaseContents) -> list[EntryView]:
+    """Return a case's standing records, with the latest update in the place of each alert that was replaced."""
+    replaced_ids = {row["id"] for row in contents.standing if row["cause"] == "replaced"}
+    updates = [
+        row
+        for row in (contents.tied_alerts if replaced_ids else ())
+        if row["fields"].get("kind") == "update" and cause_in(row) not in ("replaced", "retracted")
+    ]
+    rows: list[EntryView] = [*contents.standing, *updates]
+    return [*{row["id"]: row for row in rows if not (updates and row["id"] in replaced_ids)}.values()]
 
 
 def describe_exhibit(row: ExhibitRow) -> str:

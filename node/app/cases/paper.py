@@ -36,8 +36,13 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
         for row in rows.values()
     ]
     printed = _("Printed on {time} by {name}").format(time=when(now_ms), name=printed_by)
+    authorship = _(
+        "Each record is shown as it stands now, with the name of its first author. Others may have corrected it since: "
+        "its proof says who signed which value."
+    )
     parts = [
         f'<h1>{escaped(title)}</h1>\n<p class="made">{escaped(printed)}</p>',
+        f'<p class="note">{escaped(authorship)}</p>',
         *(f'<p class="warning">{escaped(sentence)}</p>' for sentence in state_sentences(case, now_ms)),
         *(f"<p><b>{escaped(label(name))}:</b> {escaped(page_lines(name, text))}</p>" for name, text in fields.items()),
         *map(_render_section, list_sections(case_file, now_ms)),

@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.app.case_contents.alerts import CaseAlert
+from node.app.case_contents.open_items import describe_conflicts
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent, describe_event
@@ -37,7 +38,13 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         totals.append(CaseLine("", _("of this, matched by name only: {amounts}").format(amounts=amounts)))
     staying = [_exhibit_line(row) for row in case_file.staying_exhibits]
     alerts = [CaseLine("", _describe_alert(row), sender_name(row), row["short"]) for row in case_file.alerts]
-    history = [_event_line(event, case_file.caveat_of(event)) for event in case_file.events]
+    conflicts = {row["id"]: [*describe_conflicts(row)] for row in case_file.records if not row["retracted"]}
+    disputed = (row for row in case_file.records if "items" in (row["conflicts"] or ()))
+    totals += (CaseLine("", text, "", row["short"]) for row in disputed for text in conflicts.get(row["id"], ()))
+    history = [
+        _event_line(event, case_file.caveat_of(event), *conflicts.get(event.row["id"], ()))
+        for event in case_file.events
+    ]
     handover = [CaseLine("", fact.text) for fact in case_file.handover]
     lists = [
         (_("Handover of a case"), handover),
@@ -60,7 +67,7 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
 
 def list_offers(case_file: CaseFile, rows_max: int | None, more: str) -> list[CaseSection]:
     """Return the seizures that may belong to a case, if there are any. They are no part of its printed file."""
-    lines = [_event_line(describe_event(row), "") for row in case_file.pursuit.seizures]
+    lines = [_event_line(describe_event(row)) for row in case_file.pursuit.seizures]
     title = _("Seizures that name its targets, and are not in the case")
     return [CaseSection(title, cut_list(lines, rows_max, more))] if lines else []
 
@@ -69,10 +76,10 @@ def _exhibit_line(row: ExhibitRow) -> CaseLine:
     return CaseLine("", describe_exhibit(row), describe_keeping(row), row["short"])
 
 
-def _event_line(event: RecordEvent, caveat: str) -> CaseLine:
+def _event_line(event: RecordEvent, *caveats: str) -> CaseLine:
     states = [] if event.is_step else [state_word(event.row)]
     title = " ".join(filter(None, (*states, event.title, f"[{_('sealed')}]" if event.row.get("sealed") else "")))
-    details = " · ".join(filter(None, (event.details, caveat)))
+    details = " · ".join(filter(None, (event.details, *caveats)))
     return CaseLine(event.day, f"{title}: {event.text}", details, event.row["short"])
 
 

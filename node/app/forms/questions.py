@@ -16,6 +16,7 @@ from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_TIMES, split_tag, st
 from ledger.search.language.folding import fold
 from node.app.core.interaction import choose
 from node.app.forms.amounts import parse_amount
+from node.app.forms.coordinates import read_coordinates
 from node.app.forms.fields import put_field
 from node.app.forms.normalize import fit
 from node.app.forms.parse_values import day_if_midnight, parse_item_with_checks, read_time, time_of
@@ -244,6 +245,8 @@ def _derive_question(
     def read(text: str, earlier: str = "") -> Value:
         if name in _MASS_FIELDS:
             return parse_grams(text)
+        if name in ("latitude", "longitude") and text.count(".") > 1 and (point := read_coordinates(text)):
+            return point[name == "longitude"]  # a whole position was pasted
         fitted = fit(
             schema,
             {name: [text] if many else text},

@@ -138,3 +138,9 @@ def test_masked_links_leave_no_trace_unless_they_end_an_alert(links, remaining):
     answer = dict(links)
     drop_links(answer)
     assert answer == remaining
+
+
+def test_hidden_row_does_not_say_that_it_has_a_result_or_a_stop_but_still_says_that_it_lapsed():
+    row = {"results": [{}], "statement": {"id": "cd"}, "stops": [{}], "first_alert": "ab", "lapsed_ms": 7}
+    hide(row)
+    assert row == {"first_alert": "ab", "lapsed_ms": 7, "retracted": None, "masked": True}

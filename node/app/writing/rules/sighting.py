@@ -42,6 +42,9 @@ def check_sighting(step: RecordChange, alert: Target, now_ms: int) -> Iterator[R
 def check_urgent_comment(alert: Target, agency: str) -> Iterator[RuleFinding]:
     if agency == alert.agency:
         yield from _warn_if_ended(alert)
+        if alert.cause == "replaced" and alert.mine is not None:
+            text = _("Readers who were added by an update cannot read this. Comment on the update that is in force.")
+            yield RuleFinding(Notice(text, f"hamkor show {alert.short}", is_alarm=True), question=_("Send it?"))
         return
     error = UsageError("only {agency}, which sent the alert, can flag a comment as urgent", agency=alert.agency)
     yield RuleFinding.miss(error)

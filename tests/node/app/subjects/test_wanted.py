@@ -481,3 +481,10 @@ def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(to
     monkeypatch.setattr(discreet_search, "reader", Mock(side_effect=chain([None], repeat("the key"))))
     notices = " ".join(town.ok("add vehicle plate=80E844EA", "Karimov").split())
     assert notices.index("your key is locked") < notices.index("80E844EA is WANTED")
+
+
+def test_plate_that_is_typed_in_cyrillic_by_its_sound_is_not_missed(town):
+    alert = town.json("alert send --to imt-4 --target 50R612NA --target 40D318LB Stop", "Karimov")["ids"][0]
+    for words in ("40 д 318 лб", "50 р 612 на"):
+        assert alert[:7] in town.run(f"find '{words}' --json")[1], words
+    assert alert[:7] in town.ok("add vehicle plate='50 р 612 на'", "Tosheva")

@@ -2,13 +2,16 @@
 
 import csv
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import patch
 
 import pytest
 
 import hamkor
+from keys.errors import UsageError
 from node.app.cases.membership import add_to_case
 from node.app.proving.contradictions import list_contradictions
+from node.app.writing.rules.evidence import _refuse_filled_fields
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV
@@ -495,3 +498,11 @@ def test_marked_exhibit_is_not_passed_over_in_silence(town):
     bag = Bag(town, more=f"record={seizure} handling.tlp=AMBER")
     assert "marked exhibits were not looked at" in town.page(seizure)
     assert "Tell them its id" in town.ok(f"evidence give {bag.id} --to scc-hq --seal A1 --mass 1000", "Karimov")
+
+
+@pytest.mark.parametrize("field", ["after", "for_unit", "give"])
+def test_nobody_types_the_receipt_or_the_unit_that_a_step_of_custody_rests_on(field):
+    step = SimpleNamespace(fields={field: "ab"})
+    _refuse_filled_fields(step, {field: "ab"})
+    with pytest.raises(UsageError, match="filled in by hamkor"):
+        _refuse_filled_fields(step, {field: "cd"})
