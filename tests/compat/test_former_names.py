@@ -20,6 +20,8 @@ for _release in ("names_0_1.txt", "names_0_2.txt"):
         MODULES.setdefault(_module, []).append(_rest)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_module_has_every_name_of_then():
     for module in MODULES:
         check_names_of(module)

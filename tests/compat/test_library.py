@@ -83,6 +83,8 @@ def release(request, tmp_path_factory):
     return released_program(tmp_path_factory.getbasetemp(), request.param)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_library_has_every_name_and_argument_of_the_release(release):
     then, today = run(release, LIST_NAMES), run(ROOT, LIST_NAMES)
     assert then.pop("source").startswith(str(release))

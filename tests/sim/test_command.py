@@ -140,6 +140,8 @@ def test_failing_seeds_make_the_command_fail(
 # -- one seed ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_replay_line_plays_the_same_run(capsys: pytest.CaptureFixture[str]) -> None:
     changed = ["--set", "crash_every_s=60", "--set", "shape=ring", "--set", "twice=yes"]
     first = told(capsys, "--seed", "9", *SMALL, *changed)
@@ -159,6 +161,8 @@ def test_replay_line_says_only_what_the_seed_does_not_give() -> None:
     assert with_set(draw(7, 5, 7), ["loss_percent=77", f"twice={twice}"]) == other
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_failing_seed_tells_what_happened_and_how_to_see_it_again(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -183,6 +187,8 @@ def test_what_an_engine_raises_is_a_violation_with_its_place(monkeypatch: pytest
     assert "VIOLATION" in outcome.trace[-1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_trace_ends_where_the_violation_was_seen(monkeypatch: pytest.MonkeyPatch) -> None:
     seen: list[int] = []
 

@@ -31,6 +31,8 @@ def test_every_node_shows_what_the_writers_meant() -> None:
     assert all(sum(world.faults.get(event, 0) for world in worlds) for event in ("merged", "settled", "cut", "crash"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nodes_agree_on_lists_although_keys_are_revoked() -> None:
     assert play(3, 5, 0, weather=replace(EDITED, revoke_every_s=40), minutes=5).violations == []
 

@@ -122,6 +122,8 @@ def test_entries_that_a_checkpoint_attests_are_known_to_be_missing(town, records
     assert UNSEEN in town.refused(f"{REVOKE} --yes", "mia")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_replaces(town):
     attest(Path.cwd(), "mia-hq")
     town.ok("invite -o new.inv")
@@ -153,6 +155,8 @@ def test_erase_only_warns(town, records):
     assert "has not received everything" in town.ok(f"erase {records[0]} --reason expired --yes", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_stopped_node_says_what_it_lacks_until_a_bundle_brings_it(town, records):
     status, _out, notes = town.run("find Lochin")
     assert status == 9
@@ -167,6 +171,8 @@ def test_a_stopped_node_says_what_it_lacks_until_a_bundle_brings_it(town, record
     assert "INCOMPLETE" not in town.ok("backup copies")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_stick_settles_a_total_that_a_revocation_has_made_unreachable(town):
     town.carry("mia-hq", "scc-hq")
     expect(None, 500)
@@ -189,6 +195,8 @@ def test_a_node_that_is_restored_from_an_incomplete_copy_knows_what_it_lacks(tow
     assert town.run("find Denov", at="new")[0] == 9
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_officer_who_was_made_an_admin_revokes_with_the_same_key_file(town):
     town.ok("certify Karimov --rank admin --yes", "mia")
     town.ok(f"certify {town.card('Nazarov', 'mia', 'mia-hq')}", "Karimov")

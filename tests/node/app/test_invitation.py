@@ -72,6 +72,8 @@ def order_erasures(town, name):
         town.ok(f"erase {record} --ground court --reason 'ruling on Rahimov' --yes", name)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_it_has_no_log_of_a_node(town):
     young = invite(town)
     person = town.json("add person 'names=Saidov Rustam' handling.tlp=AMBER", "Karimov")["ids"][0]
@@ -83,6 +85,8 @@ def test_it_has_no_log_of_a_node(town):
     assert any("192.0.2.9" in address for address in invite(town).addresses)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, chief):
     order_erasures(town, "Chief")
     invitation = invite(town)
@@ -92,6 +96,8 @@ def test_an_admins_texts_are_withheld_and_the_log_ends_with_the_last_act(town, c
     assert b"Rahimov" not in join_bodies(invitation)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief):
     invite(town)
     town.ok(SETUP, at="post")
@@ -110,6 +116,8 @@ def test_a_root_key_that_last_set_up_a_desk_and_a_team_can_sign_at_the_new_node(
     assert "created and certified" in town.ok(SETUP, "mia", at="post")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_key_whose_last_entries_were_cut_is_told_to_use_a_code_and_signs_nothing(town):
     order_erasures(town, "mia")
     invite(town)
@@ -144,6 +152,8 @@ def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chi
     assert "are not shown above" in town.ok("revoke Chief --all --reason stolen --yes", "mia", "post")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_change_of_staff_adds_little_more_than_its_key_and_signatures(town):
     size_before = len(invite(town).bundle)
     for name in ("Nazarov", "Sobirov", "Ergashev"):

@@ -77,6 +77,8 @@ def test_the_page_warns_too(office: Office, later: Later, tmp_path: Path) -> Non
         assert served.window.get("/").count("alert lapses on") == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_overlap_is_not_claimed_while_the_key_is_locked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     office = Office(tmp_path, nodes=1)
     operation = "kind=search", "window.from=2036-03-14 22:00", "window.to=2036-03-15 06:00", "lead_unit=unit-1"

@@ -61,6 +61,8 @@ def typing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Typing:
 
 
 @pytest.mark.usefixtures("store_stays_open")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, typing: Typing) -> None:
     town.ok(SEIZURE, "Karimov")
     town.ok("ask scc-hq 'what came this month'", "Karimov")
@@ -91,6 +93,8 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
     assert ("reported stolen" in status, "rekey" in status) == (True, False)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing: Typing) -> None:
     assert "Agency: scc; unit: imt-4" in typing("--home imt-4 help writing")
     screen = typing("--home imt-4 officer new --kdf interactive", "Турсунов Азиз", "pw", "pw", "wrong words", "")
@@ -114,6 +118,8 @@ def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.usefixtures("store_stays_open")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
     town: Town, typing: Typing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -200,6 +206,8 @@ def test_mistakes_are_named_before_anything_is_asked(
 
 
 @pytest.mark.usefixtures("store_stays_open")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, typing: Typing) -> None:
     town.ok("alert send --to imt-4 --target 75D555DD 'Stop the Cobalt'", "Karimov")
     alert = town.json("alert list")["rows"][0]["short"]
@@ -210,6 +218,8 @@ def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, ty
         assert f"DOES NOT END alert {alert}: only mia" in typing(f"--home mia-hq {command}"), command
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typing: Typing) -> None:
     sending, secret = "--home mia-hq alert send --to imt-4 --key Karimov.key", "a long pass phrase 1"
     screen = typing(f"{sending} Stop 40D999EE and 75D555DD", secret)
@@ -219,6 +229,8 @@ def test_a_plate_that_is_only_in_an_alerts_text_is_pointed_out(town: Town, typin
     assert "only in the text" not in typing(f"{sending} --target 01A777BC Stop 01A777BC", secret)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_first_screen_says_when_a_key_is_revoked_or_not_the_only_one(
     town: Town, typing: Typing, monkeypatch
 ) -> None:

@@ -1,10 +1,14 @@
 """The daemon's watch, while the indexer works beside it."""
 
+import pytest
+
 from ledger.search.sqlite.projection import Projection
 from tests.support.office import Office
 from tests.support.watcher import Watcher
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, monkeypatch):
     office = Office(tmp_path, nodes=1)
     watcher = Watcher(office.nodes[0].home.path, {"words": "Watched"})
@@ -26,6 +30,8 @@ def test_an_entry_that_is_indexed_during_a_search_is_reported_once(tmp_path, mon
     assert [(line["id"], line.get("change")) for line in watcher.read_news()] == [(first, "corrected")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_alert_is_reported_as_cancelled_even_if_its_cancellation_matches_too(tmp_path):
     office = Office(tmp_path, nodes=1)
     watcher = Watcher(office.nodes[0].home.path, {"words": "type:alert"})

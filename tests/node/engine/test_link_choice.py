@@ -20,6 +20,8 @@ def others(fleet: Fleet, number: int) -> set[int]:
     return set(range(len(fleet.keys))) - {number}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_of_forty_nodes_has_few_links_and_knows_of_all_until_one_is_gone() -> None:
     fleet = Fleet(40)
     fleet.run(20)
@@ -32,6 +34,8 @@ def test_each_of_forty_nodes_has_few_links_and_knows_of_all_until_one_is_gone() 
     assert fleet.reached(7) == set()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_halves_that_each_have_links_enough_find_together_over_the_one_pair_that_can() -> None:
     fleet = Fleet(20)
     fleet.cut(lambda one, other: one % 2 == other % 2)

@@ -333,6 +333,8 @@ def test_file_that_is_deleted_for_good_is_wanted_no_longer_and_what_comes_of_it_
 
 
 @pytest.mark.parametrize(("queues", "quick"), [(True, 16), (False, 4)])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_more_is_asked_at_a_time_only_while_chunks_come_quickly(
     source: FileStore, tmp_path: Path, queues: bool, quick: int
 ) -> None:

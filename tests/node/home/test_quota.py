@@ -49,6 +49,8 @@ def cluster(tmp_path: Path) -> Cluster:
     return Cluster.found(tmp_path, 1, 2, agencies=("mia", "scc"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answers_name_what_is_held_back_also_after_a_restart(cluster: Cluster) -> None:
     home = limited(cluster.nodes[0].home, 6)
     with closing(open_direct(home)) as node:

@@ -147,6 +147,8 @@ def test_a_running_node_keeps_its_sealed_file_for_a_second_step_that_it_reads(tm
         node.kill()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -> None:  # noqa: F811
     known = network.write("tosheva", "add", "case", f"title={MARK}")
     other = network.write("tosheva", "add", "case", "title=another")
@@ -193,6 +195,8 @@ def test_a_person_sees_what_goes_and_a_second_one_lets_it_go(network: Network) -
     assert network.run("--home", "mia", "erased", known, secret=None)["state"] == "erased"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_all_that_a_revoked_key_wrote_goes_by_one_command(network: Network) -> None:  # noqa: F811
     good = network.write("tosheva", "add", "case", "title=honest work")
     for number in range(3):

@@ -97,6 +97,8 @@ def test_what_cannot_be_signed_is_refused_with_its_cause(net):
     assert len(client.find("type:seizure")) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_get_says_none_only_if_the_node_has_no_such_entry(net):
     mia, scc = net.client("mia"), net.client("scc")
     sealed = mia.add("vehicle", {"plate": "01A777BC"}, to="mia").id
@@ -146,6 +148,8 @@ def test_a_program_is_told_at_once_of_a_gap_that_waiting_cannot_close(net, monke
     assert "must_run" in caught.value.doubts
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_failure_says_whether_the_entry_is_signed(net, monkeypatch):
     def fail(*_arguments, **_fields):
         raise BusyError("the node has stopped")
@@ -182,6 +186,8 @@ def test_a_logged_reading_does_not_make_a_refused_write_look_signed(net):
     assert not caught.value.is_signed
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_feed_shares_its_records_with_an_import_of_the_same_source(net):
     client = net.client("scc")
     (table := net.folder / "register.csv").write_text("no,plate\n1,01A111AA\n2,01A222AA\n")
@@ -203,6 +209,8 @@ def test_rows_that_are_fed_for_named_readers_are_sealed(net):
     assert [len(net.client(agency).find("01A777BC")) for agency in ("scc", "mia")] == [1, 0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_feed_refuses_bad_rows_and_a_register_that_is_cut_off(net):
     client, rows = net.client("scc"), {number: {"plate": f"01A{100 + number}AA"} for number in range(40)}
     with pytest.raises(hamkor.RefusedError) as caught:
@@ -215,6 +223,8 @@ def test_feed_refuses_bad_rows_and_a_register_that_is_cut_off(net):
     assert client.feed("vehicle", cut_off, source="register", whole=True, to=["mia"], expect=5).retracted == 5
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_program_can_write_while_it_follows_the_changes_of_a_stopped_node(net):
     client = net.client("scc")
     record = client.add("vehicle", {"plate": "01A777BC"}, to=["scc program"]).id

@@ -48,6 +48,8 @@ def work(net: HitNetwork, now_ms: int) -> int:
     raise AssertionError("the desk never falls silent")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_desk_goes_on_after_each_start_and_floods_nothing_when_its_clock_is_set_back(tmp_path: Path) -> None:
     net = HitNetwork(tmp_path)
     status, said = net.run("scc-hq", "scc", "desk", "--phone=+998 71 120 76 00", "--yes")

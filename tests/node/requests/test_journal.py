@@ -156,6 +156,8 @@ def test_journal_goes_on_under_a_new_key_of_the_node(tmp_path: Path) -> None:
     assert (node.written(), renewed.written()) == (["why 0"], ["why 1", "why 2", "why 3", "why 4"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_line_that_a_power_cut_left_in_part_is_no_line(tmp_path: Path) -> None:
     path, ledger = tmp_path / "journal", a_ledger()
     ReadingJournal(path, ledger, NODE.public, copies=False).add([noted(0)])
@@ -190,6 +192,8 @@ def large(number: int, reading: str = "", replaces: tuple[int, ...] = ()) -> Jou
     return JournalLine(number, read, reading=reading, replaces=replaces)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_command_reads_as_little_of_a_long_journal_as_of_a_short_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

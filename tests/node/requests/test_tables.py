@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 from node.api.table import REQUESTS, TABLE
 from node.client.offline import StoppedNode, _load_actions
 from node.daemon.control.handlers import ACTIONS, STREAMS, LiveRequests
@@ -37,6 +39,8 @@ def test_sealed_records_are_merged_only_into_requests_that_exist() -> None:
     assert REQUESTS.keys() >= JOINED
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_stopped_node_loads_only_the_request_classes_that_it_needs() -> None:
     program = (
         "import sys, node.client.offline; from node.requests.handlers.table import find_handler; find_handler('find');"

@@ -94,6 +94,8 @@ def test_systemd_gives_the_passphrase_and_hears_when_the_node_serves_and_stops(
     assert systemd.recv(4096).startswith(b"STOPPING=1\n")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     machine: Path, systemd: socket.socket, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -115,6 +117,8 @@ def test_found_names_the_service_and_systemd_hears_why_it_does_not_start(
     assert all("sudo systemctl start hamkor" in " ".join(text.split()) for text in capsys.readouterr())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_account_that_forgets_sudo_is_warned_and_gets_its_own_node(
     machine: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -109,6 +109,8 @@ async def test_messages_of_every_size_arrive_in_order_both_ways(seeds: tuple[byt
         assert a.queued_bytes(b.public) == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 async def test_ten_thousand_small_messages_arrive_in_order() -> None:
     async with node(SMALL) as a, node(LARGE) as b:
         await link(a, b)

@@ -113,6 +113,8 @@ def send_another(**fields):
     )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stop_of_a_mistyped_plate_is_no_stop_of_the_corrected_one(town):
     alert = send_another()
     TOSHEVA.step(alert, "sighting", outcome="stopped", target=PLATE)

@@ -91,6 +91,8 @@ JSON = st.recursive(
 
 @settings(max_examples=50)
 @given(st.dictionaries(st.text(ascii_lowercase + "_", min_size=1, max_size=5), JSON, max_size=4))
+@pytest.mark.slow
+@pytest.mark.ci
 def test_fields_given_as_json_come_back(fields: dict[str, Value]) -> None:
     assert parse_fields([f"{name}:={json.dumps(value)}" for name, value in fields.items()]) == fields
 

@@ -88,6 +88,8 @@ def figures_query(text: str) -> str:
     return without_question_words(with_period(with_name_filters(with_period(text, NOW), lambda _name: None), NOW))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_listed_drug_is_the_same_by_every_way_in(tmp_path: Path) -> None:
     drugs = {name: code for code, entry in LISTS["substances"].items() for name in spellings(entry) if code != "other"}
     rows = imported(tmp_path, "Дата;Область;Вид;Вес, г", *(f"14.03.2025;Навои;{name};5" for name in drugs))
@@ -103,6 +105,8 @@ def test_every_listed_drug_is_the_same_by_every_way_in(tmp_path: Path) -> None:
         assert dict(zip(drugs, codes, strict=True)) == drugs, way
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_listed_unit_is_the_same_by_every_way_in(tmp_path: Path) -> None:
     units = {name: code for code, names in LISTS["units"].items() for name in names}
     start = "14.03.2025;Навои;трамадол;таблетки"

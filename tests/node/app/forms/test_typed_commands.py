@@ -11,6 +11,8 @@ from tests.support.typed_seizure import NOW, nobody
 SEIZURE = "add seizure seized_at='2026-03-14 22:40' region=UZ-SU --yes"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unset_removes_an_item_with_its_words(town):
     record = town.json(f"{SEIZURE} items='героин? 2 кг; опий около 500 г'", "Karimov")["ids"][0]
     assert "no such item" in town.refused(f"fix {record} --unset items[2]", "Karimov")
@@ -20,6 +22,8 @@ def test_unset_removes_an_item_with_its_words(town):
     assert "items" in town.refused(f"fix {record} --unset items[0]", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unodc_table_keeps_its_qualifiers(town):
     record = town.json(f"{SEIZURE} items='предположительно героин, 2 кг брутто'", "Karimov")["ids"][0]
     town.ok("export u.csv --format unodc")

@@ -64,6 +64,8 @@ def test_drug_that_is_unclear_is_refused(name: str, message: str) -> None:
 
 @settings(max_examples=50, derandomize=True, deadline=None)
 @given(st.text(max_size=80))
+@pytest.mark.slow
+@pytest.mark.ci
 def test_own_code_fits_the_schema_and_keeps_long_names_apart(name: str) -> None:
     first, second = own_code(name + " ab 1"), own_code(name + " ab 2")
     assert first is not None

@@ -72,6 +72,8 @@ def test_commands_that_change_a_record_refuse_the_id_of_a_step(town):
     town.ok(f"fix {correction} place=Boysun", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cutoff_in_a_colleagues_log_returns_nothing_on_a_node_that_never_held_the_void_step(town):
     record = written(town, SEIZURE)
     kept, stolen = (written(town, f"fix {record} place={place}", "Saidov") for place in ("Termiz", "Nowhere"))

@@ -51,6 +51,8 @@ def hold(monkeypatch: pytest.MonkeyPatch, size_bytes: int) -> None:
     monkeypatch.setattr(stop, "room_bytes", room_bytes)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_round_takes_one_command_a_stop_and_the_file_has_no_text_name_or_key(ring: Round) -> None:
     photo = ring.attach(0, 300_000)
     for at in range(3):
@@ -129,6 +131,8 @@ def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(
     assert all(ring.has(at, photo) for at in range(3) for photo in photos)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_damaged_file_gives_what_it_can_and_stays_and_is_named(ring: Round) -> None:
     photo = ring.attach(0, 300_000)
     ring.stop(0)
@@ -271,6 +275,8 @@ def test_a_lost_store_comes_back_by_stick(ring: Round) -> None:
     assert not (home.store_path / "awaited").exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_word_holds_though_the_clock_was_put_back(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     ring.go(1, 2, 0)
     ring.write(0)
@@ -311,6 +317,8 @@ def test_two_versions_of_a_log_come_to_light(ring: Round) -> None:
             assert [seq for _key, seq, _proof in ledger.forks()] == [2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_revoked_node_gets_no_box(ring: Round) -> None:
     ring.go(0, 1, 2)
     revoke = Revoke(ring.nodes[2].key.public, 0, None, "stolen")
@@ -323,6 +331,8 @@ def test_a_revoked_node_gets_no_box(ring: Round) -> None:
     assert ring.stop(0)["took"]["heard_ms"].keys() == {"node-1"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: Round, tmp_path: Path) -> None:
     ring.write(0, 2)
     ring.stop(0)
@@ -340,6 +350,8 @@ def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: R
     assert ring.file()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_people_are_told_of_a_node_that_needs_a_bundle(ring: Round) -> None:
     ring.sign(0, ring.nodes[2].key, [("address", encode_address([]), ())])  # and no version, as 0.1 writes
     ring.write(0)

@@ -91,6 +91,8 @@ def test_all_outputs_agree_with_the_list(net, seed, monkeypatch):
         assert certain or run(net, "mia", "alert", "sighting", value, "seen")[0] != 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_row_is_compared_and_only_the_print_is_cut(net, monkeypatch):
     monkeypatch.setattr(list_limits, "WANTED_NOTICES", 2)
     plates = [f"01A{number}BC" for number in range(100, 400)]
@@ -154,6 +156,8 @@ def test_text_goes_to_all_alerts_that_have_the_same_readers(town):
     assert all("Nothing found" in town.page(alert) for alert in alerts)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
     plain, sealed = send_plain_and_sealed(town)
     monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
@@ -193,6 +197,8 @@ def test_sender_sees_how_a_target_is_understood_and_is_asked_if_that_is_unclear(
     assert (town.run(command, "Karimov")[0] != 0) == is_asked
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     client = net.client("mia")
     rows = {number: ALERT | {"targets": [f"45J45{number}JJ"]} for number in (1, 2)}
@@ -227,6 +233,8 @@ def test_kyrgyz_plate_keeps_its_letters_when_it_is_signed(net, plate):
     )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sighting_names_on_each_alert_only_what_that_one_wants(town):
     plain = town.json("alert send --to scc-hq --target 90P900PP --yes Stop", "Karimov")["ids"][0]
     sealed = town.json("alert send --to scc-hq --target 'Maxfiyev Anvar' --sealed --yes Stop", "Karimov")["ids"][0]
@@ -235,6 +243,8 @@ def test_sighting_names_on_each_alert_only_what_that_one_wants(town):
     assert "stopped: Maxfiyev Anvar" in town.page(sealed, "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unchanged_and_restored_rows_of_a_feed_are_compared_too(net):
     client, rows = net.client("mia"), {number: {"plate": f"60H30{number}KK"} for number in (1, 2)}
 
@@ -270,6 +280,8 @@ def test_marked_seizure_gives_the_card_that_a_plain_one_would_and_no_other_is_re
     assert ["duty" in run(net, "mia", "consultations", id_)[1] for id_ in (wanted, other)] == [True, False]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_it_stops_looking(net, monkeypatch):
     client = net.client("mia")
     client.add("person", {"names": [{"name": "Qodirov Akmal"}, {"name": "Bekov Timur"}], "date_of_birth": "1982"})
@@ -394,6 +406,8 @@ def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
     assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stop_on_several_alerts_signs_only_what_the_officer_typed(town):
     for target in ("Aliyev Sardor 1970, 01A777BC", "Aliyev Sardor 1995"):
         town.ok(f"alert send --to mia-hq --target '{target}' Stop --yes", "Karimov")
@@ -413,6 +427,8 @@ def test_text_that_may_answer_a_sealed_alert_is_not_published_on_a_plain_one(tow
     assert "Lochin" not in town.page(plain)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatch):
     older, younger = send(town, "Karimov Olim Aliyevich 1980"), send(town, "Karimov Olim Valiyevich 1991")
     monkeypatch.setattr("node.cli.terminal.prompter.TerminalPrompter.is_present", lambda _self: True)
@@ -423,6 +439,8 @@ def test_officer_says_which_of_two_wanted_namesakes_was_stopped(town, monkeypatc
     assert ["stopped" in town.page(alert) for alert in (older, younger)] == [True, False]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_look_up_finds_the_alert_that_wants_a_name_in_another_division(town):
     alert = send(town, "Aminov Muhammad Ali 1990")
     assert town.run("find Aminov Muhammadali 1990 --format ids")[:2] == (0, f"{alert}\n")
@@ -446,6 +464,8 @@ def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(
     assert alert in json.dumps(town.json(f"find {words}"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
     alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
     assert "20A555BB: no longer wanted" in town.ok(f"alert send --update {alert} Armed --yes", "Karimov")
@@ -459,6 +479,8 @@ def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
         ("'Stop 30J333JA now'", "vehicles=30J333JA"),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_case_offers_the_seizure_of_any_number_that_its_alert_wants(town, wanting, naming):
     case = town.json("add case title=Shamol", "Karimov")["ids"][0]
     alert = town.json(f"alert send --to scc-hq {wanting} --yes", "Karimov")["ids"][0]
@@ -467,6 +489,8 @@ def test_case_offers_the_seizure_of_any_number_that_its_alert_wants(town, wantin
     assert seizure[:7] in town.page(case)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stop_for_two_alerts_keeps_the_driver_with_his_car(town):
     first = town.json("alert send --to scc-hq --target 20H222HA --target 'Tursunov Bekzod' Stop --yes", "Karimov")
     town.ok("alert send --to scc-hq --target 90F955FA Stop --yes", "Karimov")
@@ -474,6 +498,8 @@ def test_stop_for_two_alerts_keeps_the_driver_with_his_car(town):
     assert town.json(f"show {first['ids'][0]}")["steps"][-1]["fields"]["target"] == "20H222HA, Tursunov Bekzod"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(town, monkeypatch):
     town.ok(
         "add alert kind=alert status=actual to=mia-hq targets=80E844EA instruction=Stop --to Karimov --yes", "Tosheva"

@@ -33,6 +33,8 @@ def test_the_region_of_a_place(place: str, regions: list[str]) -> None:
     assert find_regions(place) == regions
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F811
     write("Termez", "Tashkent", "Qorasuv ko‘chasi")
     told = town.json("import t.csv --yes", "Karimov")
@@ -40,6 +42,8 @@ def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F
     assert told["warnings"] == ['seizures that are written with "region unknown": 2 (Tashkent, Qorasuv ko‘chasi)']
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:  # noqa: F811
     write("Termez", "Qorasuv ko‘chasi")
     with saying("Andijan", "no", "Whose", "suspects", "yes"):
@@ -73,6 +77,8 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
     assert "Every agency will read it." in screen  # though nothing came to be signed
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_vague_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
     rows = "10.03.2026,Termez,heroin,120 g,75 A 111 AA,Aliyev Vali\n13.03,Boysun,marihuana,300,,\n"
     Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows, "utf-8")

@@ -206,6 +206,8 @@ def test_web_page_is_read_as_its_table(tmp_path: Path) -> None:
     assert (amounts(table), table.hidden_lines) == (["600.25 g", "1050.5 g", "7 g"], {4})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_garbled_web_page_is_read_or_refused(tmp_path: Path) -> None:
     rng, outcomes = Random(1), set()
     pieces = ("<", ">", "<![", "<!--", "</tr>", "<table>", " colspan=99999999", " rowspan=0", "&#x110000;", "\0", "²")

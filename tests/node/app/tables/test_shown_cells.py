@@ -105,6 +105,8 @@ def test_workbook_that_unpacks_to_too_much_is_refused(tmp_path: Path) -> None:
         sheet_of(tmp_path / "t", "t")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_text_that_very_many_cells_share_does_not_fill_the_memory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -231,6 +231,8 @@ def count_rows_up_to(monkeypatch, counted_max):
     monkeypatch.setattr("node.app.tables.rows.row_ids._FILTER_BITS", 1 << 16)  # ample for these tables
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_repeated_rows_have_the_same_ids_however_many_rows_are_counted(tmp_path, monkeypatch):
     rng = Random(1)
     content = HEAD + "".join(f"14.03.2026;Бухара;опий;{rng.randint(1, 25)}\n" for _ in range(40))

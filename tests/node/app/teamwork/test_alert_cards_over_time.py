@@ -54,6 +54,8 @@ def list_covered(cards):
     return {id_: {covered.row["id"] for covered in card.covered} for id_, card in cards.items()}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
     first, second, third, fourth = (send(instruction=text) for text in ("Stop", "Follow", "Search", "Detain"))
     KARIMOV.step(second, "ack")
@@ -69,6 +71,8 @@ def test_cards_are_ordered_by_their_latest_change_and_none_hides_another():
     assert [*list_cards()] == [first, fourth, third, second]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_that_is_in_force_again_comes_back_even_to_an_officer_who_has_acknowledged_it():
     alert = send()
     card = list_cards()[alert]
@@ -89,6 +93,8 @@ def test_alert_that_the_officer_knows_only_from_its_cancellation_is_said_to_be_b
     assert list_cards()[alert].is_back
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_returned_alert_that_the_unit_still_owes_goes_with_the_officers_acknowledgement():
     alert = send()
     list_cards()
@@ -147,6 +153,8 @@ def test_ended_alert_that_the_unit_still_owes_comes_back_when_its_text_changes()
     assert list_causes(list_cards()) == {alert: "cancelled"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_one_cancellation_stands_for_all_its_alerts_and_is_dismissed_with_them():
     alerts = [send(targets=["01A111BC", "01A222BC"]), send(targets=["01A222BC", "01A333BC"])]
     dismiss_all()
@@ -165,6 +173,8 @@ def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_
     assert {id_: card.ends_search for id_, card in list_cards().items()} == {cancellation: False}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_officer_who_acknowledges_a_cancellation_is_not_told_of_its_alert_afterwards():
     alert = send()
     list_cards()
@@ -208,6 +218,8 @@ def test_correction_of_an_alert_that_a_sealed_entry_has_ended_does_not_take_its_
     assert (list_causes(cards), cards[alert].version) == ({alert: "cancelled", cancellation: ""}, version)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_card_has_the_targets_of_all_sides_of_a_conflict_and_of_the_cancelled_alerts():
     disputed, other = KARIMOV.load(send(KARIMOV)), send(KARIMOV, targets=["01A333BC"])
     KARIMOV.fix(disputed, targets=["01A111BC"])

@@ -135,6 +135,8 @@ def test_coordinator_ends_an_alert_that_nobody_answers_for(town, seal):
     assert "DOES NOT END" not in town.page(cancellation)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_handover_has_every_alert_in_force_with_both_sides_of_a_conflict(town):
     alert = send(town, to="scc-hq,imt-4")
     town.carry("mia-hq", "imt-4")

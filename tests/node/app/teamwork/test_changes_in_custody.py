@@ -1,5 +1,7 @@
 """An exhibit that leaves a unit with another seal or mass than it came with is flagged for every reader."""
 
+import pytest
+
 from tests.support.sealed_town import Town, town  # noqa: F401
 
 EXHIBIT = "add evidence exhibit_no=E-1 object=powder seal_no=A1 net_mass_g=500"
@@ -9,6 +11,8 @@ def differences(town: Town, command: str) -> list[str]:  # noqa: F811
     return [line.strip() for line in town.ok(command).splitlines() if "last recorded" in line]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_give_is_compared_with_what_its_unit_had_recorded(town: Town) -> None:  # noqa: F811
     seizure = town.json("add seizure seized_at=now region=Buxoro 'items=heroin 500 g powder'", "Karimov")["ids"][0]
     exhibit = town.json(f"{EXHIBIT} record={seizure}", "Karimov")["ids"][0]

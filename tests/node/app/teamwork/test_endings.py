@@ -45,6 +45,8 @@ def list_ending(town, by="Karimov"):
 
 
 @pytest.mark.parametrize("decision", ["review keep {} --reason wanted", "alert cancel {} found --yes"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_is_listed_before_and_after_it_lapses_until_somebody_decides(town, later, decision):
     alert = town.json(f"alert send --update {send_alert(town)} Armed --yes", "Karimov")["ids"][0]
     for days, expected in ((400, []), (440, [alert]), (460, [alert]), (900, [alert])):
@@ -54,6 +56,8 @@ def test_alert_is_listed_before_and_after_it_lapses_until_somebody_decides(town,
     assert list_ending(town) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_lapsed_alert_is_labelled_and_waits_for_nobody(town, later, monkeypatch):
     alert = send_alert(town)
     town.carry("mia-hq", "scc-hq")
@@ -65,6 +69,8 @@ def test_lapsed_alert_is_labelled_and_waits_for_nobody(town, later, monkeypatch)
 
 
 @pytest.mark.parametrize("days", [170, 200])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town, later, days):
     record = watch_record(town)
     later(140)
@@ -83,6 +89,8 @@ def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town,
 @pytest.mark.parametrize(
     "decision", ["hits --drop {} --yes", "retract {} mistake", f"hit {PLATE} --keep --why 'case 7' --wait 0"]
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_other_decisions_take_an_ended_watch_off_the_list(town, later, decision):
     record = watch_record(town)
     later(200)
@@ -97,6 +105,8 @@ def test_list_does_not_show_the_words_of_a_marked_record(town, later):
     assert PLATE not in town.ok("") + town.run("news --json")[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town, later, monkeypatch):
     town.ok("desk --unit scc-hq --phone '+998 71 120 76 00' --yes", "scc")
     town.carry("mia-hq", "imt-4")
@@ -108,6 +118,8 @@ def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town,
     assert "a watch of yours ends soon" in town.ok("", at="imt-4")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_desk_is_told_of_a_watch_whose_unit_has_no_officer_left(town, later):
     town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
     town.run(f"hit {PLATE} --keep --why 'case 7' --wait 0", "Yusupov")
@@ -159,6 +171,8 @@ def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
     assert "reviewed: 1" in town.ok("review terms alert --months 12 --closed-days 10", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_update_does_not_take_over_a_review_day_that_has_passed(town, later):
     alert = send_alert(town)
     town.ok("review terms alert --months 12 --closed-days 0", "Karimov")
@@ -187,6 +201,8 @@ def test_revocation_says_which_update_is_cut_off_its_chain(town):
     assert f"update {latest[:7]} would stay in force by itself" in told
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
     town.ok("add seizure seized_at='01.02.2020 10:00' region=UZ-SU 'items=opiy 5 g kukun' --yes", "Karimov")
     town.ok("add seizure seized_at='09.02.2020 10:00' region=UZ-SU 'items=opiy 9 g kukun' --to mia-hq --yes", "Karimov")
@@ -227,6 +243,8 @@ def list_wanted(town, at="mia-hq"):
         ("retract {} mistake", "retract {} --undo"),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revocation_names_each_target_that_it_takes_off_the_wanted_list(town, before, voided):
     alert = town.json("alert send --to mia-hq --target 40A001AA Stop", "Tosheva")["ids"][0]
     if before:
@@ -258,6 +276,8 @@ def test_revocation_warns_if_it_voids_what_kept_an_old_alert_in_force(town, late
     assert list_wanted(town) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_news_tells_the_addressee_once_of_an_alert_that_has_become_void(town):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Aliyev")["ids"][0]
     town.ok(f"alert ack {alert}", "Karimov")
@@ -276,6 +296,8 @@ def test_keeping_a_replaced_alert_names_the_update_that_stays_lapsed(town, later
 
 
 @pytest.mark.parametrize("readers", ["", "--sealed"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_updates_are_kept_as_long_as_their_alert_was(town, later, readers):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} {readers} --yes Stop", "Karimov")["ids"][0]
     town.ok(f"review keep {alert} --until 2099-01 --reason long", "Karimov")
@@ -321,6 +343,8 @@ def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later)
 
 
 @pytest.mark.parametrize("readers", ["mia-hq", "Karimov"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_record_that_is_corrected_after_its_watch_has_ended_is_renewed_as_it_is_now(town, later, readers):
     record = watch_record(town, readers=readers)
     later(182)
@@ -330,6 +354,8 @@ def test_record_that_is_corrected_after_its_watch_has_ended_is_renewed_as_it_is_
     assert list_ending(town) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_renewal_names_silent_and_open_watches_apart(town, later):
     watch_record(town)
     town.run("hit 50A001AA --silent --why 'case 7' --wait 0", "Karimov")

@@ -38,6 +38,8 @@ def report(bag, substance="heroin", figures="--left 995 --used 5", number="X-1",
     return bag.do(who, "result", f"--substance '{substance}' {figures} --report {number}")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_loss_in_a_laboratorys_own_figures_is_an_alarm_and_stays_when_withdrawn(in_laboratory):
     bag = in_laboratory
     result = report(bag, figures="--left 700 --used 5")
@@ -50,6 +52,8 @@ def test_loss_in_a_laboratorys_own_figures_is_an_alarm_and_stays_when_withdrawn(
     assert "5 g in all" in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_two_results_of_one_sample_use_it_up_once(in_laboratory):
     report(in_laboratory)
     report(in_laboratory, "caffeine")
@@ -112,6 +116,8 @@ def test_only_the_holder_accounts_for_an_exhibit_that_is_not_on_its_way(bag):
     assert "on its way to scc-hq" in bag.refuse("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_that_is_gone_leaves_the_daily_lists_until_that_is_withdrawn(bag):
     town, case = bag.town, bag.write("Karimov", "add case title=Burgut status=open")
     town.ok(f"link {bag.id} {case} --relation part_of", "Karimov")
@@ -153,6 +159,8 @@ def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
         assert "No difference" not in text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_last_step_that_is_left_out_of_a_proof_is_noticed_by_verify(bag):
     steps = bag.move("Karimov", "scc-hq", "Tosheva")
     bag.do("Tosheva", "record", "--what weighed --seal A1 --mass 700")
@@ -161,6 +169,8 @@ def test_last_step_that_is_left_out_of_a_proof_is_noticed_by_verify(bag):
     assert "700 g" not in bag.verified()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_has_the_withdrawal_of_what_it_has(bag):
     give = bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
     recall = bag.do("Karimov", "withdraw", "--reason mistake")
@@ -170,6 +180,8 @@ def test_proof_has_the_withdrawal_of_what_it_has(bag):
     assert answer["added"] == sorted([recall, withdrawal])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
     bag.move("Karimov", "imt-4", "Yusupov")
     bag.town.ok("certify Karimov --unit imt-4", "mia")
@@ -182,6 +194,8 @@ def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
     assert "at the node mia-hq" in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_that_a_transferred_officer_gives_twice_is_still_an_alarm(bag):
     bag.move("Karimov", "imt-4", "Yusupov")
     bag.town.ok("certify Karimov --unit imt-4", "mia")
@@ -223,6 +237,8 @@ def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
     assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
     bag, town = in_laboratory, in_laboratory.town
     case = bag.write("Karimov", "add case title=Burgut status=open")
@@ -249,6 +265,8 @@ def test_proof_of_a_seizure_is_silent_about_an_exhibit_that_is_more_protected(to
     assert "tramadol" not in Path("proof.html").read_text()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_programs_and_tables_get_the_results(in_laboratory):
     bag, client = in_laboratory, hamkor.Client("mia-hq")
     cursor = [*client.changes("")][-1]["cursor"]
@@ -283,6 +301,8 @@ def test_transfer_hides_no_loss_in_a_chain_whose_steps_name_no_receipts(bag, who
     assert "agree" not in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_contradiction_by_a_unit_that_never_held_the_exhibit_says_so(in_laboratory):
     bag = in_laboratory
     report(bag, "no drug", who="Umarov")
@@ -291,12 +311,16 @@ def test_contradiction_by_a_unit_that_never_held_the_exhibit_says_so(in_laborato
 
 
 @pytest.mark.parametrize(("number", "left"), [("б/н", 995), ("1", 994)])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_later_test_under_the_same_number_hides_no_contradiction(in_laboratory, number, left):
     report(in_laboratory, "tramadol", number=number)
     report(in_laboratory, "heroin", f"--left {left} --used {995 - left}", number)
     assert "has found tramadol" in in_laboratory.listed()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_laboratory):
     with patch("node.app.forms.normalize.read_finding", return_value="named"):
         report(in_laboratory, "не обнаружено")
@@ -304,6 +328,8 @@ def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_l
     assert "substance=" not in in_laboratory.listed()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
     report(in_laboratory, figures="--left 995 --used 5 --purity 45,5%")
     assert in_laboratory.row()["results"][0]["purity_pct"] == "45.5"
@@ -324,6 +350,8 @@ def test_proof_of_a_plain_report_quotes_no_marked_report_of_the_same_seizure(tow
     assert "fentanyl" not in Path("proof.html").read_text()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_retracting_an_exhibit_hides_no_result(in_laboratory):
     bag = in_laboratory
     case = bag.write("Karimov", "add case title=Burgut status=open")
@@ -360,6 +388,8 @@ def take_apart(town, condition="--seal A1 --mass 1000"):
 
 
 @pytest.mark.parametrize(("left", "alarms"), [(995, []), (700, ["THE MASS IS 295 g LESS"])])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_statement_after_a_colleagues_second_take_is_in_the_sequence(town, left, alarms):
     bag, write_apart = take_apart(town)
     write_apart("result", f"--substance heroin --left {left} --used 5 --report 1")
@@ -369,6 +399,8 @@ def test_statement_after_a_colleagues_second_take_is_in_the_sequence(town, left,
     assert bag.row()["gone"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_second_take_is_compared_with_the_handover(town):
     bag, _write_apart = take_apart(town, "--seal A1 --mass 700")
     town.carry("scc-hq", "mia-hq")
@@ -376,6 +408,8 @@ def test_second_take_is_compared_with_the_handover(town):
     assert "300 g" in bag.list_alarms()[0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town):
     bag = Bag(town)
     town.carry("mia-hq", "scc-hq")
@@ -385,6 +419,8 @@ def test_exhibit_that_is_sampled_here_and_destroyed_whole_there_is_an_alarm(town
     assert bag.proof_alarms()[0].startswith("THE MASS IS 5 g MORE")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_result_before_the_receipt_is_never_called_no_difference(bag):
     bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
     report(bag, figures="--left 700 --used 5")
@@ -394,6 +430,8 @@ def test_result_before_the_receipt_is_never_called_no_difference(bag):
     assert "No difference" not in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_late_result_that_leaves_another_mass_than_the_handover_is_an_alarm(in_laboratory):
     bag = in_laboratory
     bag.move("Tosheva", "mia-hq", "Karimov")
@@ -465,6 +503,8 @@ def test_first_page_names_the_new_seal_of_a_laboratory_without_an_alarm(in_labor
     assert in_laboratory.proof_alarms() == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_laboratory):
     report(in_laboratory)
     in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")

@@ -53,6 +53,8 @@ def count_texts_read(town, monkeypatch, lines):
 
 
 @pytest.mark.parametrize("mark", ["", "handling.tlp=AMBER"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_look_up_and_first_screen_read_no_more_texts_after_more_updates(town, monkeypatch, mark):
     lines = ["", f"find {PLATE} --limit 4 {WHY}", f"wanted {WHY}", "conflicts"]
     chain = update(town, [send(town, mark)], 6, WHY)
@@ -61,6 +63,8 @@ def test_look_up_and_first_screen_read_no_more_texts_after_more_updates(town, mo
     assert count_texts_read(town, monkeypatch, lines) == counts
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_old_updates_do_not_push_other_records_out_of_a_list(town):
     vehicle = town.json(f"add vehicle plate={PLATE}", "Karimov")["ids"][0]
     chain = update(town, [send(town)], 7)
@@ -71,6 +75,8 @@ def test_old_updates_do_not_push_other_records_out_of_a_list(town):
     assert [hit["id"] for hit in town.json(f"find {PLATE} --limit 4")["hits"]] == chain[:-5:-1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_story_keeps_each_update_that_says_more_than_its_successor_and_every_sighting(town):
     chain = update(town, [send(town)], 3)
     town.ok(f"alert sighting {chain[3]} seen --place Denov", "Tosheva")
@@ -86,6 +92,8 @@ def test_story_keeps_each_update_that_says_more_than_its_successor_and_every_sig
     assert [event.row["record"] for event in events if event.row["type"] == "sighting"] == [chain[3]]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_short_list_of_later_alerts_names_every_unit_that_was_told_and_says_what_it_lacks(town):
     chain = update(town, [send(town)], 1, "--to imt-4")
     update(town, chain, 1, "--to scc-hq")
@@ -95,6 +103,8 @@ def test_short_list_of_later_alerts_names_every_unit_that_was_told_and_says_what
     assert (first["followed_by"][0]["updates_left_out"], units_owing(first)) == (3, [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_first_screen_counts_the_updates_that_were_replaced_before_the_officer_looked(town, monkeypatch):
     chain = update(town, [send(town)], 2)
     town.ok(f"alert ack {chain[2]} 'text=It turned back'", "Tosheva")

@@ -51,6 +51,8 @@ def exhibit(town):
     return town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=10", "Last")["ids"][0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_early_time_does_not_end_an_alert_that_always_had_an_officer(town):
     alert = send(town)
     town.hire("Next", "sss", "sss-hq")
@@ -138,6 +140,8 @@ def test_sealed_entries_after_a_wrong_clock_have_the_true_time(town, monkeypatch
 
 
 @pytest.mark.parametrize("writer", ["Saidov", "Karimov"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_nobody_hands_on_for_a_unit_that_has_an_officer(town, exhibit, writer):
     town.hire("Other", "mia", "imt-7")
     town.ok("certify Last.card --unit imt-4", "mia")
@@ -195,6 +199,8 @@ def test_page_offers_to_reverse_both(town, exhibit, tmp_path):
     assert "no handover is pending" in town.refused(f"evidence take {exhibit} {CONDITION}", "Tosheva")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_changes_lists_when_the_departure_arrives_after_the_handover(town, exhibit):
     town.carry("mia-hq", "scc-hq")
     town.ok("revoke Last --reason left --yes", "mia", "scc-hq")

@@ -26,6 +26,8 @@ def list_requests(town: Town, at: str = "mia-hq") -> dict[str, dict]:
     return {row["id"]: row for row in town.json(f"rfi list {WHY}", at=at)["rows"]}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_task_comes_first_for_its_officer_and_the_rest_of_the_unit_may_do_it(town, monkeypatch):
     give(question="Sooner", due_at=SOON)
     task = give(question="Set up a post", officer="Саидов", due_at="2096-01-01 10:00")
@@ -42,6 +44,8 @@ def test_task_comes_first_for_its_officer_and_the_rest_of_the_unit_may_do_it(tow
     assert "to mia-hq  done" in town.ok("rfi list")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_both_sides_see_that_a_task_is_overdue_until_a_later_time_is_named(town, monkeypatch):
     task = give(due_at=PAST)
     assert "OVERDUE" in first_screen(town, monkeypatch, "Karimov")
@@ -123,6 +127,8 @@ def state_of(town: Town, task: str) -> str:
     return list_requests(town)[task]["units"][0]["state"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_teammate_of_another_agency_replaces_done_and_its_return_is_shown_first(town):
     task = give(to=["imt-4"])
     done = town.json(f"rfi done {task}", "Aliyev")["ids"][0]
@@ -173,6 +179,8 @@ def test_later_time_replaces_a_sealed_answer_too(town):
     assert (state_of(town, task), town.page(task, "Karimov").count("[REPLACED")) == ("delayed", 2)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_done_and_a_refusal_that_were_written_apart_are_both_shown(town):
     task = give()
     town.carry("mia-hq", "imt-4")
@@ -182,6 +190,8 @@ def test_done_and_a_refusal_that_were_written_apart_are_both_shown(town):
     assert "done, but ALSO REFUSED" in town.ok("rfi list")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_labels_an_answer_that_was_withdrawn_or_replaced(town):
     task = give()
     done = town.json(f"rfi done {task} first", "Karimov")["ids"][0]

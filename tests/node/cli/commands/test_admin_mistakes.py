@@ -45,6 +45,8 @@ def terminal(monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[int, int]]:
         yield keyboard, program
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_refusal_that_needs_no_passphrase_comes_before_the_prompt(network: Network, prompts: list[str]) -> None:
     network.run("--home", "scc", "revoke", "Karimov", "--reason", "left", "--key", "scc.key", "--yes")
     network.run("--home", "scc", "revoke", "Chief", "--reason", "left", "--key", "scc.key", "--yes")
@@ -81,6 +83,8 @@ def test_unlock_is_suggested_only_where_it_would_work(network: Network, prompts:
     assert "once per shift: hamkor --home scc unlock --key tosheva.key\n" in errors_of_two_writes()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_suggested_commands_keep_the_node_folder(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
     home = "it's {id}"
     (network.folder / "scc").rename(network.folder / home)

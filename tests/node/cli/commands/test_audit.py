@@ -149,6 +149,8 @@ def test_process_that_is_killed_is_an_error_and_not_a_finding() -> None:
         list(on_all_cores(Killing(NETWORK), tasks))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sound_sources_side_by_side(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     checkpoint(world, "node")
@@ -162,6 +164,8 @@ def test_sound_sources_side_by_side(folder: Path, capsys: pytest.CaptureFixture[
     assert (found["faults"], found["notes"]) == ([], [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_that_was_damaged_on_its_way_accuses_nobody(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     sound = written(folder, "a", sound_world())
     raw = bytearray(sound.read_bytes())

@@ -74,6 +74,8 @@ def day(item: dict[str, Any]) -> str:
     return datetime.fromtimestamp(item["time_ms"] / 1000, UTC).strftime("%Y-%m-%d")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None:
     machine.days = 400
     status, _, err = machine.run("add", "case", "title=ahead", by=0)

@@ -13,6 +13,8 @@ from tests.support.raw_writing import attest_everywhere
 from tests.support.sealed_town import Town, town  # noqa: F401  the fixture
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) -> None:  # noqa: F811
     exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=100 --yes", "Karimov")["ids"][0]
     town.ok(f"evidence give {exhibit} --to scc-hq --seal A1 --mass 100", "Karimov")

@@ -41,6 +41,8 @@ def test_an_empty_line_of_windows_is_no_passphrase() -> None:
     assert hamkor(FOUND, b"\xef\xbb\xbf\r") == 4
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -97,6 +97,8 @@ def test_promtool_accepts_the_metrics(office: Office) -> None:
 
 
 @needs_promtool
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path) -> None:
     day, now = 86_400, "0+600x160"  # a sample for each evaluation; Prometheus's test clock starts at 0
     healthy = {

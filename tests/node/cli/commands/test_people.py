@@ -43,6 +43,8 @@ def certificate(town: Town, name: str) -> tuple[str, str, list[str]]:
     return row["name"], row["unit"], row["roles"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_certify_changes_only_what_it_names_and_corrects_only_the_mistyped_unit(town: Town) -> None:
     first = write(town, SEIZURE, "Karimov")
     said = town.ok("certify Karimov.card --unit imt-55", "mia")
@@ -82,6 +84,8 @@ def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
     assert "for the dissolved unit imt-7" in town.ok("evidence list")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_names_void_records_until_a_colleague_writes_them_again(town: Town) -> None:
     town.carry("mia-hq", "imt-4")
     seizure = write(town, SEIZURE, "Aliyev", "imt-4")
@@ -377,6 +381,8 @@ def test_certify_takes_a_name_or_a_key_and_never_guesses(town: Town) -> None:
     assert all(map(has_consent, acts))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_advice_of_backup_names_no_record_whose_file_was_withdrawn(town: Town) -> None:
     records = [write(town, f"add case title={name}", "Karimov") for name in ("kept", "withdrawn")]
     for record in records:

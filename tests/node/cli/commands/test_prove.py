@@ -188,6 +188,8 @@ def test_a_marked_record_is_proved_for_a_purpose_only(network: Network) -> None:
     assert "for the court" in network.text("--home", "scc", "consultations")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_is_wrong_is_said_in_a_sentence_and_by_the_exit_status(network: Network, record: str) -> None:  # noqa: F811
     attest(network.folder, "scc")
     network.run("--home", "scc", "prove", record, "-o", "proof.html", "--partial", secret=None)

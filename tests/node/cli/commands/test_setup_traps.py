@@ -76,6 +76,8 @@ def test_root_key_that_the_council_cannot_replace_is_never_retired(shell: Shell)
     shell.ok("--home", "hq", "unit", "imt-4", "--title", "Team", "--key", "mia.key", secret=SECRET)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_council_and_names_are_guarded_in_a_working_network(network: Network) -> None:  # noqa: F811
     here = network.shell.here
     with prompting(Person()):

@@ -70,6 +70,8 @@ def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: N
     assert (status, "revoked" in error) == (12, True)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revocation_that_changes_nothing_is_refused_with_the_reason(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one")
     network.write("tosheva", "add", "case", "title=two")
@@ -99,6 +101,8 @@ def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Networ
     assert "none of its certificates is valid" in network.text("--home", "scc", "who", "karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stolen_tells_what_would_change_and_its_command_does_just_that(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one", "status=open")
     by_other = network.write("karimov", "add", "case", "title=two", "status=open")
@@ -138,6 +142,8 @@ def forked(network: Network) -> tuple[str, str, str]:  # noqa: F811
     return below, ours, theirs.hex()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_forked_log_is_revoked_at_an_entry_that_is_named_and_endorses_its_branch(network: Network) -> None:  # noqa: F811
     below, ours, theirs = forked(network)
     assert network.run("--home", "scc", "show", ours, secret=None)["status"] == "disputed"
@@ -158,6 +164,8 @@ def test_forked_log_is_revoked_at_an_entry_that_is_named_and_endorses_its_branch
 # -- the council --------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Network) -> None:  # noqa: F811
     network.run("officer", "new", "--name", "Umarov", "--agency", "sss", "-o", "umarov.key", "--kdf", "interactive")
     network.run("--home", "sss", "certify", "umarov.card", "--key", "sss.key")
@@ -187,6 +195,8 @@ def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Netwo
     assert "was removed" in network.refused(*words, secret=SECRET)[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_council_gives_a_new_root_key_that_was_made_by_rekey(network: Network) -> None:  # noqa: F811
     told = network.run("--home", "sss", "rekey", "--key", "sss.key", "-o", "new.key", "--kdf", "interactive")
     assert told["commands"][0].startswith("hamkor council propose rekey sss new.card --last ")
@@ -202,6 +212,8 @@ def test_council_gives_a_new_root_key_that_was_made_by_rekey(network: Network) -
     assert network.run("--home", "sss", "who", "sss-hq", secret=None)[0][0]["ended"] is None  # it stays certified
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_would_read_again_is_named_before_anybody_signs(network: Network) -> None:  # noqa: F811
     network.run("--home", "scc", "revoke", "tosheva", "--reason", "left", "--key", "chief.key")
     ended = network.run("--home", "scc", "revoke", "chief", "--all", "--reason", "x", "--key", "scc.key")
@@ -267,6 +279,8 @@ def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network
 # -- what a writer knew -------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_authority_at_an_entry_is_what_its_writer_could_know(network: Network) -> None:  # noqa: F811
     early = network.write("tosheva", "add", "case", "title=early")
     network.run("--home", "scc", "revoke", "karimov", "--all", "--reason", "left", "--key", "scc.key")
@@ -285,6 +299,8 @@ def test_authority_at_an_entry_is_what_its_writer_could_know(network: Network) -
     assert (status, out) == (1, "")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_step_does_not_wait_for_an_act_that_it_names_and_that_never_comes(network: Network) -> None:  # noqa: F811
     record = network.write("tosheva", "add", "case", "title=one")
     network.pass_on("scc", "mia")
@@ -346,6 +362,8 @@ def stop(*processes: "subprocess.Popen[bytes]") -> None:
         process.communicate(timeout=120)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_copied_officer_key_signs_nothing_and_the_command_says_how_to_go_on(network: Network, tmp_path: Path) -> None:  # noqa: F811
     network.write("tosheva", "add", "case", "title=one")
     if birth_ns_of(network.folder / "tosheva.key.mark") == 0:
@@ -442,6 +460,8 @@ def test_node_whose_mark_is_lost_signs_nothing_more(network: Network) -> None:  
     assert ("--last" in revoke, "--all" in revoke) == (False, False), "other nodes may hold more than this store"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_rekeyed_node_runs_on_with_its_store_under_a_new_key(network: Network) -> None:  # noqa: F811
     record = network.write("tosheva", "add", "case", "title=kept")
     told = network.run("--home", "scc", "rekey", secret=None)

@@ -1,5 +1,7 @@
 """`unit` and `team` refuse what the ledger would ignore because the unit belongs to one agency."""
 
+import pytest
+
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network, network
 
@@ -20,6 +22,8 @@ def test_unit_of_one_agency_cannot_become_a_joint_team(network: Network) -> None
     network.run("--home", "scc", "team", "scc-hq", "scc", "--key", "scc.key")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unit_and_team_start_from_the_present_state(network: Network) -> None:
     def ids(*words: str, agency: str = "scc") -> list[str]:
         return list(network.run("--home", "scc", *words, "--key", f"{agency}.key")["ids"])

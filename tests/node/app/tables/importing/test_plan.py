@@ -67,6 +67,8 @@ def withheld(answer: dict[str, Any]) -> list[tuple[int, str]]:
     return [(row["line"], row["why"]) for row in answer["withheld"]]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_changed_row_corrects_only_what_changed_at_the_source(feed: Feed) -> None:
     assert feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev"})["written"] == 2
     record = feed.record(f"K{feed.number}-1")["id"]
@@ -80,6 +82,8 @@ def test_changed_row_corrects_only_what_changed_at_the_source(feed: Feed) -> Non
         assert (shown["fields"].get("owner", ""), shown["fields"]["make"], shown["conflicts"]) == (owner, "DAF", {})
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     (changed,) = feed.vehicles("", {1: "Olimova"}, status=1)["changed"]
@@ -120,6 +124,8 @@ def test_erased_row_without_a_key_is_withheld_in_a_renumbered_and_renamed_file(f
     assert (withheld(answer), answer["written"]) == ([(3, "erased")], 1)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_rows_that_were_imported_before_there_were_notes_are_withheld_too(feed: Feed) -> None:
     rows = {1: "Olimov", 2: "Aliyev", 3: "Sobirov"}
     feed.vehicles("", rows)
@@ -148,6 +154,8 @@ def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Fee
     assert feed.vehicles(whole, rows)["written"] == 29
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
     first, second = "04.01.2026;Бухара;гашиш;{};Рустамов Жасур\n", "05.01.2026;Навои;опий;5;Ёқубов\n"
     feed.take(f"{SEIZURES}1;{first.format(70)}2;{second}")
@@ -165,6 +173,8 @@ def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
     assert feed.take(f"{SEIZURES}1;{first.format(70)}3;{second}", status=1)["changed_count"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> None:
     def table(*owners: str) -> str:
         rows = (f"K{feed.number}-{at},{feed.plate(at)},MAN,red,{owner}\n" for at, owner in enumerate(owners))
@@ -259,6 +269,8 @@ def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     assert "restore the file from a copy" in message
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_copy_carries_the_notes(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     feed.erase(feed.record(feed.plate(1))["id"])
@@ -342,6 +354,8 @@ def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: py
     assert feed.vehicles("", {1: "Olimov"})["written"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_plan_that_another_import_has_overtaken_is_not_signed(feed: Feed) -> None:
     class SlowReader(Clerk):
         def agree(self, question: str, *, default: bool) -> bool:
@@ -385,6 +399,8 @@ def test_source_replaces_only_what_it_said_before(feed: Feed, readers: str) -> N
     assert night(260, "Валиев Вали; Содиков Али")["warnings"] == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_value_that_the_source_took_over_from_an_officer_is_the_sources(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     feed.town.ok(f"fix {feed.record(feed.plate(1))['id']} owner=Aliyev", "Karimov")
@@ -401,6 +417,8 @@ def test_key_that_is_still_in_the_file_is_never_retracted(feed: Feed) -> None:
     assert feed.record(feed.plate(2))["fields"]["owner"] == "Aliyev"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_description_that_is_not_understood_is_kept_as_written(feed: Feed) -> None:
     name = f"Бегматов{'а' * feed.number} Али"
     answer = feed.take(f"ФИО;Г.р.;Гражданство;Телефон;Примечание\n{name};1985, Термез;Tajik;12, 901234567;брат\n")
@@ -440,6 +458,8 @@ def test_export_takes_its_format_from_the_name(feed: Feed) -> None:
     assert (feed.town.run("export e.xls", "Karimov")[0], Path("e.xls").exists()) == (2, False)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_value_that_was_kept_as_written_follows_its_source(feed: Feed) -> None:
     for country, narrative in (("Tajik", "country: Tajik"), ("unclear", "country: unclear"), ("Tajikistan", None)):
         feed.take(f"no,plate,country\nK{feed.number},{feed.plate(1)},{country}\n", f"--map key.toml {feed.source}")
@@ -447,6 +467,8 @@ def test_value_that_was_kept_as_written_follows_its_source(feed: Feed) -> None:
 
 
 @pytest.mark.parametrize("suffix", ["csv", "jsonl"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: Feed, suffix: str) -> None:
     name = {"csv": "Ergashxonov", "jsonl": "Madaminov"}[suffix]
     feed.take(f"{SEIZURES}1;02.02.2026;Бухара;героин;250;{name} Ali\n")
