@@ -1,7 +1,7 @@
 """Lets a colleague write a void record again, as it last stood, under their own key and without retyping it."""
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import cast
 
 from keys.errors import UsageError
@@ -9,6 +9,7 @@ from ledger.records.document import LINK, MEMBER_FIELDS, TAG, Document, Operatio
 from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView
+from node.api.calls.search import SearchMatch
 from node.api.calls.status import WRITTEN_AGAIN
 from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers
@@ -41,12 +42,13 @@ def write_again(session: Session, id_prefix: str, readers: Readers) -> WriteResu
     fields = _copy_fields(document)
     if record["type"] == "evidence" and "record" in fields:
         fields["record"] = _find_copy(session, str(fields["record"])) or fields["record"]
+    exhibits = find_exhibits_for_writing(session, [document.record] if record["type"] == "seizure" else [])
     for notice in _describe_copy(record, document):
         notify(notice)
     if session.is_answering and not confirmed(yes=session.yes):
         raise UsageError("nothing was signed")
     written = write_record(session, record["type"], fields, readers=readers)
-    return written.with_notices(*_list_ties_left(session, record, written.ids[0].hex()[:7]))
+    return written.with_notices(*_list_ties_left(record, exhibits, written.ids[0].hex()[:7]))
 
 
 def _load_void_record(session: Session, id_prefix: str) -> ShowAnswer:
@@ -103,15 +105,13 @@ def _describe_copy(record: ShowAnswer, document: Document) -> Iterator[Notice]:
         yield Notice(text, f"hamkor show {record['short']}", is_alarm=True)
 
 
-def _list_ties_left(session: Session, record: ShowAnswer, copy_id: str) -> Iterator[Notice]:
+def _list_ties_left(record: ShowAnswer, exhibits: Sequence[SearchMatch], copy_id: str) -> Iterator[Notice]:
     """Name the exhibits and other records that still point to the void one. They may be another agency's."""
     commands = {
         link["short"]: f"hamkor link {link['short']} {copy_id} --relation {shlex.quote(link['relation'])}"
         for link in record.get("linked_from") or ()
     }
-    if record["type"] == "seizure":
-        exhibits = find_exhibits_for_writing(session, [EntryId(bytes.fromhex(record["id"]))])
-        commands |= {row["short"]: f"hamkor fix {row['short']} record={copy_id}" for row in exhibits}
+    commands |= {row["short"]: f"hamkor fix {row['short']} record={copy_id}" for row in exhibits}
     for short_id, command in commands.items():
         text = _("{id} still names the void record. To tie it to the copy: {command}")
         yield Notice(text.format(id=short_id, command=command), is_alarm=True)
