@@ -11,7 +11,7 @@ def write(town, line, by="Karimov"):
 
 
 def test_operation_that_is_moved_clear_is_not_told_of_the_overlaps_of_others(town):
-    line = "op add --kind surveillance --from +1h --to +5h --at Denov --radius 5000"
+    line = "op add --kind surveillance --from +1h --to +5h --at 38.27,67.89 --radius 5000"
     *_others, moved = (write(town, line, officer) for officer in ("Tosheva", "Umarov", "Karimov"))
     assert "talk to the other unit" in town.ok(f"fix {moved} area.radius_m=4000", "Karimov")
     assert "talk to the other unit" not in town.ok(f"fix {moved} area.point.latitude=39.5", "Karimov")
