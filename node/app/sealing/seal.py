@@ -77,9 +77,8 @@ def write_sealed(
                 written[index] = SealedRecord(entry_id, audience, records[index][0])
             if len(groups) > 1:
                 sealed = fetch_keys(session.home, node, signer.public)  # now with the keys that were just made
-        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
-        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
-        notices = [] if is_follow_up else keep_record_targets(session, node, type_name, [*written.values()])
+        is_inherited = isinstance(readers, Definition)
+        notices = keep_record_targets(session, node, type_name, [*written.values()], is_inherited=is_inherited)
     ids = tuple(written[index].id for index in range(len(records)))
     return WriteResult(ids, frozenset(addressees), tuple(notices))
 
@@ -119,6 +118,12 @@ def unconfirmed_readers_error() -> UsageError:
         "nothing was written: these readers must be confirmed once",
         hint=translatable("confirm them at a terminal, or add --yes"),
     )
+
+
+def check_somebody_can_confirm() -> None:
+    """Raise that error for a script. Whoever can type a passphrase can answer, even if messages are redirected."""
+    if not (can_ask() or current_prompter().can_ask_passphrase()):
+        raise unconfirmed_readers_error()
 
 
 def clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
@@ -205,9 +210,6 @@ def _confirm_audience(
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
     if session.yes or not (is_warned or are_new):
         return
-    # Whoever can type a passphrase can also answer, even if the command's messages are redirected.
-    can_answer = can_ask() or current_prompter().can_ask_passphrase()
-    if not can_answer:
-        raise unconfirmed_readers_error()
+    check_somebody_can_confirm()
     if not confirmed(yes=False):
         raise UsageError("nothing was signed") if is_warned else UsageError("nothing was changed; nothing was written")

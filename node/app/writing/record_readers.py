@@ -21,11 +21,17 @@ from node.app.sealing.addressee_access import (
     list_reader_keys,
 )
 from node.app.sealing.parse_readers import Directory, build_directory
-from node.app.sealing.seal import choose_audience, clarify_readers, describe_audiences, list_stated_recipients
+from node.app.sealing.seal import (
+    check_somebody_can_confirm,
+    choose_audience,
+    clarify_readers,
+    describe_audiences,
+    list_stated_recipients,
+)
 from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.sources import RecordSource
-from node.client.sealed_access import DecryptedView, Sealed, fetch
+from node.client.sealed_access import DecryptedView, Sealed, fetch, fetch_keys
 from node.requests.views.reader_names import compartment_text
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -156,9 +162,11 @@ class ReaderPlanner:
                 planned, shut_out = self._inherit(source, view), self.list_shut_out(present, added_units)
                 if not shut_out:
                     return planned
+                is_asked = is_asked or self._needs_confirming(self.resolve("alert", fields, readers))
                 return PlannedReaders(planned.readers, (*planned.told, self.define(shut_out)), is_widened=is_asked)
             kept_units = (unit for unit in readers if unit in source.addressees)
-            readers = [*added_units, *(name for unit in kept_units for name in self._name_readers_in(unit, present))]
+            kept_readers = [name for unit in kept_units for name in self._name_readers_in(unit, present)]
+            readers = [*added_units, *kept_readers] or readers
         audience = self.resolve("alert", fields, readers)
         told = tuple(present[1:]) if audience == present[0] else ()  # whoever was told of the alert gets this too
         left_out = self.list_further(present, [audience, *told])
@@ -168,12 +176,24 @@ class ReaderPlanner:
         left_out_names = ", ".join(compartment_text(self._members[0].held, where) for where in left_out)
         return PlannedReaders(readers, told, (Notice(text.format(readers=left_out_names), is_alarm=True),), is_asked)
 
+    def _needs_confirming(self, audience: Definition) -> bool:
+        """Return whether the officer has yet to confirm these readers. Raises UsageError if nobody can."""
+        if self._session.yes:
+            return False
+        key = self._session.key[1].public
+        with self._session.node() as node:
+            sealed = fetch_keys(self._session.home, node, key)
+        if sealed.has_written(key, audience.space(sealed.held.network_id)):
+            return False
+        check_somebody_can_confirm()
+        return True
+
     def _name_readers_in(self, unit: str, audiences: Sequence[Definition]) -> list[str]:
         """Return a unit's name, or its officers among these audiences if the others are not."""
         sealed = self._members[0]
         staff, keys = sealed.postings.careers.list_staff(unit), list_reader_keys(sealed, audiences)
         officers = [f"{officer.agency} {officer.name}" for officer in staff if officer.key in keys]
-        return officers if 0 < len(officers) < len(staff) else [unit]
+        return officers if len(officers) < len(staff) else [unit]
 
     def _reach_addressees(
         self, type_name: str, fields: Mapping[str, Value], planned: PlannedReaders, sources: Sequence[RecordSource]

@@ -97,6 +97,11 @@ def test_changing_the_addressees_neither_leaks_in_a_joint_team_nor_drops_a_reade
     assert ("the alert ends. That concerns: sss Umarov" in said) == is_warned
 
 
+def test_script_must_confirm_a_unit_that_it_adds_to_a_sealed_alert(town):
+    alert = town.json("alert send --to imt-4 --target 01A555AA Zarbof --sealed --yes", "Karimov")["ids"][0]
+    assert "--yes" in town.refused(f"alert send --update {alert} --to imt-4,scc-hq", "Karimov")
+
+
 def test_update_names_those_who_read_it_because_its_alert_was_shared(town):
     alert = town.json("alert send --to imt-4 --target 01A555AA Zarbof --sealed --yes", "Karimov")["ids"][0]
     town.ok(f"tell {alert} --to Umarov --yes", "Karimov")
