@@ -163,7 +163,9 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
     times = _list_candidate_times(parts, now, tense)
     if parts.year is None and parts.days_ahead is None and tense != "nearest":
-        times = [candidate for candidate in times if (candidate <= now if tense == "past" else candidate >= now)]
+        # Today's date with a later hour is a slip or a slow clock, and does not mean last year.
+        latest = now.replace(hour=23, minute=59) if parts.month else now
+        times = [candidate for candidate in times if (candidate <= latest if tense == "past" else candidate >= now)]
     if not times:
         return ""
     nearest = min(times, key=lambda candidate: abs(candidate - now))

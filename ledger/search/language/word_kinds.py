@@ -45,6 +45,9 @@ CONSISTENCY: Final = _kind(
     fixed="smolasimon qatronsimon mumsimon yopishqoq qattiq yumshoq nam quyuq mayda "
     "sticky solid resinous compressed crushed shredded moist wet fine",
 )
+WET: Final = _kind(adjectives="сыр влажн невысушенн свеж", fixed="nam ho‘l xom quritilmagan wet fresh moist")
+DRY: Final = _kind(adjectives="сух высушенн сушен сушён", fixed="quruq quritilgan dry dried")
+LIKENESS: Final = _one_of("цвета цветом rangli rangidagi tusli tusidagi ko‘rinishidagi ko‘rinishli coloured colored")
 _SMELL: Final = _kind(
     adjectives="пахнущ пахуч",
     nouns="запах аромат",

@@ -24,7 +24,7 @@ from node.text.i18n import _
 from node.text.labels import amount_text
 from protocol.codec import Value
 
-_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])")
+_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
 _MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|gr?|(?:kilo)?gram[a-z]*)"
@@ -33,6 +33,9 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "gross": kinds.GROSS,
     "suspected": kinds.SUSPECTED,
     "own smell": kinds.OWN_SMELL,
+    "likeness": kinds.LIKENESS,
+    "wet": kinds.WET,
+    "dry": kinds.DRY,
     "total": kinds.TOTAL,
     "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
     "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?! so? )"
@@ -42,7 +45,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
     "tablet": f"{kinds.FORM_WORDS['tablet']}|tabl?",
-    "approximate": f"{kinds.ABOUT}|ga yaqin|cha",
+    "approximate": f"{kinds.ABOUT}|ga yaqin|cha|[+]",
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? {kinds.CONTAINER}",
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
@@ -137,7 +140,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     try:
         check_numbers(text, (rest, *declared), _EXAMPLE)
         is_gross_and_net = "gross" in qualifiers and bool(_find("net label", text))
-        if is_gross_and_net or is_per_package(rest):
+        if is_gross_and_net or is_per_package(rest) or _may_be_strength(text, drug):
             raise _doubt_amount(text, amount)
         _refuse_size(text, drug, amount)
     except StrayNumberError as error:
@@ -174,6 +177,13 @@ def says_each(remark: str) -> bool:
 def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
     question = _("{text}: is {amount} all that was seized, in all packages together?")
     confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
+
+
+def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
+    is_usual_strength = drug.get("unit") == "mg" and drug.get("amount") in STRENGTHS
+    is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
+    return is_usual_strength and is_medicine and not _labels_amount("mass label", text)
 
 
 def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
@@ -248,6 +258,11 @@ def may_name_total(text: str) -> bool:
     return any(_find(kind, text) for kind in ("total", "part", "gross", "net label"))
 
 
+def may_be_weighed_twice(lines: Sequence[str]) -> bool:
+    """Return whether lots of one drug may be the same one, before and after it was dried."""
+    return len({(bool(_find("wet", line)), bool(_find("dry", line))) for line in lines}) > 1
+
+
 def is_per_package(text: str) -> bool:
     """Return whether a text may give the amount in each package, as «по 5 г» does."""
     return bool(_find("each", text))
@@ -288,6 +303,8 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
         return QualifiedText(text)
     text, qualifiers = _cut(text, _find("net", text)), []
     text = _cut(text, [*filter(_is_own_smell, _find("own smell", text))])
+    if likenesses := [*filter(_compares_with_drug, _find("likeness", text))]:
+        text, qualifiers = _cut(text, likenesses), ["suspected"]
     for qualifier in wanted:
         if phrases := [phrase for phrase in _find(qualifier, text) if not _doubts_amount(phrase)]:
             text = _cut(text, phrases)
@@ -302,6 +319,14 @@ def _is_own_smell(smell: _Phrase) -> bool:
         return False
     before_drug = [*takewhile(lambda word: not concepts([word]), smell.after)]
     return bool(concepts(smell.before)) or {"(", ":"}.isdisjoint(before_drug)
+
+
+def _compares_with_drug(likeness: _Phrase) -> bool:
+    """Return whether a substance only has a drug's looks: «цвета гашиша», "geroin rangli"."""
+    previous = likeness.before[-1:]
+    if likeness.last_word in fold("цвета цветом").split():
+        return bool(concepts(likeness.after[:1])) and not re.fullmatch(kinds.COLOUR, "".join(previous))
+    return bool(concepts(previous))
 
 
 def _presumes_drug(phrase: _Phrase) -> bool:

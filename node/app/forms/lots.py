@@ -11,9 +11,14 @@ from ledger.records.seized_items import GRAMS
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
-from node.app.forms.amount_phrases import list_outer_qualifiers, may_name_total, split_amount_qualifiers
+from node.app.forms.amount_phrases import (
+    list_outer_qualifiers,
+    may_be_weighed_twice,
+    may_name_total,
+    split_amount_qualifiers,
+)
 from node.app.forms.amounts import NUMBER, read_amount, read_unit, readings, split_words
-from node.app.forms.substances import read_drug
+from node.app.forms.substances import may_be_drug_name, read_drug
 from node.app.forms.unknown_words import confirm_or_raise
 from node.text.i18n import _
 
@@ -42,9 +47,10 @@ def check_lots(lines: Sequence[str], choose: Choose) -> None:
     all_lots = [lot for lots in lots_by_drug.values() for lot in lots]
     for drug, own_lots in lots_by_drug.items():
         lots = own_lots if drug in substance_codes() else all_lots  # «всего обнаружено» may be no drug's name
-        if len(lots) > 1 and (
-            any(may_name_total(lot.line) for lot in own_lots) or any(map(_has_sum, (own_lots, lots)))
-        ):
+        own_lines = [lot.line for lot in own_lots]
+        has_words_for_repeat = any(map(may_name_total, own_lines)) or may_be_weighed_twice(own_lines)
+        is_remark = own_lines != lines[:1] and not may_be_drug_name(drug)  # «уничтожено 2 г порошка»
+        if len(lots) > 1 and (has_words_for_repeat or is_remark or any(map(_has_sum, (own_lots, lots)))):
             text = "; ".join(lot.line for lot in lots)[:200]
             error = UsageError(
                 "{text}: one of these amounts may repeat the others; give each lot once, and no total. For separate "

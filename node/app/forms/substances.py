@@ -37,6 +37,9 @@ _CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
     r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
     r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
 )
+_LIKE_A_CHEMICAL: Final = re.compile(  # by its ending, as a code, or as an abbreviation such as JWH
+    r"[a-z]{4}(?:in|[iyoa]l|on|am|id|at|[zf]en)[ae]?\b|kislot|acid|_|\b[a-z]?[b-df-hj-np-tv-xz]{2,}\b"
+)
 _DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
 _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
@@ -243,8 +246,7 @@ def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
     meant = [] if "_" in text and _CODE.fullmatch(text) else _drugs_meant(text)  # a code that a record has stays
     if not meant and (named := read_drug(text).value).is_remark and named.code:
         meant = [named.code]
-    if len({known_substance(part.strip()) for part in _CONJUNCTION.split(text)} - {None}) > 1:
-        raise UsageError("{text} names several drugs; give each its own amount", text=repr(text))
+    _refuse_several(text)
     new_code, slips = own_code(text), [*meant, *_one_letter_away(text)]
     similar_codes = list(dict.fromkeys([*slips, *(_similar(text, _SIMILARITY_MIN) if typed else ())]))
     if new_code is None or not similar_codes:
@@ -267,12 +269,23 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
     new_code = own_code(name) if len(name) <= _NAME_CHARS_MAX else None
     if new_code is None:
         raise UsageError("{text}: which substance?", text=repr(line))
+    _refuse_several(name)
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
     likely_codes += [*_drugs_meant(name), *_one_letter_away(name)]
     if not meaningful_words(reading.unused, "drug"):  # «белый порошок» is no name
         likely_codes.append("other")
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))
+
+
+def _refuse_several(name: str) -> None:
+    if len({known_substance(part.strip()) for part in _CONJUNCTION.split(name)} - {None}) > 1:
+        raise UsageError("{text} names several drugs; give each its own amount", text=repr(name))
+
+
+def may_be_drug_name(name: str) -> bool:
+    """Return whether words resemble a listed drug, or are formed like the name of a chemical."""
+    return _LIKE_A_CHEMICAL.search(fold(name)) is not None or resembles_a_drug(name) or bool(_drugs_meant(name))
 
 
 def resembles_a_drug(name: str) -> bool:

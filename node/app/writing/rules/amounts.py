@@ -2,13 +2,18 @@
 and one that does not reach the figures.
 """
 
+import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from typing import Final
 
-from ledger.records.field_values import decimal
+from ledger.records.field_values import decimal, names
+from ledger.records.qualifiers import with_qualifiers
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.gazetteer import substance_name
+from ledger.search.language.unused_words import meaningful_words
+from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.substances import read_drug
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding
 from node.text.i18n import _, language
@@ -17,6 +22,7 @@ from node.text.notices import Notice
 from protocol.codec import Value
 
 _SUSPECT_FACTOR: Final = 100
+_REMARK_CHARS_MAX: Final = 80  # a longer description tells a story
 
 
 def doubt_large_changes(change: RecordChange) -> Iterator[RuleFinding]:
@@ -48,6 +54,22 @@ def note_stated_masses(change: RecordChange) -> Iterator[RuleFinding]:
             text = _("The figures still count the mass that was stated: {drug}")
             advice = _("If that has changed too, correct {field}").format(field=f"items[{index}].mass_g")
             yield RuleFinding(Notice(text.format(drug=describe_item(drug) + stated_mass_text(drug)), advice))
+
+
+def note_qualifiers_in_remark(change: RecordChange) -> Iterator[RuleFinding]:
+    """Yield a notice if only a row's remark qualifies its drug, as «вес с упаковкой» does."""
+    remark = change.fields.get("narrative")
+    if not change.is_imported or not isinstance(remark, str) or len(remark) > _REMARK_CHARS_MAX:
+        return
+    for clause in re.split("[,;:\n]", remark):
+        rest, qualifiers, _declared = split_amount_qualifiers(clause.strip())
+        if not qualifiers or meaningful_words(read_drug(rest).unused, "drug"):
+            continue
+        items = with_qualifiers(change.after).get("items")
+        drugs = [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
+        if not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):
+            text = _("{text}: the remark is kept as written, and does not count in figures")
+            yield RuleFinding(Notice(text.format(text=clause.strip()), _("put it into the cell of the drug or amount")))
 
 
 def _list_amounts(fields: Mapping[str, Value]) -> Iterator[tuple[tuple[str, str], Decimal, str]]:

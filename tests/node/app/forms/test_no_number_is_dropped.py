@@ -154,6 +154,8 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "героин 2 кг; героин 1 кг; всего обнаружено 3 кг порошка"), ("items", "tramadol 10 talik pachka"),
         ("items", "tramadol 20 tabletka; lirika 10 tabletka; barchasi 30 tabletka"), ("items", "лирика капсулы 300"),
         ("items", "лирика 300 упаковка"), ("items", "geroindek kukun 5 g"), ("items", "героин 5 г + 1 пакет"),
+        ("items", "трамадол 20 таблеток; еще 10 таблеток"), ("items", "героин 5 г; уничтожено 2 г порошка"),
+        ("items", "марихуана 5 кг; марихуана высушенная 1 кг"), ("items", "Лирика 300 мг"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -334,6 +336,9 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г под вопросом", "suspected"),
         ("героин 20 г с весом упаковки", "gross"),
         ("героин 20 г с лишним", "approximate"),
+        ("героин 20 г+", "approximate"),
+        ("вещество цвета гашиша 20 г", "suspected"),
+        ("geroin ko'rinishidagi modda 20 g", "suspected"),
     ],
 )
 def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
@@ -429,3 +434,21 @@ def test_question_about_a_drug_says_which_words_will_not_count():
 def test_mass_of_one_packet_in_the_column_of_totals_is_doubted(grams, is_signed):
     drug = {"substance": "опий (3 свертка по 5 г)", "amount": grams, "unit": "g", "form": "unspecified"}
     assert (read("items", [drug], lambda _question, _options: 0) is not None) == is_signed
+
+
+def test_colour_of_a_drug_is_no_doubt_and_a_new_drug_is_no_remark():
+    text = "вещество темного цвета гашиш 5 г; ацетилфентанил 2 г порошок"
+    assert read_items(text) == [("hashish", 5, set()), ("asetilfentanil", 2, set())]
+
+
+def test_amount_of_two_drugs_is_not_offered_as_that_of_one():
+    assert read_items("героин и опий 5 г", lambda _question, _options: 0) is None
+
+
+def test_later_hour_of_today_is_not_last_year():
+    assert read("seized_at", "18.12 18:30")[:16] == "2026-12-18T18:30"
+
+
+def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town):
+    Path("t.csv").write_text("Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;вес с упаковкой\n")
+    assert "вес с упаковкой: the remark" in town.ok("import t.csv --dry-run", "Karimov")
