@@ -275,8 +275,10 @@ class CarelessProgram(CarelessWriter):
 def list_leaks(writer):
     """Yield what an outsider without a purpose can read of the words and ids, in all entries and in all records."""
     town = writer.town
-    entries = town.json("log --limit 1000", at="imt-4")["entries"]
-    assert len(entries) < 1000
+    entries, cursor = [], 0
+    while (page := town.json(f"log --limit 1000 --since-cursor {cursor}", at="imt-4"))["entries"]:
+        entries += page["entries"]
+        cursor = page["cursor"]
     town.ok("export all.jsonl --format jsonl", at="imt-4")
     seen = json.dumps([entry.get("fields") for entry in entries]) + Path("all.jsonl").read_text()
     words = sorted(set(re.findall(r"zusecret\d+x", seen)))

@@ -26,6 +26,7 @@ from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import agency_titles, open_reading
+from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
 from node.app.records.stats import fetch_stats
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
@@ -48,6 +49,7 @@ from node.text.cut_list import CutList
 from node.text.formatting import fit, masked_text
 from node.text.i18n import _, language
 from node.text.labels import GIST, gist, label
+from node.text.notices import Notice
 from node.text.queries import describe_values
 from node.text.record_state import message_text, state_word
 from protocol import list_limits
@@ -141,9 +143,9 @@ def gather_report(
                 request = FindRequest(words=f"type:seizure {earlier_words}", **scope)
                 quoted += _counted_matches(find_all(node, request)["hits"], set())
         readers = _load_readers(node, quoted, titles)
-        name_notices = warn_of_unfollowed_names(session, node, words)
+        notices = [*warn_of_unfollowed_names(session, node, words), *_note_contradicted(session, node, words)]
     session.coverage.claims(Claim.ALL)
-    doubts = [*explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES), *name_notices]
+    doubts = [*explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES), *notices]
     stats, listed = findings.stats, findings.listed
     records = _record_rows(findings, titles, readers)
     cut = "" if findings.is_preview else _cut_sentence(listed)
@@ -189,6 +191,15 @@ def gather_report(
         "sealed": is_sealed,
         "readers": _common_readers(set(readers.values()), is_cut=bool(cut)),
     }
+
+
+def _note_contradicted(session: Session, node: Node, words: str) -> list[Notice]:
+    count = count_contradicted(session, node, words, only_open=True)
+    text = _(
+        "Seizures that are counted as reported, although a laboratory has found something else: {count}. Results on "
+        "marked or sealed exhibits were not looked at."
+    )
+    return [Notice(text.format(count=count))] if count else []
 
 
 def _load_findings(

@@ -183,7 +183,8 @@ def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
     is_usual_strength = drug.get("unit") == "mg" and drug.get("amount") in STRENGTHS
     is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
-    return is_usual_strength and is_medicine and not _labels_amount("mass label", text)
+    is_named = bool(concepts(fold(text)))  # the cell of an amount holds a total
+    return is_usual_strength and is_medicine and is_named and not _labels_amount("mass label", text)
 
 
 def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:

@@ -1,7 +1,9 @@
 """Finds the laboratories' results that the proof of a seizure must mention, and may."""
 
+from ledger.records.exhibit_accounts import RESULT
 from ledger.records.handling import is_weaker
 from node.api.calls.records import ShowAnswer, ShowRequest
+from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
 from node.app.case_contents.drug_difference import load_drug_differences, load_exhibits_of, warning_of_marked_exhibits
 from node.app.core.interaction import notify
@@ -24,7 +26,7 @@ def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
             for difference in load_drug_differences(session, node, exhibits)
         ]
         gap = _("A step of exhibit {exhibit} is missing. It may have been a laboratory's result.")
-        findings += [(gap.format(exhibit=row["short"]), [row["id"]]) for row in exhibits if row.get("missing_steps")]
+        findings += [(gap.format(exhibit=row["short"]), [row["id"]]) for row in exhibits if _may_lack_result(row)]
         for text, quoted_ids in findings:
             quoted = [send(node, ShowRequest(prefix=record, **session.purpose())) for record in quoted_ids]
             if seizure and all(record and not _is_more_protected(record, seizure) for record in quoted):
@@ -34,6 +36,11 @@ def list_contradictions(session: Session, seizure_id: EntryId) -> list[str]:
                 advice = _("The proof does not say so, because its source is more protected than the seizure.")
             notify(Notice(text, advice, is_alarm=True, kind="differs"))
     return sentences
+
+
+def _may_lack_result(exhibit: ExhibitRow) -> bool:
+    """A void step can still be read, and so may be known to be something else."""
+    return any(step.get("step", "") in ("", RESULT) for step in exhibit.get("missing_steps", ()))
 
 
 def _is_more_protected(quoted: ShowAnswer, seizure: ShowAnswer) -> bool:

@@ -21,7 +21,7 @@ def load_cases_of(session: Session, node: RecordLookup, records: Sequence[Search
 
 
 def load_cases_with_members(
-    session: Session, node: RecordLookup, records: Sequence[SearchMatch]
+    session: Session, node: RecordLookup, records: Sequence[SearchMatch | StateRow]
 ) -> list[tuple[StateRow, set[str]]]:
     """Return what `load_cases_of` does, each case with the ids of those of the records that are in it."""
     members_by_case: dict[str, set[str]] = {}
@@ -43,7 +43,10 @@ def load_cases_with_members(
 
 
 def _add_continuing_cases(
-    session: Session, node: RecordLookup, records: Sequence[SearchMatch], members_by_case: dict[str, set[str]]
+    session: Session,
+    node: RecordLookup,
+    records: Sequence[SearchMatch | StateRow],
+    members_by_case: dict[str, set[str]],
 ) -> list[StateRow]:
     """Return the cases of `members_by_case`, after adding those that have a record because they continue one."""
     rows = {row["id"]: row for row in load_linked(session, node, members_by_case)}
@@ -60,7 +63,7 @@ def _add_continuing_cases(
     return [*rows.values()]
 
 
-def _list_left_out(case: StateRow, records: Sequence[SearchMatch]) -> set[str]:
+def _list_left_out(case: StateRow, records: Sequence[SearchMatch | StateRow]) -> set[str]:
     ids = {link["to"] for link in case["links"] if link["relation"] == LEFT_OUT}
     for record in records:
         if any((link["relation"], link["to"]) == (LEFT_OUT, case["id"]) for link in record.get("links") or ()):

@@ -7,14 +7,20 @@ from node.app.core.session import Session
 from node.client import Node
 
 
-def count_contradicted(session: Session, node: Node, query: str) -> int:
-    """Return how many of the seizures that `stats` counts for a query have such a result that this reader may read."""
+def count_contradicted(session: Session, node: Node, query: str, *, only_open: bool = False) -> int:
+    """Return how many of the seizures that `stats` counts for a query have such a result that this reader may read.
+
+    With `only_open`, nothing marked or sealed is looked at, so that the number may stand on any paper.
+    """
+    if only_open:
+        session = session.without_purpose()
     request = CustodyRequest(only_examined=True, **session.purpose())
     with node.coverage.unchanged():  # what it cannot read of exhibits is missing from no figure
         try:
             exhibits = send(node, request)["rows"]
         except NewOptionError:  # the node was not restarted after its upgrade
             exhibits = send(node, CustodyRequest(**session.purpose()))["rows"]
+        exhibits = [exhibit for exhibit in exhibits if not (only_open and exhibit.get("sealed"))]
         if not any(exhibit.get("results") for exhibit in exhibits):
             return 0
         # imported late: most figures have no such exhibit
@@ -24,6 +30,6 @@ def count_contradicted(session: Session, node: Node, query: str) -> int:
         seizures = [difference.seizure for difference in load_drug_differences(session, node, exhibits)]
         if not seizures:
             return 0
-        counted = select_records(session, node, query, counted=True)
+        counted = select_records(session, node, query, counted=True, plain=only_open)
     counted_ids = {record.hex() for record in (*counted.plain, *counted.sealed) if record not in counted.alike}
     return len(counted_ids & {seizure.get("counted_as", seizure["id"]) for seizure in seizures})

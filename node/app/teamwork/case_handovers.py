@@ -4,21 +4,20 @@ An outcome can change long after its step has arrived, as when the receiver retr
 remembered by its key, and not by the cursor of the news.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from node.api.calls.cases import TransferredCaseRow, TransfersRequest
 from node.api.calls.rows import TransferRow
-from node.api.calls.search import FindRequest
 from node.api.calls.status import StatusAnswer
 from node.api.case_rows import list_takeovers, list_transfers, may_take
 from node.api.errors import UnknownRequestError
 from node.api.request import send
 from node.app.core.officer_files import changing_seen, officer_of, read_seen
 from node.app.core.session import Session
-from node.app.reading.all_matches import find_all
 from node.app.reading.case_links import load_cases_with_members
+from node.app.reading.linked import load_linked
 from node.client import Node
 from node.text.case_handovers import CaseHandoverFact, list_case_handover_facts
 
@@ -80,12 +79,9 @@ def load_case_handovers(session: Session, node: Node, status: StatusAnswer) -> C
     return replace(revealed, taken_ids=handovers.taken_ids)
 
 
-def find_inherited_requests(session: Session, node: Node, handovers: CaseHandovers, after: int) -> set[str]:
-    """Return the ids of the requests that have changed since an arrival, in the cases that the unit has taken over."""
-    if not handovers.taken_ids:
-        return set()
-    request = FindRequest(words="type:rfi", after=after, links=True, **session.purpose())
-    cases = load_cases_with_members(session, node, find_all(node, request)["hits"])
+def find_inherited_requests(session: Session, node: Node, handovers: CaseHandovers, ids: Iterable[str]) -> set[str]:
+    """Return the ids of those of these requests that are in the cases which the unit has taken over."""
+    cases = load_cases_with_members(session, node, load_linked(session, node, ids))
     still_ours = (ids for case, ids in cases if case["id"] in handovers.taken_ids and not list_transfers(case, "taken"))
     return {id_ for ids in still_ours for id_ in ids}
 

@@ -172,6 +172,8 @@ def _print_change(change: CertificateChange, before: Standing) -> None:
             )
         )
         print_sealed_rows(change.still_reads)
+        if any(row["type"] in ("alert", "") for row in change.still_reads):
+            say(_("Tell the officer not to act on alerts among them: their updates and cancellations may not arrive."))
 
 
 def _certificate_text(certificate: Certify | Standing) -> str:
