@@ -344,7 +344,11 @@ CASES = {
     "marked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
     "unlogged": Case("marked", leave_no_room_to_log, "no room to log|no_room_to_log|unlogged", exempt=READINGS),
     "unreviewed": Case(
-        "plain", close_overdue, "until they are reviewed|overdue|closed|unreviewed|LAPSED|lapsed_ms", days_later=100
+        "plain",
+        close_overdue,
+        "until they are reviewed|overdue|closed|unreviewed|LAPSED|lapsed_ms",
+        days_later=100,
+        exempt=frozenset({"/frame: /frame"}),  # a lapsed alert rings no more; the first screen says why
     ),
     "sealed": Case(
         "for the officer",
