@@ -81,6 +81,24 @@ def with_qualifiers(fields: Mapping[str, Value]) -> dict[str, Value]:
     return shown_fields
 
 
+def qualify_like(items: Value, counted_items: Value, counted_words: Value) -> Value:
+    """Return one version of items that are in conflict, with the qualifiers of those that are also counted.
+
+    A record has the original words only of the version that counts, in which an item may have another position.
+    """
+    if not isinstance(items, list) or not isinstance(counted_items, list):
+        return items
+    unmatched, qualified = dict(enumerate(counted_items)), list[Value]()
+    for item in items:
+        index = next((index for index, counted in unmatched.items() if counted == item), None)
+        if index is None or not isinstance(item, dict):
+            qualified.append(item)
+        else:
+            del unmatched[index]
+            qualified.append(add_qualifiers(dict(item), qualifiers_of_item({_ITEM_WORDS: counted_words}, index)))
+    return qualified
+
+
 def store_qualifiers(fields: dict[str, Value]) -> dict[str, Value]:
     """Move the qualifiers from the values to their original words. Changes `fields`, and returns it."""
     for name in QUALIFIED_TIMES:

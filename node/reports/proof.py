@@ -10,7 +10,8 @@ from shlex import quote
 from typing import Any, Final
 
 from ledger.records.handling import handling_level
-from ledger.records.qualifiers import with_qualifiers
+from ledger.records.merged_field import ITEM_WORDS, ITEMS
+from ledger.records.qualifiers import qualify_like, with_qualifiers
 from node.reports.custody import (
     CUSTODY_APART_TITLE,
     CUSTODY_LIMIT,
@@ -57,6 +58,7 @@ from node.text.labels import (
     value_text,
 )
 from protocol.body import CORRECTING_STEPS
+from protocol.codec import Value
 from protocol.proof import BEGIN, END
 from protocol.schema import type_names, type_schema
 from protocol.sentences import GROUND_DESCRIPTIONS
@@ -199,6 +201,14 @@ def _list_agreed_fields(view: Mapping[str, Any]) -> dict[str, Any]:
     return {field["field"]: field["values"][0]["value"] for field in view["fields"] if len(field["values"]) == 1}
 
 
+def qualify_value(view: Mapping[str, Any], field: Mapping[str, Any], value: Value) -> Value:
+    """Return one value of a field as it is shown, with words such as "suspected"."""
+    fields = with_qualifiers(_list_agreed_fields(view))
+    if field["field"] == ITEMS and ITEMS not in fields:
+        return qualify_like(value, field["values"][0]["value"], fields.get(ITEM_WORDS))
+    return fields.get(field["field"], value)
+
+
 def _warning(text: str) -> str:
     return f'<div class="warning" role="note"><strong>{escaped(text)}</strong></div>'
 
@@ -287,11 +297,10 @@ def _fields_table(view: Mapping[str, Any], _: Translate) -> str:
     """Return a table of the record's fields, with notes on conflicts, proposals, tags, files and links."""
     rows = []
     fields = sorted(view["fields"], key=_field_order(view["type"]))
-    shown_fields = with_qualifiers(_list_agreed_fields(view))
     for field in fields:
         name = field["field"]
         for version in field["values"]:
-            value = page_lines(name, shown_fields.get(name, version["value"]))
+            value = page_lines(name, qualify_value(view, field, version["value"]))
             authors = value_authors(field, version, _)
             rows.append((escaped(label(name)), escaped(value), escaped(authors), when_of(version["time_ms"])))
     notes = [

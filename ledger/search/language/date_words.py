@@ -208,7 +208,7 @@ def is_time_word(word: str) -> bool:
 
 def may_be_hours(first: int, second: int) -> bool:
     """Return whether the numbers in "10-11" may be a range of hours, which may pass midnight. 13-45 is none."""
-    return first < second <= 24 or (first >= 18 and 0 < second <= 8)
+    return first < second <= 24 or (first >= 17 and 0 < second <= 9)
 
 
 def has_range_of_hours(text: str) -> bool:

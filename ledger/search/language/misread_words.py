@@ -44,7 +44,8 @@ def refuse_misread_words(query: str) -> None:
         wanted["region"] = [code for code in (*region_codes(), UNKNOWN_REGION) if code not in excluded["region"]]
     filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
     advice = " ".join(filters) or "type:seizure"
-    if _compares_amount(text) or (wanted["substance"] and _compares_in_words(words)):
+    is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
+    if _compares_amount(text) or (is_about_seizures and _compares_in_words(words)):
         raise UsageError(
             "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
             text=query,
@@ -85,7 +86,10 @@ def _compares_in_words(words: list[str]) -> bool:
     """Return whether words are like «больше килограмма» or «больше 1000». «до 2025» is not."""
     for word, following in pairwise(words):
         is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
-        if bounds_amount(word) and word not in ("do", "ot", "up", "gacha") and is_amount:
+        may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit()
+        if bounds_amount(word) and is_amount and not may_be_date:
+            return True
+        if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):
             return True
         if bounds_amount(following) and (word.endswith("dan") or word in ("i", "ili", "or", "and", "va")):
             return True

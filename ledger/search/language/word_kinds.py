@@ -80,6 +80,12 @@ CONTAINER: Final = _kind(
     "vial",
     fixed="упаковка упаковки упаковке упаковку упаковках foil matchbox",  # «с упаковкой» is a gross mass
 )
+PORTION: Final = _kind(  # what is counted like a container, beside a total
+    nouns="кусок куск кусочк комк комок фрагмент плитк плиток закладк закладок доз шарик",
+    uzbek="bo‘lak bo‘lakcha plitka doza",
+    english="lump piece chunk slab dose",
+)
+FORMER_CONTENT: Final = _one_of("от из_под") + " " + _one_of("сигарет спичек чая кофе конфет обуви лекарств сока")
 PACKED: Final = _kind(
     adjectives="упакованн расфасованн завернут завёрнут обмотанн",
     fixed="скотчем изолентой внутри o‘ralgan qadoqlangan joylangan joylashtirilgan solingan ichida ichidagi ichiga "
@@ -192,7 +198,7 @@ FORM_WORDS: Final = {
         english="crystal crystalline",
     ),
     "liquid": _kind(adjectives="жидк", nouns="жидкост раствор", uzbek="suyuq suyuqlik suyuqlig eritma", fixed="liquid"),
-    "plant": _kind(nouns="растени трав лист", uzbek="o‘simlik o‘simlig", english="plant", fixed="o‘t"),
+    "plant": _kind(nouns="растени трав", uzbek="o‘simlik o‘simlig", english="plant", fixed="o‘t листья листьев"),
     "blotter": _kind(english="blotter", fixed="marka марки марок"),
 }
 RESIN: Final = _kind(nouns="смол", uzbek="smola", fixed="resin")

@@ -16,7 +16,7 @@ from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
 from node.app.forms.amounts import NUMBER, has_two_listed_masses, merge_two_units, read_unit
-from node.app.forms.drug_forms import counted_form
+from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
 from node.app.forms.unknown_words import confirm_or_raise
@@ -47,12 +47,17 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "tablet": f"{kinds.FORM_WORDS['tablet']}|tabl?",
     "approximate": f"{kinds.ABOUT}|ga yaqin|cha|[+]",
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
-    "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? {kinds.CONTAINER}",
-    "each": r"po|kajd[a-z]+|each|apiece|per|na paket|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
+    "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? "
+    f"(?:{kinds.CONTAINER}|{kinds.PORTION})",
+    "former content": kinds.FORMER_CONTENT,
+    "in wrapping": "v (?:upakovke|tare)|qado[qg]i?da",
+    "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
+    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
     "mass, then gross": f"{_MASS} (?:{kinds.GROSS})",
+    "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*(?= {_MASS}$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
 _EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
@@ -108,6 +113,19 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     return QualifiedText(text, (), gross_masses) if _has_joined_amounts(text, qualified.text) else qualified
 
 
+def split_total_mass(text: str) -> tuple[str, str]:
+    """Split a number of tablets or plants from their mass. Any other text is returned whole, with "".
+
+    >>> split_total_mass("трамадол 20 таблеток общим весом 8 г")
+    ('трамадол 20 таблеток', '8 г')
+    """
+    for label in _find("total mass", text) if len(text) <= _CHARS_MAX else ():
+        count_text = text[: label.start].rstrip(" ,")
+        if _list_units(label.before) in ({"tablet"}, {"plant"}) and len(NUMBER.findall(count_text)) == 1:
+            return count_text, text[label.end :].strip(" -–—")
+    return text, ""
+
+
 def _has_joined_amounts(text: str, rest: str) -> bool:
     """Return whether two amounts would be read as one, as in «1 кг, без упаковки 950 г» without its words."""
     if not {*NUMBER.findall(rest)} <= {*NUMBER.findall(text)}:
@@ -118,6 +136,7 @@ def _has_joined_amounts(text: str, rest: str) -> bool:
 def _split_phrases(text: str, gross_masses: tuple[str, ...]) -> QualifiedText:
     text, qualifiers, _declared = _split_qualifiers(text, ("suspected", "approximate", "gross"))
     text = _cut(text, _find("material", text))
+    text = _cut(text, _find("former content", text))
     packages = _find("packages", text)
     if not packages:
         return QualifiedText(_cut(text, _find("adjective ending", text)), qualifiers, gross_masses)
@@ -181,10 +200,11 @@ def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choos
 
 def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
-    is_usual_strength = drug.get("unit") == "mg" and drug.get("amount") in STRENGTHS
-    is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
+    substance = str(drug.get("substance"))
+    is_medicine = counted_form(substance, "") == "tablet" and substance != "mdma"
     is_named = bool(concepts(fold(text)))  # the cell of an amount holds a total
-    return is_usual_strength and is_medicine and is_named and not _labels_amount("mass label", text)
+    is_weighed = _labels_amount("mass label", text) or drug.get("form") in ("powder", "crystal")
+    return is_medicine and is_named and _is_as_light_as_tablet(drug) and not is_weighed
 
 
 def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
@@ -200,6 +220,8 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         may_be_size = bool(_find("gross", text) or _find("net label", text))
+    elif unit in ("l", "ml") and USUAL_FORMS.get(str(drug.get("substance"))) == "plant" and _find("container", text):
+        may_be_size = True  # «в мешках общим объемом 50 л»
     elif _labels_amount("total", text) or _labels_amount("quantity", text):
         may_be_size = False
     elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
@@ -256,7 +278,7 @@ def list_outer_qualifiers(first: str, last: str) -> set[str]:
 
 def may_name_total(text: str) -> bool:
     """Return whether a text says that its amount is a total or a part of one, or is gross or net."""
-    return any(_find(kind, text) for kind in ("total", "part", "gross", "net label"))
+    return any(_find(kind, text) for kind in ("total", "part", "gross", "net label", "in wrapping"))
 
 
 def may_be_weighed_twice(lines: Sequence[str]) -> bool:

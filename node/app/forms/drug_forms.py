@@ -4,8 +4,8 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from ledger.search.language.folding import fold
-from ledger.search.language.word_kinds import FORM_WORDS, RESIN
+from ledger.search.language.folding import fold, words_of
+from ledger.search.language.word_kinds import CONTAINER, FORM_WORDS, RESIN
 from node.text.i18n import noted
 
 _SHORT_WORDS: Final = {  # besides those of `FORM_WORDS`
@@ -47,6 +47,8 @@ _HEMP: Final = re.compile(r"\b(?:konopl|kanop)")  # the growing plant, unlike «
 @lru_cache(1 << 10)
 def form_of(text: str) -> str | None:
     """Return the form of a drug that a word stands for, or None."""
+    if text.casefold() == "от":  # it folds like the Uzbek word for grass
+        return None
     word = fold(text.strip(" ."))
     forms = (form for form, pattern in _PATTERNS.items() if re.fullmatch(pattern, word))
     return _FORMS_BY_WORD.get(word) or next(forms, None)
@@ -54,7 +56,22 @@ def form_of(text: str) -> str | None:
 
 def counted_form(substance: str, name: str) -> str:
     """Return what «шт.» counts of a drug that has only one usual form; "" if it has several. `name` is as written."""
+    if may_count_packages(name):
+        return ""
     if substance in _ONLY_IN_TABLETS:
         return "tablet"
     is_hemp = substance == "cannabis" and _HEMP.search(fold(name))
     return "plant" if is_hemp or substance == "poppy" else ""
+
+
+def may_count_packages(name: str) -> bool:
+    """Return whether «шт.» may count the containers in a name: «в ампулах», «упаковка». «в пачке» is only one."""
+    containers = (word for word in words_of(fold(name)) if re.fullmatch(CONTAINER, word))
+    return any("lar" in word or not word.endswith(("e", "da", "dagi")) for word in containers)
+
+
+def is_unlikely_form(substance: str, form: str) -> bool:
+    """Return whether a word for this form more likely names something near the drug, as in «героин в траве»."""
+    if form == "plant":
+        return substance in _ONLY_IN_TABLETS or USUAL_FORMS.get(substance, form) != form
+    return form in ("tablet", "blotter") and substance in NEVER_IN_TABLETS - {"lsd"}

@@ -39,7 +39,7 @@ from node.app.forms.amounts import (
     split_words,
 )
 from node.app.forms.coordinates import read_coordinate
-from node.app.forms.drug_forms import counted_form
+from node.app.forms.drug_forms import counted_form, may_count_packages
 from node.app.forms.end_times import end_of_day, parse_end
 from node.app.forms.parse_values import (
     date_written,
@@ -552,7 +552,11 @@ class _FieldPlan:
 def _form_to_count(drug: Mapping[str, Value], name: Value) -> str:
     """Return the form that says what «шт.» counts: the item's, or else the only usual one of its drug."""
     form = str(drug.get("form", "unspecified"))
-    return counted_form(str(drug.get("substance")), str(name)) if form == "unspecified" else form
+    return (
+        counted_form(str(drug.get("substance")), str(name))
+        if form == "unspecified" or may_count_packages(str(name))
+        else form
+    )
 
 
 def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:

@@ -41,6 +41,7 @@ from node.app.forms.amount_phrases import (
     is_per_package,
     split_amount_qualifiers,
     split_name_qualifiers,
+    split_total_mass,
 )
 from node.app.forms.amounts import (
     COUNTED,
@@ -49,10 +50,11 @@ from node.app.forms.amounts import (
     WrittenAmount,
     WrittenUnit,
     merge_two_units,
+    parse_amount,
     read_unit,
     split_words,
 )
-from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of
+from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of, is_unlikely_form, may_count_packages
 from node.app.forms.past_dates import possible_date
 from node.app.forms.stray_numbers import check_numbers
 from node.app.forms.substances import (
@@ -146,7 +148,14 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     `earlier` holds the items that this one corrects. If the text names no form, the drug keeps the one it has there.
     The caller must keep the text as written, since a person may have confirmed it despite unknown words.
     """
-    return read_qualified(text, lambda words: _read_item(words, text, choose, earlier), choose)
+    count_text, mass_text = split_total_mass(text)
+    drug = read_qualified(count_text, lambda words: _read_item(words, text, choose, earlier), choose)
+    if mass_text:
+        mass = parse_amount(mass_text, "g", choose)
+        if mass is None:
+            raise UsageError("{number} is not a number; write 24.35 or 1250", number=mass_text)
+        drug["mass_g"] = mass[0]
+    return drug
 
 
 def read_qualified(
@@ -195,6 +204,8 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
     amount = WrittenAmount(number[0].replace(" ", "") if had_two_units else number[0], unit, had_two_units)
     if _LOST_COMMA.fullmatch(number[0]) or (plain_amount := amount.number(choose)) is None:
         raise UsageError("{number} is not a number; write 24.35 or 1250", number=number[0])
+    if len(name.split()) > 2 and unit.code not in forms:
+        forms = tuple(form for form in forms if form in earlier_forms or not is_unlikely_form(substance, form))
     if len(forms) == 1:
         form = forms[0]
     elif not forms and unit.code in _FORM_OF_UNIT:
@@ -228,7 +239,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
-    elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value):
+    elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value) and not may_count_packages(name):
         code = "tablet"
     else:
         code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
@@ -257,7 +268,7 @@ def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_
 
 def _find_counted_unit(drug: NamedDrug, name: str) -> str:
     """Return what «шт.» counts by the forms in a drug's name, or else by its only usual form; "" if that is unclear."""
-    if not drug.forms:
+    if not drug.forms or may_count_packages(name):
         return counted_form(drug.code or "", name)
     counted = [form for form in COUNTED if form in drug.forms]
     return counted[0] if len(counted) == 1 else ""

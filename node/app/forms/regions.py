@@ -23,9 +23,15 @@ from protocol.codec import Value
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ"))
+_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ", "TJ", "KG", "KZ", "TM", "AF"))
 _ABBREVIATED_COUNTRY: Final = re.compile(
     r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
+)
+_BESIDE_A_COUNTRY: Final = re.compile(  # a border, a road or a street that bears its name; folded
+    "grani|chegara|border|yol|trass|dorog|road|kocha|ulis|ulits|street|fuqaro|citizen|tomon|yonalish|bozor|mahall"
+)
+_BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; folded
+    "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
 )
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
@@ -77,18 +83,31 @@ def _names_other_country(place: str) -> bool:
         if len(words) == 2 and means_region(words[1]) and _is_other_province(part):
             return True
         spans = [*named(words)]
+        if not has_own_region and _ends_with_country(words):
+            return True
         if not spans or spans[0][0] > 0:
             continue
         named_indexes = {index for start, end, _concepts in spans for index in range(start, end)}
         is_only_names = all(index in named_indexes or is_kind(word) for index, word in enumerate(words))
         has_kind_next = any(map(is_kind, words[spans[0][1] : spans[0][1] + 1]))
+        may_lie_there = has_kind_next or not (has_own_region or any(map(_BESIDE_A_COUNTRY.match, words)))
         countries = [
             start for start, _end, names in spans if any(_is_foreign(name) and "/" not in name for name in names)
         ]
         countries = [start for start in countries if not words[start].endswith(("dan", "ga", "lik"))]
-        if countries and (is_only_names or (countries[0] == 0 and has_kind_next)):
+        if countries and (is_only_names or (countries[0] == 0 and may_lie_there)):
             return True
     return False
+
+
+def _ends_with_country(words: list[str]) -> bool:
+    """Return whether words are like «с. Гулистан Таджикистан», and not like «груз из Таджикистана»."""
+    if any(_BESIDE_A_COUNTRY.match(word) or _BEFORE_A_COUNTRY.fullmatch(word) for word in words):
+        return False
+    last_names = (name for _start, end, names in named(words) if end == len(words) for name in names)
+    return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(
+        ("dan", "ga", "lik")
+    )
 
 
 def _is_other_province(part: str) -> bool:

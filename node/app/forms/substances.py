@@ -11,7 +11,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
-from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, judge, meaningful_words
+from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, denies, judge, meaningful_words
 from ledger.search.language.word_kinds import PRODUCT_WORDS
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
@@ -298,7 +298,7 @@ def _ask_which(name: str, codes: Sequence[str], new_code: str, choose: Choose, *
 
     If nobody can be asked, the name keeps its own code, unless it `needs_answer`.
     """
-    if _LIKE_OR_NOT.search(fold(name)):
+    if _LIKE_OR_NOT.search(fold(name)) or (needs_answer and any(map(denies, _WORD.findall(name)))):
         raise UsageError("{text}: which substance?", text=repr(name), hint=_HOW_TO_QUALIFY)
     question = _("{name} is not a known drug; is it one of these?").format(name=name)
     reading = read_drug(name)

@@ -12,7 +12,11 @@ from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
 _Value = TypeVar("_Value")
-_PLACE: Final = re.compile(r"^\W*(?:u|na|pri|vozle|bliz|xode|near|during) |[a-z]{3}da\W*$")  # or an occasion; folded
+_PLACE: Final = re.compile(  # or an occasion; folded
+    r"^\W*(?:u|pri|vozle|bliz|xode|near|during) "
+    r"|\b(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
+    r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
+)
 
 
 def confirm_reading(

@@ -3,7 +3,8 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ledger.records.qualifiers import with_qualifiers
+from ledger.records.merged_field import ITEM_WORDS, ITEMS
+from ledger.records.qualifiers import qualify_like, with_qualifiers
 from node.api.calls.records import ErasedState, ShowAnswer, ShowRequest
 from node.api.calls.rows import Fields
 from node.api.errors import not_understood
@@ -67,7 +68,9 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
     merged_fields = record.get("element_conflicts") or {}
     agreed = {name: merged["agreed"] for name, merged in merged_fields.items() if merged["agreed"] is not None}
     own_count = ("counting_agency", record["author"]["agency"])
-    fields = with_qualifiers(record["fields"] | agreed)
+    fields = with_qualifiers(record["fields"]) | agreed
+    if ITEMS in agreed:
+        fields[ITEMS] = qualify_like(agreed[ITEMS], record["conflicts"][ITEMS][0]["value"], fields.get(ITEM_WORDS))
     if not with_bookkeeping:
         fields = {name: value for name, value in fields.items() if not is_bookkeeping(name)}
     return {name: value for name, value in fields.items() if (name, value) != own_count}

@@ -25,6 +25,7 @@ from node.reports.proof import (
     attested_by,
     chain_lines,
     list_steps,
+    qualify_value,
     sealed_lines,
     shortfall,
     step_name,
@@ -160,7 +161,7 @@ def _print_record(view: Mapping[str, Any]) -> None:
         for version in field["values"]:
             authors = value_authors(field, version, _)
             by = f"  ({authors}, {when(version['time_ms'])})" if version["entry"] != view["record"] else ""
-            first, *more = page_lines(field["field"], version["value"]).split("\n")
+            first, *more = page_lines(field["field"], qualify_value(view, field, version["value"])).split("\n")
             for line in (f"{label(field['field'])}: {first}", *(f"  {line}" for line in more)):
                 say(f"  {line}{by}")
     _print_steps(list_steps(view, attested=True))

@@ -13,6 +13,7 @@ from ledger.search.language.misread_words import refuse_misread_words
 from node.app.forms.coordinates import read_coordinate, read_coordinates
 from node.app.forms.fields import removed_fields
 from node.app.forms.normalize import record_filler
+from node.app.records.show import displayed_fields
 from node.app.submission.item_lines import parse_item_line
 from node.app.tables.propose_map import proposed
 from node.cli.commands.write.fix import changes
@@ -156,6 +157,14 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "лирика 300 упаковка"), ("items", "geroindek kukun 5 g"), ("items", "героин 5 г + 1 пакет"),
         ("items", "трамадол 20 таблеток; еще 10 таблеток"), ("items", "героин 5 г; уничтожено 2 г порошка"),
         ("items", "марихуана 5 кг; марихуана высушенная 1 кг"), ("items", "Лирика 300 мг"),
+        ("items", "героин 5 г, в упаковке героин 7 г"), ("items", "клоназепам 2 мг"), ("items", "гашиш 5 г за штуку"),
+        ("items", "2 мешка марихуаны общим объемом 50 л"), ("items", "гашиш 3 куска 15 г"),
+        ("region", "Казахстан с. Гулистан"), ("region", "Tojikiston hududi, Guliston shahri"),
+        ("region", "Кыргызстан село Каракуль"), ("seized_at", "вчера в 20-09 часов"), ("seized_at", "в 10:00 на днях"),
+        ("seized_at", "10:00 Bishkek vaqtida"), ("vehicles", "30B456CA dan boshqa"),
+        ("items", "трамадол в ампулах 5 шт"), ("items", "лирика упаковка 3 шт"), ("items", "лирика 2 коробки капсул"),
+        ("items", [{"substance": "трамадол (блистеры)", "amount": "3", "unit": "шт", "form": "tablet"}]),
+        ("region", "пос. Зафарабад Республики Таджикистан"), ("region", "Южный Казахстан, Гулистан"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -336,6 +345,7 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г под вопросом", "suspected"),
         ("героин 20 г с весом упаковки", "gross"),
         ("героин 20 г с лишним", "approximate"),
+        ("героин от 20 г", "approximate"),
         ("героин 20 г+", "approximate"),
         ("вещество цвета гашиша 20 г", "suspected"),
         ("geroin ko'rinishidagi modda 20 g", "suspected"),
@@ -353,6 +363,9 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш от килограмма",
+        "gashish bir kilodan katta",
+        "substance:hashish больше килограмма",
         "гашиш полкило и больше",
     ],
 )
@@ -452,3 +465,37 @@ def test_later_hour_of_today_is_not_last_year():
 def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town):
     Path("t.csv").write_text("Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;вес с упаковкой\n")
     assert "вес с упаковкой: the remark" in town.ok("import t.csv --dry-run", "Karimov")
+
+
+def test_cigarette_pack_makes_no_plants_of_tablets():
+    [drug] = read("items", "трамадол 10 шт в пачке от сигарет")
+    assert (drug["amount"], drug["unit"], drug["form"]) == ("10", "tablet", "tablet")
+
+
+@pytest.mark.parametrize("text", ["гашиш 3 куска общим весом 45 г", "3 bo'lak gashish jami 45 gr"])
+def test_count_of_pieces_beside_a_total_is_read(text):
+    assert read_items(text) == [("hashish", 45, set())]
+
+
+def test_denied_drug_is_not_offered():
+    drug = {"substance": "героин (не подтвердился)", "amount": "5 г", "form": "powder"}
+    assert read("items", [drug], lambda _question, _options: 0) is None
+
+
+def test_tablets_keep_both_their_number_and_their_total_mass():
+    [drug] = read("items", "трамадол 20 таблеток общим весом 8,5 г")
+    assert (drug["amount"], drug["unit"], drug["mass_g"]) == ("20", "tablet", "8.5")
+
+
+def test_grass_in_which_a_drug_lay_is_not_its_form():
+    assert read("items", "героин 5 г в траве")[0]["form"] == "unspecified"
+
+
+def test_drug_stays_suspected_beside_a_conflict_about_another(town):
+    seizure = town.json("add seizure seized_at=now region=UZ-SU items='opium 5 g; heroin? 3 g'", "Karimov")["ids"][0]
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"fix {seizure} items[0].amount=6", "Karimov")
+    town.ok(f"fix {seizure} items[0].amount=7", "Yusupov", "imt-4")
+    town.carry("imt-4", "mia-hq")
+    [drug] = displayed_fields(town.json(f"show {seizure}"))["items"]
+    assert (drug["substance"], drug.get("qualifiers")) == ("heroin", ["suspected"])
