@@ -13,7 +13,8 @@ from ledger.compartments.encryption import prepare_for_any_writer
 from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from ledger.records.sharing_limits import forbids_sharing, sealed_level
-from node.api.calls.records import RecordRequest, ShowRequest
+from node.api.calls.records import RecordRequest, ShowAnswer, ShowRequest
+from node.api.calls.search import SearchMatch
 from node.api.calls.states import StatesRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
@@ -35,7 +36,7 @@ from node.client.sealed_threads import complete_threads, fetch_threads, refetch_
 from node.client.writing import date_for_sealing
 from node.requests.views.reader_names import compartment_text
 from node.requests.views.rows import writer_row
-from node.text.formatting import who_of
+from node.text.formatting import when, who_of
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
@@ -196,8 +197,13 @@ def name_sealed_record(session: Session, node: Node, decrypted: DecryptedView, r
     if view["marked"] and session.purpose():
         note_reading(session, node, decrypted, [record], session.command, session.purpose()["why"])
     elif view["marked"]:
-        about = view["marked"]
+        about = name_by_mark(view)
     return " ".join(f"{type_label(view['type'])}: {about}".split())
+
+
+def name_by_mark(row: SearchMatch | ShowAnswer) -> str:
+    """Return what tells a marked record from others without a purpose: its mark, its writer and its time."""
+    return f"{row['marked']} ({row['author']['name']}, {when(row['time_ms'])})"
 
 
 def word_sharing_question(

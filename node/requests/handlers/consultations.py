@@ -41,6 +41,8 @@ def consultations(sources: Sources, request: ConsultationsRequest) -> Consultati
             return False
         if record is not None:
             return record in line.read.records or may_have_held(line, record_ms)
+        if _is_id(about) and any(read.hex().startswith(about.lower()) for read in line.read.records):
+            return True  # a sealed record
         return officers is None or line.read.user == about or line.read.officer in officers
 
     ids = sources.index.consultations(record, officers, about, since_ms, until_ms, SEQ_MAX, record_ms=record_ms)

@@ -5,6 +5,7 @@ from contextlib import nullcontext
 import pytest
 
 from tests.histories.shifts import running, unlocked
+from tests.support.cluster import until
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
@@ -26,14 +27,30 @@ def test_search_for_the_alerts_of_a_sealed_case_is_logged_without_its_purpose(to
     assert "Termiz channel" in town.ok(f"consultations {case}", "Karimov")
 
 
-def test_marked_plain_alert_of_a_sealed_case_is_logged_with_the_true_purpose(town):
-    case = town.json("add case title=Termiz handling.tlp=AMBER --to Karimov --yes", "Tosheva")["ids"][0]
+@pytest.mark.parametrize("reader", ["Karimov", pytest.param("mia-hq", marks=SLOW)])
+def test_purpose_for_a_case_does_not_reach_the_other_readers_of_what_is_in_it(town, reader):
+    def list_readings(record):
+        return town.run(f"consultations {record}", "Karimov")[1]
+
+    case = town.json(f"add case title=Irbis handling.tlp=AMBER --to {reader} --yes", "Tosheva")["ids"][0]
+    tip = town.report(f"Bridge handling.tlp=AMBER --to {reader},sss-hq", "Tosheva")
+    town.ok(f"link {case} {tip} --relation includes", "Tosheva")
+    with running("mia-hq") if reader == "mia-hq" else nullcontext(), unlocked("Karimov"):
+        assert "Bridge" in town.ok(f"show {case} --why 'the deputy'", "Karimov")
+        until(lambda: "the deputy" in list_readings(case) and "Karimov" in list_readings(tip), 60, "both are logged")
+        assert "the deputy" not in list_readings(tip)
+        assert list_readings(case).count(" show ") == 1
+
+
+@pytest.mark.parametrize("mark", ["", "handling.tlp=AMBER"])
+def test_marked_plain_alert_gets_the_purpose_unless_its_sealed_case_keeps_that(town, mark):
+    case = town.json(f"add case title=Termiz {mark} --to Karimov --yes", "Tosheva")["ids"][0]
     alert = "add alert kind=alert status=actual to=mia-hq instruction=Stop targets=20D222DD handling.tlp=AMBER"
     town.ok(alert, "Tosheva")
     vehicle = town.json("add vehicle plate=20D222DD --yes", "Tosheva")["ids"][0]
     town.ok(f"link {case} {vehicle} --relation includes", "Tosheva")
     assert "Stop" in town.ok(f"show {case} --why 'Termiz channel'", "Karimov")
-    assert "Termiz channel" in list_public_purposes(town)
+    assert ("Termiz channel" in list_public_purposes(town)) != bool(mark)
 
 
 @pytest.mark.parametrize("is_running", [False, pytest.param(True, marks=SLOW)])

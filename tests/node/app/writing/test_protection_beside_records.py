@@ -94,6 +94,15 @@ def test_sharing_a_seizure_names_its_exhibits_and_offers_them(town, answers, is_
     assert ("slabs" in town.run(f"show {exhibit}", "Tosheva", "scc-hq")[1]) == is_shared
 
 
+def test_red_exhibit_is_not_shared_along_with_its_seizure(town):
+    seizure = write(town, f"{SEIZURE} --to mia-hq")
+    red = "handling.tlp=RED handling.recipients=Karimov"
+    exhibit = write(town, f"add evidence exhibit_no=E-77 object=slabs record={seizure} {red} --yes")
+    with answering("yes"):
+        assert "RED (Karimov, " in town.ok(f"tell {seizure} --to Tosheva", "Karimov")
+    assert "slabs" not in town.run(f"show {exhibit} --why 'case 7'", "Tosheva")[1]
+
+
 @pytest.mark.parametrize("readers", ["", "--to mia-hq"])
 @pytest.mark.parametrize("answer", ["yes", "no", ""])
 def test_marking_a_seizure_names_its_exhibits_and_offers_them(town, answer, readers):
