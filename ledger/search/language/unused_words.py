@@ -85,7 +85,8 @@ _DENIALS: Final = (  # they take back what stands beside them
 )
 _AMOUNT_BOUNDS: Final = (
     r"do|ot|svishe|boleye|bolshe|meneye|menshe|over|under|above|below|more|less|least|up|gacha|ortiq|ziyod|kop|kam"
-    r"|minimum|maksimum|vishe|nije|lishnim|kamida|oshiq|yuqori|(?:kop|kam|ortiq|oshiq)roq|tyajeley?e|krupneye|legche|[<>≤≥±]"
+    r"|minimum|maksimum|vishe|nije"
+    r"|lishnim|nebolshim|kamida|oshiq|yuqori|(?:kop|kam|ortiq|oshiq)roq|tyajeley?e|krupneye|legche|[<>≤≥±]"
 )
 _BOUNDS: Final = (
     rf"{_AMOUNT_BOUNDS}|{kinds.ABOUT}|posle|raneye|ranshe|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]"

@@ -15,7 +15,7 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
-from node.app.forms.amounts import NUMBER, has_two_listed_masses, merge_two_units, read_unit
+from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, merge_two_units, read_unit
 from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
@@ -121,7 +121,7 @@ def split_total_mass(text: str) -> tuple[str, str]:
     """
     for label in _find("total mass", text) if len(text) <= _CHARS_MAX else ():
         count_text = text[: label.start].rstrip(" ,")
-        if _list_units(label.before) in ({"tablet"}, {"plant"}) and len(NUMBER.findall(count_text)) == 1:
+        if _list_units(label.before) in ({"tablet"}, {"plant"}, {PIECES}) and len(NUMBER.findall(count_text)) == 1:
             return count_text, text[label.end :].strip(" -–—")
     return text, ""
 
@@ -279,6 +279,11 @@ def list_outer_qualifiers(first: str, last: str) -> set[str]:
 def may_name_total(text: str) -> bool:
     """Return whether a text says that its amount is a total or a part of one, or is gross or net."""
     return any(_find(kind, text) for kind in ("total", "part", "gross", "net label", "in wrapping"))
+
+
+def find_total_word(text: str) -> str:
+    """Return the word by which a text calls its amount a total, or ""."""
+    return next((text[phrase.start : phrase.end] for phrase in _find("total", text[:_CHARS_MAX])), "")
 
 
 def may_be_weighed_twice(lines: Sequence[str]) -> bool:

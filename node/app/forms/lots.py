@@ -12,12 +12,14 @@ from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import (
+    find_total_word,
     list_outer_qualifiers,
     may_be_weighed_twice,
     may_name_total,
     split_amount_qualifiers,
+    split_total_mass,
 )
-from node.app.forms.amounts import NUMBER, read_amount, read_unit, readings, split_words
+from node.app.forms.amounts import COUNTED, NUMBER, PIECES, read_amount, read_unit, readings, split_words
 from node.app.forms.substances import may_be_drug_name, read_drug
 from node.app.forms.unknown_words import confirm_or_raise
 from node.text.i18n import _
@@ -66,8 +68,9 @@ def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
     if not 1 < len(lines) <= _LINES_MAX:
         return
     outer = list_outer_qualifiers(lines[0], lines[-1])
-    if not all(outer.issubset(split_amount_qualifiers(line).qualifiers) for line in lines):
-        text, words = ", ".join(lines)[:200], ", ".join(map(_, sorted(outer)))
+    is_said_of_each = all(outer.issubset(split_amount_qualifiers(line).qualifiers) for line in lines)
+    if words := _find_shared_total(lines) if is_said_of_each else ", ".join(map(_, sorted(outer))):
+        text = ", ".join(lines)[:200]
         error = UsageError(
             "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
             text=text,
@@ -75,6 +78,13 @@ def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
         )
         question = _("{text}: does «{words}» apply only to the drug beside it?").format(text=text, words=words)
         confirm_or_raise(error, question, _("yes, and keep the text as written"), choose)
+
+
+def _find_shared_total(lines: Sequence[str]) -> str:
+    """Return the word for a total that may include unweighed lots: «героин 2 пакета и опий общим весом 50 г»."""
+    word, unit = find_total_word(lines[-1]), _read_lot(lines[-2], lines[-2][:_CHARS_MAX]).unit
+    is_counted_alike = unit == "package" or (unit in (*COUNTED, PIECES) and bool(split_total_mass(lines[-1])[1]))
+    return word if is_counted_alike else ""
 
 
 def check_words_between(lines: Sequence[str]) -> None:

@@ -236,6 +236,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     strays += [word for word in name.split() if word in drug.unused and _counts_or_denies(word) and word not in strays]
     if drug.value.code:
         strays += [word for word in name.split() if _JOINED_COUNT.fullmatch(word) and word not in strays]
+        strays += [word for word in before.split() if unit.code and unit_of(word) == "kg"]  # «кило 200 г»
     accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)

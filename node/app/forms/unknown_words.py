@@ -55,7 +55,7 @@ def _may_change_value(error: UnusedWordsError) -> bool:
     parts = [part for word in error.words for part in (word, *word.split("-"))]
     if error.kind == "date" and (any(map(is_time_word, parts)) or not _is_place_or_bound(error.words)):
         return True
-    return any(map(may_be_number, parts))
+    return any(may_be_number(part) or fold(part) == "k" for part in parts)  # «2к» is 2,000
 
 
 def _is_place_or_bound(words: tuple[str, ...]) -> bool:

@@ -165,6 +165,7 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "трамадол в ампулах 5 шт"), ("items", "лирика упаковка 3 шт"), ("items", "лирика 2 коробки капсул"),
         ("items", [{"substance": "трамадол (блистеры)", "amount": "3", "unit": "шт", "form": "tablet"}]),
         ("region", "пос. Зафарабад Республики Таджикистан"), ("region", "Южный Казахстан, Гулистан"),
+        ("items", "героин 2 пакета и опий 3 пакета общим весом 50 г"), ("items", "трамадол 2к таб"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -454,8 +455,9 @@ def test_colour_of_a_drug_is_no_doubt_and_a_new_drug_is_no_remark():
     assert read_items(text) == [("hashish", 5, set()), ("asetilfentanil", 2, set())]
 
 
-def test_amount_of_two_drugs_is_not_offered_as_that_of_one():
-    assert read_items("героин и опий 5 г", lambda _question, _options: 0) is None
+@pytest.mark.parametrize("text", ["героин и опий 5 г", "героин кило 200 г"])
+def test_naming_the_drug_drops_no_second_drug_or_kilogram(text):
+    assert read_items(text, lambda _question, _options: 0) is None
 
 
 def test_later_hour_of_today_is_not_last_year():
