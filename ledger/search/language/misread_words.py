@@ -45,7 +45,9 @@ def refuse_misread_words(query: str) -> None:
     filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
     advice = " ".join(filters) or "type:seizure"
     is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
-    if _compares_amount(text) or (is_about_seizures and _compares_in_words(words)):
+    if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
+        is_about_seizures and _compares_in_words(words)
+    ):
         raise UsageError(
             "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
             text=query,
@@ -73,13 +75,14 @@ def _is_excluded(words: list[str], start: int, end: int) -> bool:
     return is_denied or any(word in _AFTER_NAME for word in words[end : end + 1])
 
 
-def _compares_amount(text: str) -> bool:
+def _compares_amount(text: str, *, names_drug: bool) -> bool:
+    """Even «опий 70 грамм» is a comparison: the record may say 70 g, or 0.07 kg."""
     amounts = [
         amount for amount in _AMOUNT.finditer(text) if unit_of(amount["unit"]) or amount["unit"].startswith("ton")
     ]
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
-    return any(has_bound or amount["range"] for amount in amounts)
+    return any(names_drug or has_bound or amount["range"] for amount in amounts)
 
 
 def _compares_in_words(words: list[str]) -> bool:

@@ -140,7 +140,8 @@ SUSPECTED: Final = (
     "|so slov"
     "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
-    f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}|(?<!oziga )xos|typical of|[?]"
+    f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}"
+    "|oziga xos(?= (?!otkir)[a-z]+ hid)|(?<!oziga )xos|typical of|[?]"
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"
     "|(?:ga )?oxshash|(?:deb |deya |ekanligi |ekani )?(?:gumon|taxmin) (?:qilin|etil)[a-z]+|gumonli|ehtimol"
 )

@@ -57,6 +57,9 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
     "mass, then gross": f"{_MASS} (?:{kinds.GROSS})",
+    # «сверток 1 250 г» may be the first packet, and «120 150 г» two masses
+    "two numbers": rf"(?:{kinds.CONTAINER}|{kinds.PORTION}|ob[a-z]?ekt|obrazes)(?: :)? \d{{1,3}} \d{{3}}\S*"
+    r"|\d{3} \d{3} gr?(?:amm[a-z]*)?",
     "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*(?= {_MASS}$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
@@ -71,7 +74,7 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
 _PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
-_STRONGEST_TABLET_G: Final = Decimal("0.5")
+_STRONGEST_TABLET_G: Final = Decimal("0.8")
 _CHARS_MAX: Final = 300
 
 
@@ -158,8 +161,9 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
         check_numbers(text, (rest, *declared), _EXAMPLE)
+        may_be_two = (decimal(drug.get("amount")) or 0) >= 1000 and bool(_find("two numbers", text))
         is_gross_and_net = "gross" in qualifiers and bool(_find("net label", text))
-        if is_gross_and_net or is_per_package(rest) or _may_be_strength(text, drug):
+        if is_gross_and_net or is_per_package(rest) or _may_be_strength(text, drug) or may_be_two:
             raise _doubt_amount(text, amount)
         _refuse_size(text, drug, amount)
     except StrayNumberError as error:
@@ -379,6 +383,7 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
     is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in _find("container", text))
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
+    is_one = is_one and (is_inside or not {"tablet", PIECES}.intersection(units))  # «1 пачка, 3 таблетки» may be both
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 
 

@@ -1,9 +1,9 @@
 """Asks what the items of one line have to do with each other: one may be a total, or have a word for them all."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
-from itertools import pairwise, product
+from itertools import accumulate, pairwise, product
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
@@ -38,6 +38,18 @@ class _Lot(NamedTuple):
 
 def check_lots(lines: Sequence[str], choose: Choose) -> None:
     """Raise UsageError if one of these items may repeat others, unless a person says that they are separate."""
+    for text in find_doubtful_lots(lines):
+        error = UsageError(
+            "{text}: one of these amounts may repeat the others; give each lot once, and no total. For separate "
+            "lots, write items[0]=... items[1]=...",
+            text=text,
+        )
+        question = _("{text}: are these separate lots, which are to be added up?").format(text=text)
+        confirm_or_raise(error, question, _("yes, they are separate"), choose)
+
+
+def find_doubtful_lots(lines: Sequence[str]) -> Iterator[str]:
+    """Yield the text of each group of items in which one may repeat others. Raises UsageError for a bare total."""
     lots_by_drug: dict[str, list[_Lot]] = {}
     for line in lines if 1 < len(lines) <= _LINES_MAX else ():
         if line and len(line) <= _CHARS_MAX:
@@ -53,14 +65,7 @@ def check_lots(lines: Sequence[str], choose: Choose) -> None:
         has_words_for_repeat = any(map(may_name_total, own_lines)) or may_be_weighed_twice(own_lines)
         is_remark = own_lines != lines[:1] and not may_be_drug_name(drug)  # «уничтожено 2 г порошка»
         if len(lots) > 1 and (has_words_for_repeat or is_remark or any(map(_has_sum, (own_lots, lots)))):
-            text = "; ".join(lot.line for lot in lots)[:200]
-            error = UsageError(
-                "{text}: one of these amounts may repeat the others; give each lot once, and no total. For separate "
-                "lots, write items[0]=... items[1]=...",
-                text=text,
-            )
-            question = _("{text}: are these separate lots, which are to be added up?").format(text=text)
-            confirm_or_raise(error, question, _("yes, they are separate"), choose)
+            yield "; ".join(lot.line for lot in lots)[:200]
 
 
 def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
@@ -125,6 +130,11 @@ def _has_sum(lots: Sequence[_Lot]) -> bool:
             continue
         has_few_readings = sum(len(lot.amounts) > 1 for lot in alike) <= _DOUBLE_READINGS_MAX
         combinations = product(*(lot.amounts if has_few_readings else lot.amounts[:1] for lot in alike))
-        if any(2 * max(amounts) == sum(amounts) for amounts in combinations):
+        if any(2 * max(amounts) == sum(amounts) or _has_subtotal(amounts) for amounts in combinations):
             return True
     return False
+
+
+def _has_subtotal(amounts: Sequence[Decimal]) -> bool:
+    sums_before = [*accumulate(amounts)][1:-1]
+    return any(amount == sum_before for amount, sum_before in zip(amounts[2:], sums_before, strict=True))

@@ -23,7 +23,7 @@ from protocol.codec import Value
 from protocol.country import COUNTRY
 
 _REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ", "TJ", "KG", "KZ", "TM", "AF"))
+_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ", "ЮКО", "ГБАО", "TJ", "KG", "KZ", "TM", "AF"))
 _ABBREVIATED_COUNTRY: Final = re.compile(
     r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
 )
@@ -33,6 +33,7 @@ _BESIDE_A_COUNTRY: Final = re.compile(  # a border, a road or a street that bear
 _BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; folded
     "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
 )
+_NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
 
@@ -74,6 +75,9 @@ def _names_other_country(place: str) -> bool:
     has_own_region = any(name.is_region and _regions_of(name) for name in stated)  # it may border on the other
     if not has_own_region and any(all(map(_is_foreign, name.concepts)) for name in stated):
         return True
+    first_part, comma, _rest = place.partition(",")
+    if comma and not has_own_region and _is_only_foreign_name(words_of(fold(first_part))):  # «Худжанд, Гулистан»
+        return True
     for part in re.split("[,;()/]", place):
         words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
         if not has_own_region and words_of(place)[1:] and not _SHORT_COUNTRIES.isdisjoint(_list_outer_words(part)):
@@ -94,10 +98,15 @@ def _names_other_country(place: str) -> bool:
         countries = [
             start for start, _end, names in spans if any(_is_foreign(name) and "/" not in name for name in names)
         ]
-        countries = [start for start in countries if not words[start].endswith(("dan", "ga", "lik"))]
+        countries = [start for start in countries if not words[start].endswith(_NOT_THERE)]
         if countries and (is_only_names or (countries[0] == 0 and may_lie_there)):
             return True
     return False
+
+
+def _is_only_foreign_name(words: list[str]) -> bool:
+    spans = (names for start, end, names in named(words) if (start, end) == (0, len(words)))
+    return any(all(map(_is_foreign, names)) for names in spans) and not words[-1].endswith(_NOT_THERE)
 
 
 def _ends_with_country(words: list[str]) -> bool:
@@ -105,9 +114,7 @@ def _ends_with_country(words: list[str]) -> bool:
     if any(_BESIDE_A_COUNTRY.match(word) or _BEFORE_A_COUNTRY.fullmatch(word) for word in words):
         return False
     last_names = (name for _start, end, names in named(words) if end == len(words) for name in names)
-    return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(
-        ("dan", "ga", "lik")
-    )
+    return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(_NOT_THERE)
 
 
 def _is_other_province(part: str) -> bool:

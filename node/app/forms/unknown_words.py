@@ -14,7 +14,8 @@ from node.text.i18n import _
 _Value = TypeVar("_Value")
 _PLACE: Final = re.compile(  # or an occasion; folded
     r"^\W*(?:u|pri|vozle|bliz|xode|near|during) "
-    r"|\b(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
+    r"|^\W*(?:na (?:\S+ )?|[a-z]+ (?=[a-z]+ida\b))?"
+    r"(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
 

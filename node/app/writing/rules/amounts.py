@@ -1,27 +1,32 @@
-"""Notices a correction that makes an amount a hundred times larger or smaller, as a wrong unit or comma does,
-and one that does not reach the figures.
-"""
+"""Notices doubtful amounts: a total among its lots, a hundredfold change, and words that do not reach the figures."""
 
 import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.records.field_values import decimal, names
-from ledger.records.qualifiers import with_qualifiers
+from ledger.records.merged_field import ITEM_WORDS
+from ledger.records.qualifiers import split_tag, with_qualifiers
 from ledger.records.seized_items import GRAMS
+from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
 from ledger.search.language.unused_words import meaningful_words
-from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amount_phrases import says_each, split_amount_qualifiers
+from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding
 from node.text.i18n import _, language
-from node.text.labels import amount_text, describe_item, label, stated_mass_text
+from node.text.labels import amount_text, describe_item, item_text, label, stated_mass_text
 from node.text.notices import Notice
 from protocol.codec import Value
 
 _SUSPECT_FACTOR: Final = 100
+_NOT_CONFIRMED: Final = re.compile(  # folded
+    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative)"
+)
 _REMARK_CHARS_MAX: Final = 80  # a longer description tells a story
 
 
@@ -56,18 +61,40 @@ def note_stated_masses(change: RecordChange) -> Iterator[RuleFinding]:
             yield RuleFinding(Notice(text.format(drug=describe_item(drug) + stated_mass_text(drug)), advice))
 
 
+def doubt_repeated_lots(change: RecordChange) -> Iterator[RuleFinding]:
+    """Yield a question if items that were given one by one include their total, or a second weighing."""
+    items, old_items = change.assigned.get("items"), change.before.get("items")
+    if not isinstance(items, list) or len(items) <= (len(old_items) if isinstance(old_items, list) else 1):
+        return
+    if len({str(drug.get("substance")) for drug in items if isinstance(drug, dict)}) == len(items):
+        return
+    lines, all_words = [*map(item_text, items)], change.after.get(ITEM_WORDS)
+    for index, words in enumerate(all_words[: len(lines)] if isinstance(all_words, list) else ()):
+        if isinstance(words, dict) and words.get("text"):
+            lines[index] = split_tag(words["text"])[0]
+    try:
+        for text in find_doubtful_lots(lines):
+            notice = Notice(
+                _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
+            )
+            yield RuleFinding(notice, question=_("Is that what you mean?"))
+    except UsageError as error:
+        yield RuleFinding.fault(error)
+
+
 def note_qualifiers_in_remark(change: RecordChange) -> Iterator[RuleFinding]:
-    """Yield a notice if only a row's remark qualifies its drug, as «вес с упаковкой» does."""
+    """Yield a notice if only a row's remark qualifies, denies or multiplies its drug, as «вес с упаковкой» does."""
     remark = change.fields.get("narrative")
     if not change.is_imported or not isinstance(remark, str) or len(remark) > _REMARK_CHARS_MAX:
         return
     for clause in re.split("[,;:\n]", remark):
         rest, qualifiers, _declared = split_amount_qualifiers(clause.strip())
-        if not qualifiers or meaningful_words(read_drug(rest).unused, "drug"):
+        changes_item = says_each(clause) or _NOT_CONFIRMED.search(fold(clause)) is not None
+        if not changes_item and (not qualifiers or meaningful_words(read_drug(rest).unused, "drug")):
             continue
         items = with_qualifiers(change.after).get("items")
         drugs = [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
-        if not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):
+        if changes_item or not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):
             text = _("{text}: the remark is kept as written, and does not count in figures")
             yield RuleFinding(Notice(text.format(text=clause.strip()), _("put it into the cell of the drug or amount")))
 

@@ -18,6 +18,7 @@ from node.app.submission.item_lines import parse_item_line
 from node.app.tables.propose_map import proposed
 from node.cli.commands.write.fix import changes
 from protocol.schema import record_problems
+from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
 
@@ -166,6 +167,9 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", [{"substance": "трамадол (блистеры)", "amount": "3", "unit": "шт", "form": "tablet"}]),
         ("region", "пос. Зафарабад Республики Таджикистан"), ("region", "Южный Казахстан, Гулистан"),
         ("items", "героин 2 пакета и опий 3 пакета общим весом 50 г"), ("items", "трамадол 2к таб"),
+        ("items", "гашиш сверток 1 250 г"), ("items", "гашиш 120 150 г"), ("items", "габапентин 600 мг"),
+        ("items", "трамадол 1 пачка 3 таблетки"), ("items", "опий 2 кг; опий 500 г; опий 2,5 кг; опий 40 г"),
+        ("region", "Худжанд, Гулистан"), ("region", "ЮКО, Сырдарья"), ("seized_at", "вчра на посту 09:10"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -287,7 +291,7 @@ def test_search_gets_the_filter_for_words_that_it_does_not_understand(query, adv
         refuse_misread_words(query)
 
 
-@pytest.mark.parametrize("query", ["героин под сиденьем", "героин 2 кг", "опий до 2025 г", '"опий кроме Навои"'])
+@pytest.mark.parametrize("query", ["героин под сиденьем", "сумка 2 кг", "опий до 2025 г", '"опий кроме Навои"'])
 def test_other_words_are_only_text(query):
     assert refuse_misread_words(query) is None
 
@@ -347,6 +351,7 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г с весом упаковки", "gross"),
         ("героин 20 г с лишним", "approximate"),
         ("героин от 20 г", "approximate"),
+        ("o'ziga xos nasha hidli modda 20 g", "suspected"),
         ("героин 20 г+", "approximate"),
         ("вещество цвета гашиша 20 г", "suspected"),
         ("geroin ko'rinishidagi modda 20 g", "suspected"),
@@ -364,6 +369,7 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш 70 грамм",
         "гашиш от килограмма",
         "gashish bir kilodan katta",
         "substance:hashish больше килограмма",
@@ -464,9 +470,10 @@ def test_later_hour_of_today_is_not_last_year():
     assert read("seized_at", "18.12 18:30")[:16] == "2026-12-18T18:30"
 
 
-def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town):
-    Path("t.csv").write_text("Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;вес с упаковкой\n")
-    assert "вес с упаковкой: the remark" in town.ok("import t.csv --dry-run", "Karimov")
+@pytest.mark.parametrize("remark", ["вес с упаковкой", "экспертизой не подтверждено", "в каждом из 10 свертков"])
+def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town, remark):
+    Path("t.csv").write_text(f"Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;{remark}\n")
+    assert f"{remark}: the remark" in town.ok("import t.csv --dry-run", "Karimov")
 
 
 def test_cigarette_pack_makes_no_plants_of_tablets():
@@ -501,3 +508,9 @@ def test_drug_stays_suspected_beside_a_conflict_about_another(town):
     town.carry("imt-4", "mia-hq")
     [drug] = displayed_fields(town.json(f"show {seizure}"))["items"]
     assert (drug["substance"], drug.get("qualifiers")) == ("heroin", ["suspected"])
+
+
+def test_total_that_is_given_as_an_item_of_its_own_is_asked_about(town):
+    items = "items[0]='опий 7 г порошок' items[1]='опий 8 г порошок' items[2]='итого опий 16 г порошок'"
+    with answering("no"):
+        assert "may repeat the others" in town.refused(f"add seizure seized_at=now region=UZ-SU {items}", "Karimov")
