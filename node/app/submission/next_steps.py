@@ -96,7 +96,7 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     start = FormStart(texts, is_sealed=bool(record.get("sealed")), is_marked=bool(record["marked"]))
     start = replace(start, readers=_list_senders(type_name, [record]))
     if record["type"] == "case":
-        return replace(start, case=record["id"])
+        return replace(start, case=record["id"], readers=[sender_name(record)])
     return start if is_exhibit else replace(start, source=record["id"])
 
 

@@ -12,13 +12,13 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
 from node.app.sealing.addressee_access import define_audience, find_shut_out_units
-from node.app.sealing.share import may_share, notify_of_sharing, word_sharing_question
+from node.app.sealing.share import may_share, name_sealed_record, notify_of_sharing, word_sharing_question
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target
 from node.client.sealed_access import DecryptedView
 from node.text.i18n import _
-from node.text.labels import type_label
 from node.text.notices import Notice
+from node.text.prompter import id_and_name
 from protocol.compartment import Definition
 from protocol.entry import EntryId
 
@@ -28,15 +28,16 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
 
     A script is only told what the unit cannot read.
     """
-    types = _list_sealed_records(session, case)
-    if not types:
+    sealed_ids = _list_sealed_records(session, case)
+    if not sealed_ids:
         return [], []
     with session.node() as node:
-        view = decrypt_threads(session, node, [*types])
-    records = [record for record in types if _is_shut_out(view, record, unit)]
+        view = decrypt_threads(session, node, sealed_ids)
+        records = [record for record in sealed_ids if _is_shut_out(view, record, unit)]
+        names = {record: name_sealed_record(session, node, view, record) for record in records}
     if not records:
         return [], []
-    notify(_describe_unreadable({record: types[record] for record in records}, unit, is_asked=session.is_answering))
+    notify(_describe_unreadable(names, unit, is_asked=session.is_answering))
     if not session.is_answering:
         return [], []
     audience = define_audience(session, view, [unit])
@@ -49,8 +50,8 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
     return (records, [audience]) if agreed(question, default=False) else ([], [])
 
 
-def _list_sealed_records(session: Session, case: Target) -> dict[EntryId, str]:
-    """Return the type of each sealed record that the officer reads in a case, exhibits and alerts too, by its id."""
+def _list_sealed_records(session: Session, case: Target) -> list[EntryId]:
+    """Return the sealed records that the officer reads in a case, exhibits and alerts too."""
     reading = read_all_for_writing(session)
     with open_reading(reading) as node:
         case_view = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **reading.purpose()))
@@ -58,18 +59,18 @@ def _list_sealed_records(session: Session, case: Target) -> dict[EntryId, str]:
         contents = load_case_contents(reading, node, case_view)
         alerts = load_pursuit(reading, node, contents).alerts
     rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits, *alerts)
-    return {EntryId(bytes.fromhex(row["id"])): row["type"] for row in rows if row.get("sealed")}
+    return [*dict.fromkeys(EntryId(bytes.fromhex(row["id"])) for row in rows if row.get("sealed"))]
 
 
 def _is_shut_out(view: DecryptedView, record: EntryId, unit: str) -> bool:
     return bool(find_shut_out_units(view.sealed, view.opened.list_compartments(record), [unit]))
 
 
-def _describe_unreadable(types: dict[EntryId, str], unit: str, *, is_asked: bool) -> Notice:
+def _describe_unreadable(names: dict[EntryId, str], unit: str, *, is_asked: bool) -> Notice:
     """The list is never cut, since it is what the person agrees to."""
-    ids: Sequence[str] = [record.hex() for record in types]
+    ids: Sequence[str] = [record.hex() for record in names]
     lines = [_("{unit} cannot read these sealed records of the case:").format(unit=unit)]
-    lines += [f"  {record.hex()[:7]}  {type_label(name)}" for record, name in types.items()]
+    lines += [f"  {id_and_name(record.hex()[:7], name)}" for record, name in names.items()]
     command = f"hamkor tell {' '.join(id_[:10] for id_ in ids)} --to {quote(unit)}"
     advice = "" if is_asked else "\n" + _("To share it: {command}").format(command=command)
     return Notice("\n".join(lines), advice, is_alarm=True, kind="cannot_read", records=tuple(ids))

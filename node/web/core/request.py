@@ -88,8 +88,17 @@ class PageCall:
         shift.owner = self.session.as_certified(shift.owner)  # the officer may move during a shift
         self.session.node_passphrase = str(self.form.get(":node-passphrase", "")).encode()
         if shift.purpose_address and f"{self.path}/".startswith(f"{shift.purpose_address}/") and not self._is_renewal:
-            self.session.why = shift.purpose
+            self._carry_purpose_over()
         return True
+
+    def _carry_purpose_over(self) -> None:
+        """A button on a sealed record's screen may search before it opens that record, so carry the secrecy too."""
+        shift, memory = self.shift, self.session.memory
+        self.session.why = shift.purpose
+        if shift.is_purpose_sealed:
+            memory.is_about_sealed, memory.purpose_record = True, shift.purpose_record
+            may_sign = self.path.startswith("/r/") or self.path.endswith(("/case", "/same"))
+            memory.is_writing = self.request.method == "POST" and may_sign and shift.purpose_record is None
 
     # -- what the browser sent ----------------------------------------------------------------------
 
@@ -182,6 +191,11 @@ class PageCall:
         purpose = self.session.why
         if purpose:
             self.shift.offered_purpose = "" if self.session.memory.is_about_sealed else purpose
+        if purpose and self._shows_sealed_record():
+            self.shift.is_purpose_sealed, self.shift.purpose_record = (
+                True,
+                self.session.memory.purpose_record if self.part("id") else None,
+            )
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False
@@ -211,6 +225,11 @@ class PageCall:
             unreachable=unreachable_units(self.status),
             **values,
         )
+
+    def _shows_sealed_record(self) -> bool:
+        """Return whether the screen's own record is sealed, or if it has none, any that it lists."""
+        rows = (row for op, answer in self._answers for row in content_rows(op, answer))
+        return any(row.get("sealed") and str(row.get("id")).startswith(self.part("id")) for row in rows)
 
     def _take_notices(self) -> tuple[list[tuple[str, bool]], list[str]]:
         """Return this screen's notices and their details. A search result gets only those of an action that led to it.

@@ -101,6 +101,7 @@ def give_purpose(call: PageCall) -> Response:
     # For a reading of no records, the node only checks the purpose, and logs nothing.
     send(call.session, ConsultRequest(records=[], **call.session.purpose(call.field("why"))))
     call.shift.purpose, call.shift.purpose_address = call.field("why"), call.back().partition("?")[0]
+    call.shift.is_purpose_sealed, call.shift.purpose_record = False, None
     return call.go(call.back())
 
 

@@ -93,6 +93,26 @@ def test_purpose_for_a_sealed_record_is_not_offered_for_a_plain_one(units, windo
     assert 'value="case 7"' in window.get(f"/r/{sealed}")
 
 
+@pytest.mark.parametrize("mark", [[], ["handling.tlp=AMBER"]])
+def test_buttons_that_search_do_not_publish_the_purpose_of_a_sealed_record(units, window, mark):
+    sealed = units.write("tosheva", "add", "case", "title=Qirgiy", *mark, "--to=imt-4", "--yes")
+    units.write("tosheva", "add", "case", "title=Ochiq", "handling.tlp=AMBER", "--yes")
+    purpose = f"operation Qirgiy {len(mark)}"
+    window.get(window.send("/purpose", {"why": purpose, ":back": f"/r/{sealed}"}))
+    for button in ("add", "link", "case"):
+        window.post(f"/r/{sealed}/{button}", {"words": "Ochiq", "relation": "mentions"})
+    readings = units.nodes["tosheva"].ask("consultations", limit=1000)
+    rows = [*readings["rows"], *readings["pending"]]
+    assert "no purpose is recorded" in [row["why"] for row in rows]
+    assert all([read["id"] for read in row["records"]] == [sealed] for row in rows if row["why"] == purpose)
+
+
+def test_seizure_from_a_sealed_case_is_proposed_for_its_owner_too(units, window):
+    case = units.write("karimov", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
+    address = window.request("GET", f"{arrive(units, case)}/new/seizure", Accept="application/json").json["go"]
+    assert form_inputs(window.get(address))[":readers"] == ["imt-4, oct"]
+
+
 def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, window):
     fields = [f"{name}={text}" for name, text in SEIZURE.items()]
     seizure = units.write("tosheva", "add", "seizure", "region=UZ-SU", *fields, "--to=imt-4", "--yes")

@@ -109,3 +109,14 @@ def test_locked_key_does_not_publish_the_purpose_of_a_search_for_what_it_would_o
         patch.setenv("HAMKOR_KEY", "Karimov.key")
         assert town.run("find Qoplon --why 'the governor'")[0] == 9
     assert list_public_purposes(town) == ["the purpose is sealed"]
+
+
+@pytest.mark.parametrize("line", ["same {plain} {sealed}", "link 60M600MM {sealed} --relation mentions"])
+def test_purpose_stays_secret_if_the_sealed_record_is_named_second(town, monkeypatch, line):
+    seizure = "add seizure seized_at=now region=UZ-SU items='opium 1 kg' handling.tlp=AMBER --yes"
+    plain = town.json(f"{seizure} vehicles=60M600MM", "Tosheva")["ids"][0]
+    sealed = town.json(f"{seizure} --to mia-hq", "Karimov")["ids"][0]
+    with monkeypatch.context() as patch:
+        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        town.run(line.format(plain=plain, sealed=sealed), "Karimov")
+    assert "Lochin" not in town.run(f"consultations {plain}")[1]
