@@ -10,11 +10,15 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
 from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number
+from ledger.search.language.word_kinds import GROSS, SUSPECTED
 
 # All patterns are for folded words.
 _EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa")
 _AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
 _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
+_PART_OF_PERIOD: Final = re.compile(
+    r"(?:nachale|kon[sc]e|seredin|polovin|dekad|boshid|boshlar|oxirid|ortas)[a-z]*|early|late|mid"
+)
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -28,7 +32,7 @@ def refuse_misread_words(query: str) -> None:
     Such words were only looked for as text, so the lack of matches says nothing. The error gives the filters.
     """
     tokens = split_tokens(query)
-    filters = [token for token in tokens if ":" in token]
+    filters = [token for token in tokens if ":" in token and not token.startswith("-")]
     text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
     words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
     wanted: dict[str, list[str]] = {"substance": [], "region": []}
@@ -61,12 +65,28 @@ def refuse_misread_words(query: str) -> None:
             filters='since:"2026-03-14 18:00" until:"2026-03-14 23:59"',
         )
     has_denial = any(wanted.values()) and not {"ne", "not", "emas"}.isdisjoint(words)  # «героин не в мае»
+    has_denial = has_denial or any(re.match("-[a-z]+:", token) for token in tokens)
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
         raise UsageError(
             "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
             text=query,
             filters=advice,
         )
+    if wanted["substance"] and _has_loose_period_or_qualifier(words):
+        raise UsageError(
+            "{text}: a search does not read such a period or qualifier. Search for {filters}, and give any period "
+            "with since: and until:",
+            text=query,
+            filters=advice,
+        )
+
+
+def _has_loose_period_or_qualifier(words: list[str]) -> bool:
+    """Return whether words are like «вчера и сегодня», «в начале декабря» or «предположительно»."""
+    days = [word for word in words if word.isalpha() and date_parts(word)]
+    is_list = len(days) > 1 and not {"i", "ili", "va", "yoki", "and", "or"}.isdisjoint(words)
+    is_part = bool(days) and any(map(_PART_OF_PERIOD.fullmatch, words))
+    return is_list or is_part or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None
 
 
 def _is_excluded(words: list[str], start: int, end: int) -> bool:
@@ -82,6 +102,8 @@ def _compares_amount(text: str, *, names_drug: bool) -> bool:
     ]
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
+    if names_drug and re.search(r"[<>≤≥]=? ?\d", text):
+        return True
     return any(names_drug or has_bound or amount["range"] for amount in amounts)
 
 

@@ -68,7 +68,8 @@ OWN_SMELL: Final = (
 MATERIAL: Final = _kind(
     adjectives="полиэтиленов полимерн целлофанов пластиков пластмассов бумажн картонн стеклянн фольгированн вакуумн "
     "спичечн сигаретн",
-    fixed="зип лок zip lock ziplock polietilen sellofan polimer yelim plastik qog‘oz shisha gugurt sigaret "
+    fixed="п_э пэ п_эт зип лок "
+    "zip lock ziplock polietilen sellofan polimer yelim plastik qog‘oz shisha gugurt sigaret "
     "plastic polythene cellophane paper glass cardboard vacuum",
 )
 CONTAINER: Final = _kind(
@@ -121,7 +122,9 @@ GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
     f"(?:{_WRAPPING}|{CONTAINER})"
-    f"|gryazn[a-z]+ ves[a-z]*|ves[a-z]* gryazn[a-z]+|gryaznimi|ves(?:om)? v {CONTAINER}"
+    f"|gryazn[a-z]+ ves[a-z]*|ves[a-z]* gryazn[a-z]+|gryaznimi"
+    f"|(?:ves|mass)[a-z]* vo? (?:(?:{COLOUR}|{MATERIAL}) )*{CONTAINER}"
+    f"|(?:{_WRAPPING}|{CONTAINER})(?<=dagi) (?:ogirligi|vazni)"
     f"|(?:vmeste s|s|s uchy?[eo]tom|vklyuchaya) (?:ves|mass)[a-z]* (?:{_WRAPPING}|{CONTAINER})"
     f"|(?:{_WRAPPING}|{CONTAINER}) (?:(?:ogirligi|vazni) )?(?:bilan(?! ora)(?: birga(?:likda)?)?|included)"
     f"|(?:ves|mass)[a-z]* {CONTAINER}(?= so? )"
@@ -139,7 +142,7 @@ SUSPECTED: Final = (
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
     "|so slov"
     "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
-    f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|keluvchi|kelayotgan))?"
+    f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|bor|keladigan|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}"
     "|oziga xos(?= (?!otkir)[a-z]+ hid)|(?<!oziga )xos|typical of|[?]"
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"

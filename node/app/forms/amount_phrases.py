@@ -27,7 +27,7 @@ from protocol.codec import Value
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
-_MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|gr?|(?:kilo)?gram[a-z]*)"
+_MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
@@ -178,10 +178,7 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
     if len(text) > _CHARS_MAX:
         return
-    repeats_amount = not {*NUMBER.findall(written_amount.replace(",", "."))}.isdisjoint(
-        NUMBER.findall(name.replace(",", "."))
-    )
-    is_for_each = says_each(name) or (repeats_amount and is_per_package(_UZBEK_SUFFIX.sub(_detach_suffix, name)))
+    is_for_each = says_each(name, written_amount)
     if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
         return
     has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
@@ -192,8 +189,13 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
         _confirm_whole_amount(error, text, amount, choose)
 
 
-def says_each(remark: str) -> bool:
+def says_each(remark: str, amount: str = "") -> bool:
     """Return whether a remark says that the amount beside it is that of each package. «по акту» does not."""
+    repeats_amount = not {*NUMBER.findall(amount.replace(",", "."))}.isdisjoint(
+        NUMBER.findall(remark.replace(",", "."))
+    )
+    if repeats_amount and is_per_package(_UZBEK_SUFFIX.sub(_detach_suffix, remark)):  # «по 15 г» beside 15
+        return True
     return _EACH_IN_NAME.search(fold(remark)) is not None
 
 

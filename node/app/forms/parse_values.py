@@ -174,6 +174,7 @@ def read_qualified(
         if not may_confirm or is_per_package(rest) or has_second_item:  # the amount is then in doubt
             raise
         qualifiers += ("approximate",) * any(map(bounds_amount, error.words))
+        qualifiers += split_amount_qualifiers(without_words(rest, error.words)).qualifiers  # «с рваным пакетом»
         qualifiers += ("suspected", "approximate") * ("?" in error.words)
         drug = confirm_reading(
             error, rest, lambda words: add_qualifiers(read(words), qualifiers), describe_item, choose

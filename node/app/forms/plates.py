@@ -70,6 +70,8 @@ def _read_unusual_plate(text: str) -> str | None:
     plate_keys = plates(text)
     if len(plate_keys) == 1 and len(re.sub(r"[\W_]", "", text)) == len(plate_keys[0]):
         return plate_keys[0]
+    if any(denies(word) and (len(word) > 3 or not word.isupper()) for word in text.split()):  # NE may be its letters
+        return None
     key = plate_key(text) if not plate_keys and re.fullmatch(r"[\w -]+", text) else None
     return key if key == text or not names_a_make(text) else None
 

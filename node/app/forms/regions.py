@@ -94,7 +94,7 @@ def _names_other_country(place: str) -> bool:
         named_indexes = {index for start, end, _concepts in spans for index in range(start, end)}
         is_only_names = all(index in named_indexes or is_kind(word) for index, word in enumerate(words))
         has_kind_next = any(map(is_kind, words[spans[0][1] : spans[0][1] + 1]))
-        may_lie_there = has_kind_next or not (has_own_region or any(map(_BESIDE_A_COUNTRY.match, words)))
+        may_lie_there = has_kind_next or not (has_own_region or _is_beside_country(words[spans[0][1] :]))
         countries = [
             start for start, _end, names in spans if any(_is_foreign(name) and "/" not in name for name in names)
         ]
@@ -102,6 +102,12 @@ def _names_other_country(place: str) -> bool:
         if countries and (is_only_names or (countries[0] == 0 and may_lie_there)):
             return True
     return False
+
+
+def _is_beside_country(words_after: list[str]) -> bool:
+    """Only the next word says so: "Tojikiston bilan davlat chegarasi", but not a road in one of its districts."""
+    words = [word for word in words_after if word not in ("bilan", "davlat", "state") and not concepts([word])]
+    return any(map(_BESIDE_A_COUNTRY.match, words[:1]))
 
 
 def _is_only_foreign_name(words: list[str]) -> bool:

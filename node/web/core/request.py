@@ -97,7 +97,7 @@ class PageCall:
         self.session.why = shift.purpose
         if shift.is_purpose_sealed:
             memory.is_about_sealed, memory.purpose_record = True, shift.purpose_record
-            may_sign = self.path.startswith("/r/") or self.path.endswith(("/case", "/same"))
+            may_sign = self.path.startswith("/r/") or self.path.endswith(("/case", "/selected"))
             memory.is_writing = self.request.method == "POST" and may_sign and shift.purpose_record is None
 
     # -- what the browser sent ----------------------------------------------------------------------

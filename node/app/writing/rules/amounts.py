@@ -87,13 +87,14 @@ def note_qualifiers_in_remark(change: RecordChange) -> Iterator[RuleFinding]:
     remark = change.fields.get("narrative")
     if not change.is_imported or not isinstance(remark, str) or len(remark) > _REMARK_CHARS_MAX:
         return
-    for clause in re.split("[,;:\n]", remark):
+    items = with_qualifiers(change.after).get("items")
+    drugs = [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
+    amounts = "; ".join(str(drug.get("amount")) for drug in drugs)
+    for clause in re.split(r"[;:\n]|,(?!\d)", remark):
         rest, qualifiers, _declared = split_amount_qualifiers(clause.strip())
-        changes_item = says_each(clause) or _NOT_CONFIRMED.search(fold(clause)) is not None
+        changes_item = says_each(clause, amounts) or _NOT_CONFIRMED.search(fold(clause)) is not None
         if not changes_item and (not qualifiers or meaningful_words(read_drug(rest).unused, "drug")):
             continue
-        items = with_qualifiers(change.after).get("items")
-        drugs = [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
         if changes_item or not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):
             text = _("{text}: the remark is kept as written, and does not count in figures")
             yield RuleFinding(Notice(text.format(text=clause.strip()), _("put it into the cell of the drug or amount")))

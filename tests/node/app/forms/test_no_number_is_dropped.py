@@ -170,6 +170,9 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "гашиш сверток 1 250 г"), ("items", "гашиш 120 150 г"), ("items", "габапентин 600 мг"),
         ("items", "трамадол 1 пачка 3 таблетки"), ("items", "опий 2 кг; опий 500 г; опий 2,5 кг; опий 40 г"),
         ("region", "Худжанд, Гулистан"), ("region", "ЮКО, Сырдарья"), ("seized_at", "вчра на посту 09:10"),
+        ("region", "Таджикистан Зафарабадский район трасса М34"), ("items", "героин 5 г отр."),
+        ("region", "Tojikiston Respublikasi Guliston shahri chegara posti"),
+        ("vehicles", "34 ABC 123 emas"), ("vehicles", "не 34 ABC 123"), ("vehicles", "AB 1234 emas"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -230,6 +233,7 @@ def test_person_can_say_what_a_number_means():
     ("text", "region"),
     [
         ("Таш. обл.", "UZ-TO"),
+        ("Tojikiston bilan davlat chegarasi, Sariosiyo tumani", "UZ-SU"),
         ("Tosh.vil., Chirchiq", "UZ-TO"),
         ("у границы с Таджикистаном, Сариасийский район", "UZ-SU"),
     ],
@@ -352,6 +356,10 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г с лишним", "approximate"),
         ("героин от 20 г", "approximate"),
         ("o'ziga xos nasha hidli modda 20 g", "suspected"),
+        ("героин масса в полиэтиленовом пакете 20 г", "gross"),
+        ("героин 20 г с п/э пакетом", "gross"),
+        ("героин 20 г с рваным пакетом", "gross"),
+        ("nasha hidi bor modda 20 gr", "suspected"),
         ("героин 20 г+", "approximate"),
         ("вещество цвета гашиша 20 г", "suspected"),
         ("geroin ko'rinishidagi modda 20 g", "suspected"),
@@ -369,6 +377,11 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш >40",
+        "гашиш -region:UZ-NW",
+        "гашиш вчера и сегодня",
+        "gashish dekabr boshida",
+        "предположительно гашиш",
         "гашиш 70 грамм",
         "гашиш от килограмма",
         "gashish bir kilodan katta",
@@ -470,7 +483,9 @@ def test_later_hour_of_today_is_not_last_year():
     assert read("seized_at", "18.12 18:30")[:16] == "2026-12-18T18:30"
 
 
-@pytest.mark.parametrize("remark", ["вес с упаковкой", "экспертизой не подтверждено", "в каждом из 10 свертков"])
+@pytest.mark.parametrize(
+    "remark", ["вес с упаковкой", "экспертизой не подтверждено", "в каждом из 10 свертков", "по 250 г"]
+)
 def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town, remark):
     Path("t.csv").write_text(f"Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;{remark}\n")
     assert f"{remark}: the remark" in town.ok("import t.csv --dry-run", "Karimov")
