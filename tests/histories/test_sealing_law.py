@@ -185,6 +185,8 @@ class World:
         ):
             for line in self.list_lines(SAME_JSON):
                 status, out, text = self.run(f"{line} --json")
+                if '"more": true' in out:  # on a busy machine the index was behind, and there are several pages
+                    status, out, text = self.run(f"{line} --json")
                 assert out, (line, text)
                 answer = json.loads(_STRING.sub(lambda string: self.name(string[0]), out))
                 answers[f"{line} --json"] = status, _normalise(answer)

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from keys.errors import HamkorError, UsageError
 from ledger.records.field_values import named_officer, names
+from ledger.records.sharing_limits import limits_sharing
 from node.app.cases.membership import add_to_case
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed, notify
@@ -22,6 +23,7 @@ from node.app.writing.path import DeclinedError, WriteBatch, write_changes
 from node.app.writing.read import read_record
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import target_of
+from node.text.consent import consent_notice
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value
@@ -121,6 +123,9 @@ def _add_readers_of_case(
         widened.append(replace(task, readers=readers, told=lists))
     text = _("Each task is sealed for its unit and for the readers of the case. The case itself is not shared.")
     notify(Notice(text))
+    units = [unit for task in tasks for unit in names(task.fields.get("to"))]
+    if case.agency != session.officer.agency and limits_sharing(case.mark) and planner.list_shut_out(audiences, units):
+        notify(consent_notice(case.short, case.mark, case.agency))
     if not confirmed(yes=session.yes):
         raise UsageError("nothing was signed")
     return widened

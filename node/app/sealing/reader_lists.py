@@ -27,7 +27,7 @@ from node.app.core.sealed_signing import help_newcomers
 from node.app.core.session import Session
 from node.app.sealing.parse_readers import Directory, build_directory, find_lists_by_name
 from node.app.sealing.reader_text import grantees_text
-from node.app.sealing.seal import unconfirmed_readers_error
+from node.app.sealing.seal import clarify_typed_names, unconfirmed_readers_error
 from node.client.sealed_access import fetch, fetch_keys
 from node.requests.sealed.key_reports import crossing_rows
 from node.requests.views.reader_names import compartment_text, former_rows, grantee_rows, list_text, reader_text
@@ -102,7 +102,7 @@ def change_reader_list(session: Session, name: str, *, add: Sequence[str], remov
         if existing is None and not add:
             raise UsageError(NO_SUCH_LIST)
         reader_list = existing or _define_list(directory, name)
-        added, nested_lists = directory.resolve(add)
+        added, nested_lists = directory.resolve(clarify_typed_names(session, node, directory, add))
         if nested_lists:
             raise UsageError("a reader list cannot contain another list; add that list's readers by name")
         removed = directory.select_members(list_all_time_readers(catalogue, reader_list), remove)

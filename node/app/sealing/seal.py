@@ -127,9 +127,13 @@ def check_somebody_can_confirm() -> None:
 
 
 def clarify_readers(session: Session, node: Node, directory: Directory, readers: Readers) -> Readers:
+    return clarify_typed_names(session, node, directory, readers) if isinstance(readers, list) else readers
+
+
+def clarify_typed_names(session: Session, node: Node, directory: Directory, readers: Sequence[str]) -> list[str]:
     """If a person is there, accept readers as people say them, such as "customs", and ask about unclear ones."""
-    if not isinstance(readers, list) or not session.is_answering:
-        return readers
+    if not session.is_answering:
+        return [*readers]
     from node.app.sealing.resolve_readers import clarify_names  # imported late: programs need none of it
 
     return [name for typed in readers for name in clarify_names(session, node, directory, typed)]

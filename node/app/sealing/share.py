@@ -27,7 +27,13 @@ from node.app.ids.suggestions import no_such
 from node.app.reading.sealed import cannot_decrypt_error, note_reading
 from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency, warn_of_mentioned_limits
 from node.app.sealing.parse_readers import build_directory
-from node.app.sealing.seal import describe_audiences, unconfirmed_readers_error, warn_of_old_nodes, warn_of_open_list
+from node.app.sealing.seal import (
+    clarify_typed_names,
+    describe_audiences,
+    unconfirmed_readers_error,
+    warn_of_old_nodes,
+    warn_of_open_list,
+)
 from node.app.sealing.sealed_writing import share_step_keys
 from node.app.sealing.shown_ties import describe_shown_ties
 from node.client import Node
@@ -71,7 +77,8 @@ def read_wish(session: Session, *, ids: Sequence[str], to: Sequence[str]) -> Sha
         send(node, PrepareRequest(key=owner.public, kind="sealed"))  # fails early if the key may not write
         entry_ids = [_find_sealed_entry(node, prefix) for prefix in ids]
         sealed = fetch_threads(session.home, node, owner.public, entry_ids)
-        grantees, lists = build_directory(sealed, node, owner.public).resolve(to)
+        directory = build_directory(sealed, node, owner.public)
+        grantees, lists = directory.resolve(clarify_typed_names(session, node, directory, to))
         with as_usage_error():
             audiences = [definition(grantees), *lists] if grantees else lists
         session.guard_memory()

@@ -52,7 +52,7 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
     alerts = [row for row in rows if row["type"] == "alert" and is_standing(row)]
     alerts = [*filter(is_alert_in_force, alerts)] or alerts
-    senders = _list_senders(type_name, rows)
+    senders = list_senders(type_name, rows)
     if type_name == "seizure" and alerts and all(alert.get("sealed") for alert in alerts):
         rows = [row for row in rows if row.get("sealed") or row["marked"]]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
@@ -62,7 +62,7 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
 
 
-def _list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:
+def list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:
     """Return the units whose alerts have led to a seizure. One is often cancelled as soon as its target is stopped."""
     alerts = (row for row in rows if row["type"] == "alert" and is_standing(row))
     return [*dict.fromkeys(map(sender_name, alerts))] if type_name == "seizure" else []
@@ -94,7 +94,7 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
         question = _("Our operation overlaps your operation {id}. Can we agree on place and time?")
         texts |= {"to": [sender_name(record)], "urgency": ["urgent"], "question": [question.format(id=record["short"])]}
     start = FormStart(texts, is_sealed=bool(record.get("sealed")), is_marked=bool(record["marked"]))
-    start = replace(start, readers=_list_senders(type_name, [record]))
+    start = replace(start, readers=list_senders(type_name, [record]))
     if record["type"] == "case":
         return replace(start, case=record["id"], readers=[sender_name(record)])
     return start if is_exhibit else replace(start, source=record["id"])

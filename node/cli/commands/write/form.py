@@ -25,6 +25,7 @@ from node.app.records.drafts import (
     open_draft,
     references_in,
 )
+from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.app.submission.readers import choose_readers, describe_readers, must_choose_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, attach_files, submit_form
 from node.app.writing.path import preview, write_record
@@ -108,6 +109,7 @@ def new(
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
+        readers = offer_readers_of_alerts(session, type_, filled, readers)
         return _to_outcome(session, attach_files(session, write_record(session, type_, filled, readers=readers), files))
     answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)
     if photo:
@@ -148,6 +150,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     )
     try:
         fill_in(session, questions, answers, readers=readers)
+        readers = offer_readers_of_alerts(session, type_, answers.fields(questions), readers)
         session.memory.readers_shown = who_reads
         if session.yes:
             show_summary(questions, answers, with_given=True)

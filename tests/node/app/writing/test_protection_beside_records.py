@@ -12,6 +12,7 @@ from keys.keyfile import read_owner
 from node.app.station.guests import refuse_guest
 from node.client import open_node
 from node.home import open_home
+from node.text.consent import consent_notice
 from tests.support.sealed_town import answering, town
 
 __all__ = ["town"]
@@ -217,3 +218,27 @@ def test_closed_terminal_saves_the_editors_text_and_removes_its_open_copy(tmp_pa
     subprocess.run([sys.executable, "-c", program], cwd=tmp_path, env=os.environ | {"VISUAL": editor}, check=False)
     assert (tmp_path / "draft").read_text() == "Burgut\n"
     assert not Path((tmp_path / "where").read_text().strip()).exists()
+
+
+def test_person_can_share_with_a_unit_by_its_usual_name(town):
+    seizure = write(town, f"{SEIZURE} --to mia-hq")
+    with answering("yes"):
+        town.ok(f"tell {seizure} --to 'SCC HQ'", "Karimov")
+    assert "scc" in town.page(seizure, "Karimov")
+
+
+@pytest.mark.parametrize(("answers", "is_sealed"), [(("yes", "yes"), True), (("no",), False)])
+def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town, answers, is_sealed):
+    town.ok("alert send --to mia-hq --target 60C444CC Quiet --sealed --yes", "Tosheva")
+    with answering(*answers):
+        town.ok("seizure seized_at=now region=UZ-FA items='opium 2 kg powder' vehicles=60C444CC", "Karimov")
+    town.carry("mia-hq", "scc-hq")
+    [seizure] = town.json("find type:seizure", "Tosheva", "scc-hq")["hits"]
+    assert bool(seizure.get("sealed")) == is_sealed
+
+
+@pytest.mark.parametrize(("unit", "is_warned"), [("sss-hq", True), ("mia-hq", False)])
+def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(town, unit, is_warned):
+    case = write(town, "add case title=Burgut handling.codes=H1 --to scc-hq --yes")
+    said = " ".join(town.ok(f"rfi task --case {case} --to {unit} Check --yes", "Tosheva").split())
+    assert (consent_notice(case[:7], "H1", "mia").text in said) == is_warned
