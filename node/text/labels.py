@@ -582,7 +582,7 @@ def value_text(value: Value) -> str:
         return ", ".join(filter(None, map(value_text, value)))  # some typed words may have been removed
     if isinstance(value, dict):
         if _is_item(value):
-            return describe_item(value)
+            return describe_item(value) + stated_mass_text(value)
         if value.keys() - {"accuracy_m"} == {"latitude", "longitude"} and not shows_codes():
             return _describe_point(value)
         return ", ".join(

@@ -19,6 +19,7 @@ _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,
 _PART_OF_PERIOD: Final = re.compile(
     r"(?:nachale|kon[sc]e|seredin|polovin|dekad|boshid|boshlar|oxirid|ortas)[a-z]*|early|late|mid"
 )
+_HOUR: Final = re.compile(r"\d ?chas|\bsoat \d|\bs \d\d? do \d\d?$")
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -58,6 +59,7 @@ def refuse_misread_words(query: str) -> None:
             filters=advice,
         )
     has_hour = any(map(is_day_part, words)) or any(map(_CLOCK.fullmatch, tokens))
+    has_hour = has_hour or _HOUR.search(text) is not None
     if has_hour and (any(wanted.values()) or any(map(date_parts, filter(str.isalpha, words)))):
         raise UsageError(
             "{text}: a search does not read a time of day among its words. Leave it out, or write: {filters}",
@@ -66,6 +68,7 @@ def refuse_misread_words(query: str) -> None:
         )
     has_denial = any(wanted.values()) and not {"ne", "not", "emas"}.isdisjoint(words)  # «героин не в мае»
     has_denial = has_denial or any(re.match("-[a-z]+:", token) for token in tokens)
+    has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
         raise UsageError(
             "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
@@ -102,7 +105,7 @@ def _compares_amount(text: str, *, names_drug: bool) -> bool:
     ]
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
-    if names_drug and re.search(r"[<>≤≥]=? ?\d", text):
+    if names_drug and re.search(r"[<>≤≥]=? ?\d|\bpolkil|(?<!\S)\d+-\d+00(?!\S)", text):
         return True
     return any(names_drug or has_bound or amount["range"] for amount in amounts)
 
@@ -111,7 +114,7 @@ def _compares_in_words(words: list[str]) -> bool:
     """Return whether words are like «больше килограмма» or «больше 1000». «до 2025» is not."""
     for word, following in pairwise(words):
         is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
-        may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit()
+        may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit() and len(following) != 3
         if bounds_amount(word) and is_amount and not may_be_date:
             return True
         if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):

@@ -122,6 +122,7 @@ GROSS: Final = (
     f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
     f"(?:{_WRAPPING}|{CONTAINER})"
+    f"|v (?:t ch|tom chisle) {_WRAPPING}"
     f"|gryazn[a-z]+ ves[a-z]*|ves[a-z]* gryazn[a-z]+|gryaznimi"
     f"|(?:ves|mass)[a-z]* vo? (?:(?:{COLOUR}|{MATERIAL}) )*{CONTAINER}"
     f"|(?:{_WRAPPING}|{CONTAINER})(?<=dagi) (?:ogirligi|vazni)"

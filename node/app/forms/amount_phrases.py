@@ -15,7 +15,15 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.core.interaction import Choose
-from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, merge_two_units, read_unit
+from node.app.forms.amounts import (
+    NUMBER,
+    PIECES,
+    has_two_listed_masses,
+    merge_two_units,
+    read_amount,
+    read_unit,
+    readings,
+)
 from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
@@ -24,13 +32,14 @@ from node.text.i18n import _
 from node.text.labels import amount_text
 from protocol.codec import Value
 
-_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
+_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
 _MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
+    "gross or net": f"{kinds.GROSS}|{kinds.NET}",
     "suspected": kinds.SUSPECTED,
     "own smell": kinds.OWN_SMELL,
     "likeness": kinds.LIKENESS,
@@ -50,9 +59,10 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? "
     f"(?:{kinds.CONTAINER}|{kinds.PORTION})",
     "former content": kinds.FORMER_CONTENT,
+    "container or portion": f"{kinds.CONTAINER}|{kinds.PORTION}",
     "in wrapping": "v (?:upakovke|tare)|qado[qg]i?da",
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
-    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|[hx]ar|dan(?! ortiq| kop)|lik|[x×](?= \d)",
+    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
@@ -161,9 +171,15 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
         check_numbers(text, (rest, *declared), _EXAMPLE)
-        may_be_two = (decimal(drug.get("amount")) or 0) >= 1000 and bool(_find("two numbers", text))
-        is_gross_and_net = "gross" in qualifiers and bool(_find("net label", text))
-        if is_gross_and_net or is_per_package(rest) or _may_be_strength(text, drug) or may_be_two:
+        doubts = (
+            "gross" in qualifiers and _find("net label", text),
+            _exceeds_gross_mass(drug, declared),
+            is_per_package(rest),
+            _names_one_of_many(text),
+            _may_be_strength(text, drug),
+            (decimal(drug.get("amount")) or 0) >= 1000 and _find("two numbers", text),
+        )
+        if any(doubts):
             raise _doubt_amount(text, amount)
         _refuse_size(text, drug, amount)
     except StrayNumberError as error:
@@ -204,6 +220,23 @@ def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choos
     confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
 
 
+def _names_one_of_many(text: str) -> bool:
+    """Return whether a text names the same container twice, as «в пакетах, в пакете 2 г» does."""
+    containers = _find("container or portion", _cut(text, _find("gross or net", text)))
+    stems = [phrase.last_word[:3] for phrase in containers]
+    return len(set(stems)) < len(stems)
+
+
+def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
+    """Return whether the net mass is more than the gross one beside it, so that one of them is a slip."""
+    grams = (decimal(drug.get("amount")) or 0) * GRAMS.get(str(drug.get("unit")), 0)
+    for reading in filter(None, map(read_amount, declared)):
+        digits, (unit, _factor), _is_plain = reading.value
+        if unit in GRAMS and all(Decimal(number) * GRAMS[unit] < grams for number in readings(digits)):
+            return True
+    return False
+
+
 def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
     substance = str(drug.get("substance"))
@@ -228,12 +261,14 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = bool(_find("gross", text) or _find("net label", text))
     elif unit in ("l", "ml") and USUAL_FORMS.get(str(drug.get("substance"))) == "plant" and _find("container", text):
         may_be_size = True  # «в мешках общим объемом 50 л»
+    elif _find("mass of a container", split_amount_qualifiers(text).text):  # «общий вес свертков»
+        may_be_size = True
     elif _labels_amount("total", text) or _labels_amount("quantity", text):
         may_be_size = False
     elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
         may_be_size = True
     elif _labels_amount("mass label", text):
-        may_be_size = bool(_find("mass of a container", split_amount_qualifiers(text).text))
+        may_be_size = False
     else:
         is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
         is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
@@ -386,6 +421,7 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in _find("container", text))
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
     is_one = is_one and (is_inside or not {"tablet", PIECES}.intersection(units))  # «1 пачка, 3 таблетки» may be both
+    is_inside = is_inside and not _find("container", _cut(text, [packages]))  # «в 3 пачках, в пачке 20 таблеток»
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 
 

@@ -40,7 +40,7 @@ PACKAGE_PARTS = {
     "{item}": True, "{n} пакета, всего {item}": True, "{n} ta paket, jami {item}": True, "{item} в {n} пакетах": True,
     "{n} пакета {item}": False, "{item} {n} упаковки": False, "{item} ({n} свертка)": False, "{item} x {n}": False,
     "{n} пакета по {item}": False, "всего {n} пакета {item}": False, "{item}, jami {n} ta paket": False,
-    "двадцать пакетов {item}": False,
+    "двадцать пакетов {item}": False, "в {n} пакетах, в пакете {item}": False,
 }  # fmt: skip
 DAYS = {"14.03.2026": "2026-03-14", "14 марта": "2026-03-14", "2026-yil 5-may": "2026-05-05", "вчера": "2026-12-17"}
 CLOCKS = {
@@ -173,6 +173,10 @@ def test_joined_times_give_their_value_or_a_question():
         ("region", "Таджикистан Зафарабадский район трасса М34"), ("items", "героин 5 г отр."),
         ("region", "Tojikiston Respublikasi Guliston shahri chegara posti"),
         ("vehicles", "34 ABC 123 emas"), ("vehicles", "не 34 ABC 123"), ("vehicles", "AB 1234 emas"),
+        ("items", "героин в 5 пакетах, в пакете 2 г"), ("items", "2 qutida tramadol, qutida 20 tabletka"),
+        ("items", "Лирика в 4 упаковках (14 капсул в упаковке)"), ("items", "героин, общий вес свертков 20 г"),
+        ("items", "героин нетто 12 г брутто 10 г"), ("items", "трамадол 3 пачки, в пачке всего 20 таблеток"),
+        ("items", "героин в 5 пакетах * 2 г"), ("items", "гашиш в 5 кусках, кусок 2 г"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -201,7 +205,12 @@ def test_correction_adds_no_total_as_a_lot():
 
 
 @pytest.mark.parametrize(
-    ("query", "cause"), [("героин не в мае", "leave something out"), ("опий вчера вечером", "since:")]
+    ("query", "cause"),
+    [
+        ("героин не в мае", "leave something out"),
+        ("опий вчера вечером", "since:"),
+        ("кокаин 2 декабря в 10 часов", "since:"),
+    ],
 )
 def test_search_that_misreads_a_period_does_not_say_that_nothing_is_on_record(query, cause):
     with pytest.raises(UsageError, match=cause):
@@ -360,6 +369,7 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г с п/э пакетом", "gross"),
         ("героин 20 г с рваным пакетом", "gross"),
         ("nasha hidi bor modda 20 gr", "suspected"),
+        ("героин 20 г (в т.ч. упаковка)", "gross"),
         ("героин 20 г+", "approximate"),
         ("вещество цвета гашиша 20 г", "suspected"),
         ("geroin ko'rinishidagi modda 20 g", "suspected"),
@@ -377,6 +387,9 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш до 500",
+        "гашиш 100-500",
+        "gashish Xorazmsiz",
         "гашиш >40",
         "гашиш -region:UZ-NW",
         "гашиш вчера и сегодня",
@@ -474,8 +487,8 @@ def test_colour_of_a_drug_is_no_doubt_and_a_new_drug_is_no_remark():
     assert read_items(text) == [("hashish", 5, set()), ("asetilfentanil", 2, set())]
 
 
-@pytest.mark.parametrize("text", ["героин и опий 5 г", "героин кило 200 г"])
-def test_naming_the_drug_drops_no_second_drug_or_kilogram(text):
+@pytest.mark.parametrize("text", ["героин и опий 5 г", "героин кило 200 г", "героин в 10 пакетах 5 г/пакет"])
+def test_naming_the_drug_or_unit_drops_nothing(text):
     assert read_items(text, lambda _question, _options: 0) is None
 
 

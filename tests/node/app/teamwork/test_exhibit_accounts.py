@@ -252,7 +252,7 @@ def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
     assert (town.json("stats")["contradicted"], town.json("stats")["rows"]) == (1, figures)
     town.ok(SEIZURE.replace("heroin", "opium"), "Karimov")
     assert "contradicted" not in town.json("stats opium")
-    town.ok("report figures.html")
+    town.ok("report -o figures.html")
     assert "has found something else: 1." in Path("figures.html").read_text()
     bag.write("Tosheva", f"retract {result} 'mixed up'")
     assert "contradicted" not in town.json("stats")

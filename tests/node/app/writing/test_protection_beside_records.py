@@ -220,8 +220,9 @@ def test_closed_terminal_saves_the_editors_text_and_removes_its_open_copy(tmp_pa
     assert not Path((tmp_path / "where").read_text().strip()).exists()
 
 
-def test_person_can_share_with_a_unit_by_its_usual_name(town):
+def test_person_can_share_with_a_unit_by_its_usual_name(town, monkeypatch):
     seizure = write(town, f"{SEIZURE} --to mia-hq")
+    monkeypatch.setattr("node.app.sealing.resolve_readers.choose", lambda _question, options: options.index("scc-hq"))
     with answering("yes"):
         town.ok(f"tell {seizure} --to 'SCC HQ'", "Karimov")
     assert "scc" in town.page(seizure, "Karimov")
