@@ -1,36 +1,16 @@
 """Takes the phrases out of a text that qualify a drug or an amount, or that only say how it was packed."""
 
 import re
-from collections.abc import Collection, Mapping, Sequence
-from decimal import Decimal
+from collections.abc import Collection, Sequence
 from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final, NamedTuple
 
-from keys.translatable import translatable
-from ledger.records.field_values import decimal
-from ledger.records.seized_items import GRAMS
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
-from node.app.core.interaction import Choose
-from node.app.forms.amounts import (
-    NUMBER,
-    PIECES,
-    has_two_listed_masses,
-    merge_two_units,
-    read_amount,
-    read_unit,
-    readings,
-)
-from node.app.forms.drug_forms import USUAL_FORMS, counted_form
-from node.app.forms.stray_numbers import StrayNumberError, check_numbers
-from node.app.forms.substances import STRENGTHS
-from node.app.forms.unknown_words import confirm_or_raise
-from node.text.i18n import _
-from node.text.labels import amount_text
-from protocol.codec import Value
+from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
@@ -73,19 +53,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*(?= {_MASS}$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
-_EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
-_NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
-    r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})"
-    r"|(?<![\d.,])(\d+)(?=\W*$|, ?[^\W\d]| (?:таблетк[аи]|капсул[аы]|упаковка|пачка|в |in |"
-    r"[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
-    re.IGNORECASE,
-)
-_PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
-_COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
-_EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
-_STRONGEST_TABLET_G: Final = Decimal("0.8")
-_CHARS_MAX: Final = 300
+LINE_CHARS_MAX: Final = 300
 
 
 class QualifiedText(NamedTuple):
@@ -119,9 +88,9 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     >>> split_amount_qualifiers("3 пакета с опием, всего около 2 кг брутто")
     QualifiedText(text='с опием, всего 2 кг', qualifiers=('approximate', 'gross'), declared=('3 пакета',))
     """
-    if len(text) > _CHARS_MAX:
+    if len(text) > LINE_CHARS_MAX:
         return QualifiedText(text)
-    text, gross_masses = _split_gross_from_net(_UZBEK_SUFFIX.sub(_detach_suffix, _with_digits(text)))
+    text, gross_masses = _split_gross_from_net(detach_suffixes(_with_digits(text)))
     qualified = _split_phrases(text, gross_masses)
     return QualifiedText(text, (), gross_masses) if _has_joined_amounts(text, qualified.text) else qualified
 
@@ -132,7 +101,7 @@ def split_total_mass(text: str) -> tuple[str, str]:
     >>> split_total_mass("трамадол 20 таблеток общим весом 8 г")
     ('трамадол 20 таблеток', '8 г')
     """
-    for label in _find("total mass", text) if len(text) <= _CHARS_MAX else ():
+    for label in find_phrases("total mass", text) if len(text) <= LINE_CHARS_MAX else ():
         count_text = text[: label.start].rstrip(" ,")
         if _list_units(label.before) in ({"tablet"}, {"plant"}, {PIECES}) and len(NUMBER.findall(count_text)) == 1:
             return count_text, text[label.end :].strip(" -–—")
@@ -148,159 +117,16 @@ def _has_joined_amounts(text: str, rest: str) -> bool:
 
 def _split_phrases(text: str, gross_masses: tuple[str, ...]) -> QualifiedText:
     text, qualifiers, _declared = _split_qualifiers(text, ("suspected", "approximate", "gross"))
-    text = _cut(text, _find("material", text))
-    text = _cut(text, _find("former content", text))
-    packages = _find("packages", text)
+    text = cut_phrases(text, find_phrases("material", text))
+    text = cut_phrases(text, find_phrases("former content", text))
+    packages = find_phrases("packages", text)
     if not packages:
-        return QualifiedText(_cut(text, _find("adjective ending", text)), qualifiers, gross_masses)
+        return QualifiedText(cut_phrases(text, find_phrases("adjective ending", text)), qualifiers, gross_masses)
     units = _list_units([*packages[0].before, *packages[0].after])
-    if len(packages) > 1 or _find("each", text) or not units:
+    if len(packages) > 1 or find_phrases("each", text) or not units:
         return QualifiedText(text, qualifiers, gross_masses)
     counts = [text[packages[0].start : packages[0].end]] if _is_plain_count(packages[0], text, units) else []
-    return QualifiedText(_cut(text, packages), qualifiers, (*gross_masses, *counts))
-
-
-def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -> None:
-    """Ask whether the item that was read from a text has the whole amount, if it may not.
-
-    Raises UsageError if nobody can be asked, or if it has not.
-    """
-    if len(text) > _CHARS_MAX:  # nothing was taken out of it
-        return
-    rest, qualifiers, declared = split_amount_qualifiers(text)
-    amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
-    try:
-        check_numbers(text, (rest, *declared), _EXAMPLE)
-        doubts = (
-            "gross" in qualifiers and _find("net label", text),
-            _exceeds_gross_mass(drug, declared),
-            is_per_package(rest),
-            _names_one_of_many(text),
-            _may_be_strength(text, drug),
-            (decimal(drug.get("amount")) or 0) >= 1000 and _find("two numbers", text),
-        )
-        if any(doubts):
-            raise _doubt_amount(text, amount)
-        _refuse_size(text, drug, amount)
-    except StrayNumberError as error:
-        _confirm_whole_amount(error, text, amount, choose)
-
-
-def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, Value], choose: Choose) -> None:
-    """Do the same for a name and an amount in two cells, such as «Лирика (4 упаковки)» and «300 мг».
-
-    A column of amounts holds totals, so only the size of a dose or a vial is doubted, or an amount "in each".
-    """
-    text, unit = f"{name} {written_amount}", str(drug.get("unit"))
-    if len(text) > _CHARS_MAX:
-        return
-    is_for_each = says_each(name, written_amount)
-    if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
-        return
-    has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
-    amount = amount_text(str(drug.get("amount")), unit)
-    try:
-        _refuse_size(text, drug, amount, has_count=has_count)
-    except StrayNumberError as error:
-        _confirm_whole_amount(error, text, amount, choose)
-
-
-def says_each(remark: str, amount: str = "") -> bool:
-    """Return whether a remark says that the amount beside it is that of each package. «по акту» does not."""
-    repeats_amount = not {*NUMBER.findall(amount.replace(",", "."))}.isdisjoint(
-        NUMBER.findall(remark.replace(",", "."))
-    )
-    if repeats_amount and is_per_package(_UZBEK_SUFFIX.sub(_detach_suffix, remark)):  # «по 15 г» beside 15
-        return True
-    return _EACH_IN_NAME.search(fold(remark)) is not None
-
-
-def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
-    question = _("{text}: is {amount} all that was seized, in all packages together?")
-    confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
-
-
-def _names_one_of_many(text: str) -> bool:
-    """Return whether a text names the same container twice, as «в пакетах, в пакете 2 г» does."""
-    containers = _find("container or portion", _cut(text, _find("gross or net", text)))
-    stems = [phrase.last_word[:3] for phrase in containers]
-    return len(set(stems)) < len(stems)
-
-
-def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
-    """Return whether the net mass is more than the gross one beside it, so that one of them is a slip."""
-    grams = (decimal(drug.get("amount")) or 0) * GRAMS.get(str(drug.get("unit")), 0)
-    for reading in filter(None, map(read_amount, declared)):
-        digits, (unit, _factor), _is_plain = reading.value
-        if unit in GRAMS and all(Decimal(number) * GRAMS[unit] < grams for number in readings(digits)):
-            return True
-    return False
-
-
-def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
-    """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
-    substance = str(drug.get("substance"))
-    is_medicine = counted_form(substance, "") == "tablet" and substance != "mdma"
-    is_named = bool(concepts(fold(text)))  # the cell of an amount holds a total
-    is_weighed = _labels_amount("mass label", text) or drug.get("form") in ("powder", "crystal")
-    return is_medicine and is_named and _is_as_light_as_tablet(drug) and not is_weighed
-
-
-def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
-    unit = str(drug.get("unit"))
-    return unit in GRAMS and (decimal(drug.get("amount")) or 0) * GRAMS[unit] <= _STRONGEST_TABLET_G
-
-
-def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count: bool = False) -> None:
-    """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
-    unit, is_in_tablets = str(drug.get("unit")), bool(_find("tablet", text))
-    if unit in ("tablet", "package"):  # «трамадол-225 таблетки», "tramadol 10 talik pachka"
-        strengths = {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
-        may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
-    elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
-        may_be_size = bool(_find("gross", text) or _find("net label", text))
-    elif unit in ("l", "ml") and USUAL_FORMS.get(str(drug.get("substance"))) == "plant" and _find("container", text):
-        may_be_size = True  # «в мешках общим объемом 50 л»
-    elif _find("mass of a container", split_amount_qualifiers(text).text):  # «общий вес свертков»
-        may_be_size = True
-    elif _labels_amount("total", text) or _labels_amount("quantity", text):
-        may_be_size = False
-    elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
-        may_be_size = True
-    elif _labels_amount("mass label", text):
-        may_be_size = False
-    else:
-        is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
-        is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
-        may_be_size = (is_dose and bool(_find("container", text))) or has_count or _has_uncounted_packages(text)
-    if may_be_size:
-        raise _doubt_amount(text, amount)
-
-
-def _doubt_amount(text: str, amount: str) -> StrayNumberError:
-    return StrayNumberError(
-        "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
-        text=text,
-        amount=amount,
-        example=_EXAMPLE,
-    )
-
-
-def _may_be_capacity(text: str, unit: str) -> bool:
-    """Return whether an amount may say what a container can hold: «в банке 3 л», "50 kg lik qopda"."""
-    is_adjective = _is_adjective(text) or bool(_find("capacity", text))
-    return bool(_find("container", text)) and (unit in ("l", "ml") or is_adjective)
-
-
-def _is_adjective(text: str) -> bool:
-    return bool(_find("adjective ending", _UZBEK_SUFFIX.sub(_detach_suffix, text)))
-
-
-def _has_uncounted_packages(text: str) -> bool:
-    """Return whether a text has packages in the plural without their number, as "5 grammlik paketlar" does."""
-    containers = _find("container", split_amount_qualifiers(text).text)
-    plurals = (phrase for phrase in containers if phrase.last_word.endswith(("lar", "lari", "i", "s")))
-    return any(phrase.before[-1:] != ["in"] and not phrase.last_word.endswith(("gi", "quti")) for phrase in plurals)
+    return QualifiedText(cut_phrases(text, packages), qualifiers, (*gross_masses, *counts))
 
 
 def list_outer_qualifiers(first: str, last: str) -> set[str]:
@@ -310,36 +136,36 @@ def list_outer_qualifiers(first: str, last: str) -> set[str]:
         return any(word[0].isdigit() for word in words) or bool(concepts(words))
 
     def is_outer(kind: str) -> bool:
-        closing = (phrase for phrase in _find(kind, last) if phrase.last_word != "?")
-        is_opening = any(not has_value(phrase.before) for phrase in _find(kind, first))
+        closing = (phrase for phrase in find_phrases(kind, last) if phrase.last_word != "?")
+        is_opening = any(not has_value(phrase.before) for phrase in find_phrases(kind, first))
         return is_opening or any(not has_value(phrase.after) for phrase in closing)
 
-    return {*filter(is_outer, ("suspected", "gross"))} if max(len(first), len(last)) <= _CHARS_MAX else set()
+    return {*filter(is_outer, ("suspected", "gross"))} if max(len(first), len(last)) <= LINE_CHARS_MAX else set()
 
 
 def may_name_total(text: str) -> bool:
     """Return whether a text says that its amount is a total or a part of one, or is gross or net."""
-    return any(_find(kind, text) for kind in ("total", "part", "gross", "net label", "in wrapping"))
+    return any(find_phrases(kind, text) for kind in ("total", "part", "gross", "net label", "in wrapping"))
 
 
 def find_total_word(text: str) -> str:
     """Return the word by which a text calls its amount a total, or ""."""
-    return next((text[phrase.start : phrase.end] for phrase in _find("total", text[:_CHARS_MAX])), "")
+    return next((text[phrase.start : phrase.end] for phrase in find_phrases("total", text[:LINE_CHARS_MAX])), "")
 
 
 def may_be_weighed_twice(lines: Sequence[str]) -> bool:
     """Return whether lots of one drug may be the same one, before and after it was dried."""
-    return len({(bool(_find("wet", line)), bool(_find("dry", line))) for line in lines}) > 1
+    return len({(bool(find_phrases("wet", line)), bool(find_phrases("dry", line))) for line in lines}) > 1
 
 
 def is_per_package(text: str) -> bool:
     """Return whether a text may give the amount in each package, as «по 5 г» does."""
-    return bool(_find("each", text))
+    return bool(find_phrases("each", text))
 
 
 def _with_digits(text: str) -> str:
     """Write the number in «два килограмма» in digits, unless the text has another."""
-    numbers = [] if any(map(str.isdigit, text)) else _find("number word", text)
+    numbers = [] if any(map(str.isdigit, text)) else find_phrases("number word", text)
     if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
         return text
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
@@ -347,16 +173,20 @@ def _with_digits(text: str) -> str:
 
 def _split_gross_from_net(text: str) -> tuple[str, tuple[str, ...]]:
     """Return a text that gives both masses, as «нетто 5 г, брутто 7 г» does, with only the net one; and the other."""
-    net_labels, gross_labels = _find("net label", text), _find("gross", text)
+    net_labels, gross_labels = find_phrases("net label", text), find_phrases("gross", text)
     if not net_labels or len(gross_labels) != 1:
         return text, ()
     first_label = min(net_labels[0], gross_labels[0])
-    after_mass, before_mass = _find("mass, then gross", text), _find("gross, then its mass", text)
+    after_mass, before_mass = find_phrases("mass, then gross", text), find_phrases("gross, then its mass", text)
     masses = (after_mass or before_mass) if _follows_amount(first_label) else (before_mass or after_mass)
-    rest = _cut(text, masses)
-    if not any(map(str.isdigit, rest)) or not _find("net label", rest):
+    rest = cut_phrases(text, masses)
+    if not any(map(str.isdigit, rest)) or not find_phrases("net label", rest):
         return text, ()
     return rest, tuple(text[mass.start : mass.end] for mass in masses)
+
+
+def detach_suffixes(text: str) -> str:
+    return _UZBEK_SUFFIX.sub(_detach_suffix, text)
 
 
 def _detach_suffix(match: re.Match[str]) -> str:
@@ -368,15 +198,15 @@ def _detach_suffix(match: re.Match[str]) -> str:
 
 
 def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
-    if len(text) > _CHARS_MAX:
+    if len(text) > LINE_CHARS_MAX:
         return QualifiedText(text)
-    text, qualifiers = _cut(text, _find("net", text)), []
-    text = _cut(text, [*filter(_is_own_smell, _find("own smell", text))])
-    if likenesses := [*filter(_compares_with_drug, _find("likeness", text))]:
-        text, qualifiers = _cut(text, likenesses), ["suspected"]
+    text, qualifiers = cut_phrases(text, find_phrases("net", text)), []
+    text = cut_phrases(text, [*filter(_is_own_smell, find_phrases("own smell", text))])
+    if likenesses := [*filter(_compares_with_drug, find_phrases("likeness", text))]:
+        text, qualifiers = cut_phrases(text, likenesses), ["suspected"]
     for qualifier in wanted:
-        if phrases := [phrase for phrase in _find(qualifier, text) if not _doubts_amount(phrase)]:
-            text = _cut(text, phrases)
+        if phrases := [phrase for phrase in find_phrases(qualifier, text) if not _doubts_amount(phrase)]:
+            text = cut_phrases(text, phrases)
             qualifiers += ["suspected"] * any(map(_presumes_drug, phrases))
             qualifiers.append(qualifier)
     return QualifiedText(text, tuple(dict.fromkeys(qualifiers)))
@@ -414,20 +244,22 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     """Return whether the words say that the amount beside a number of packages is that in them all."""
     if "+" in text:  # «5 г + 1 пакет»
         return False
-    if _labels_amount("total", text):
+    if labels_amount("total", text):
         return True
     count = text[packages.start : packages.end].split()[0]
     is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
-    is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in _find("container", text))
+    is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in find_phrases("container", text))
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
     is_one = is_one and (is_inside or not {"tablet", PIECES}.intersection(units))  # «1 пачка, 3 таблетки» may be both
-    is_inside = is_inside and not _find("container", _cut(text, [packages]))  # «в 3 пачках, в пачке 20 таблеток»
+    is_inside = is_inside and not find_phrases(
+        "container", cut_phrases(text, [packages])
+    )  # «в 3 пачках, в пачке 20 таблеток»
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 
 
-def _labels_amount(kind: str, text: str) -> bool:
+def labels_amount(kind: str, text: str) -> bool:
     """Return whether a word of this kind belongs to the amount. In «всего 4 упаковки» it belongs to the packages."""
-    for label in _find(kind, text):
+    for label in find_phrases(kind, text):
         following = [index for index, word in enumerate(label.after) if word[0].isdigit() or word in kinds.COUNT_WORDS]
         if following and _unit_of_amount(label.after[following[0] :]) and not _counts_packages(text, label):
             return True
@@ -437,7 +269,7 @@ def _labels_amount(kind: str, text: str) -> bool:
 
 
 def _counts_packages(text: str, label: _Phrase) -> bool:
-    later = [packages for packages in _find("packages", text) if packages.start >= label.end]
+    later = [packages for packages in find_phrases("packages", text) if packages.start >= label.end]
     return any(not any(map(str.isdigit, text[label.end : packages.start])) for packages in later)
 
 
@@ -469,7 +301,7 @@ def _split_tokens(text: str) -> tuple[list[re.Match[str]], list[str]]:
     return tokens, [fold_beside_amount(token[0]).replace(" ", "") or "_" for token in tokens]
 
 
-def _find(kind: str, text: str) -> list[_Phrase]:
+def find_phrases(kind: str, text: str) -> list[_Phrase]:
     """Return the phrases of one kind in a text."""
     tokens, words = _split_tokens(text)
     joined, phrases = " ".join(words), []
@@ -482,7 +314,7 @@ def _find(kind: str, text: str) -> list[_Phrase]:
     return phrases
 
 
-def _cut(text: str, phrases: Sequence[_Phrase]) -> str:
+def cut_phrases(text: str, phrases: Sequence[_Phrase]) -> str:
     """Return a text without these phrases, and without the point that ends an abbreviation among them."""
     if not phrases:
         return text

@@ -26,7 +26,8 @@ from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, can_ask, choose
-from node.app.forms.amount_phrases import check_amount_beside_name, split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amount_doubts import check_amount_beside_name
+from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     PIECES,
     WrittenUnit,

@@ -36,8 +36,8 @@ from ledger.search.language.unused_words import (
     read_among_words,
 )
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
+from node.app.forms.amount_doubts import check_amount_numbers
 from node.app.forms.amount_phrases import (
-    check_amount_numbers,
     is_per_package,
     split_amount_qualifiers,
     split_name_qualifiers,
@@ -229,7 +229,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     unknown_unit = ""  # as in «марихуана 2 стакана»
     has_known_word = any(_is_unit(word) or form_of(word) or changes_meaning(word) for word in other_words)
     if re.match(r" ?[^\W\d]+\.? ?/", after):  # «5 г/пакет» is a rate, and no amount
-        raise UsageError("{number} is not a number; write 24.35 or 1250", number=(digits + after)[:40])
+        raise UsageError("{number} is not a number; write 24.35 or 1250", number=digits + after.split("/")[0] + "/…")
     if is_named_before and not unit.code and not has_known_word:
         unknown_unit, other_words = "".join(other_words[:1]), other_words[1:]
     name = " ".join([before, *other_words]).strip(" ,;:-")

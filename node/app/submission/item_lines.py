@@ -7,7 +7,8 @@ from typing import Final
 from ledger.records.qualifiers import add_qualifiers
 from ledger.search.language.unused_words import WordReading, accept_reading
 from node.app.core.interaction import choose
-from node.app.forms.amount_phrases import says_each, split_amount_qualifiers
+from node.app.forms.amount_doubts import says_each
+from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.parse_values import parse_item_with_checks
 from node.app.forms.questions import parse_grams
 from node.text.labels import amount_text, describe_item, stated_mass_text

@@ -13,7 +13,8 @@ from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
 from ledger.search.language.unused_words import meaningful_words
-from node.app.forms.amount_phrases import says_each, split_amount_qualifiers
+from node.app.forms.amount_doubts import says_each
+from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
 from node.app.writing.change import RecordChange

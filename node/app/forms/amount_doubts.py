@@ -1,0 +1,189 @@
+"""Asks whether an amount that was read is all that was seized: it may be that of one tablet or one package."""
+
+import re
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+from typing import Final
+
+from keys.translatable import translatable
+from ledger.records.field_values import decimal
+from ledger.records.seized_items import GRAMS
+from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import concepts
+from node.app.core.interaction import Choose
+from node.app.forms.amount_phrases import (
+    LINE_CHARS_MAX,
+    cut_phrases,
+    detach_suffixes,
+    find_phrases,
+    is_per_package,
+    labels_amount,
+    split_amount_qualifiers,
+)
+from node.app.forms.amounts import NUMBER, has_two_listed_masses, read_amount, readings
+from node.app.forms.drug_forms import USUAL_FORMS, counted_form
+from node.app.forms.stray_numbers import StrayNumberError, check_numbers
+from node.app.forms.substances import STRENGTHS
+from node.app.forms.unknown_words import confirm_or_raise
+from node.text.i18n import _
+from node.text.labels import amount_text
+from protocol.codec import Value
+
+_EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
+_NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
+    r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})"
+    r"|(?<![\d.,])(\d+)(?=\W*$|, ?[^\W\d]| (?:таблетк[аи]|капсул[аы]|упаковка|пачка|в |in |"
+    r"[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
+    re.IGNORECASE,
+)
+_PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
+_COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
+_EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
+_STRONGEST_TABLET_G: Final = Decimal("0.8")
+
+
+def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -> None:
+    """Ask whether the item that was read from a text has the whole amount, if it may not.
+
+    Raises UsageError if nobody can be asked, or if it has not.
+    """
+    if len(text) > LINE_CHARS_MAX:  # nothing was taken out of it
+        return
+    rest, qualifiers, declared = split_amount_qualifiers(text)
+    amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
+    try:
+        check_numbers(text, (rest, *declared), _EXAMPLE)
+        doubts = (
+            "gross" in qualifiers and find_phrases("net label", text),
+            _exceeds_gross_mass(drug, declared),
+            is_per_package(rest),
+            _names_one_of_many(text),
+            _may_be_strength(text, drug),
+            (decimal(drug.get("amount")) or 0) >= 1000 and find_phrases("two numbers", text),
+        )
+        if any(doubts):
+            raise _doubt_amount(text, amount)
+        _refuse_size(text, drug, amount)
+    except StrayNumberError as error:
+        _confirm_whole_amount(error, text, amount, choose)
+
+
+def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, Value], choose: Choose) -> None:
+    """Do the same for a name and an amount in two cells, such as «Лирика (4 упаковки)» and «300 мг».
+
+    A column of amounts holds totals, so only the size of a dose or a vial is doubted, or an amount "in each".
+    """
+    text, unit = f"{name} {written_amount}", str(drug.get("unit"))
+    if len(text) > LINE_CHARS_MAX:
+        return
+    is_for_each = says_each(name, written_amount)
+    if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
+        return
+    has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
+    amount = amount_text(str(drug.get("amount")), unit)
+    try:
+        _refuse_size(text, drug, amount, has_count=has_count)
+    except StrayNumberError as error:
+        _confirm_whole_amount(error, text, amount, choose)
+
+
+def says_each(remark: str, amount: str = "") -> bool:
+    """Return whether a remark says that the amount beside it is that of each package. «по акту» does not."""
+    repeats_amount = not {*NUMBER.findall(amount.replace(",", "."))}.isdisjoint(
+        NUMBER.findall(remark.replace(",", "."))
+    )
+    if repeats_amount and is_per_package(detach_suffixes(remark)):  # «по 15 г» beside 15
+        return True
+    return _EACH_IN_NAME.search(fold(remark)) is not None
+
+
+def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
+    question = _("{text}: is {amount} all that was seized, in all packages together?")
+    confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
+
+
+def _names_one_of_many(text: str) -> bool:
+    """Return whether a text names the same container twice, as «в пакетах, в пакете 2 г» does."""
+    containers = find_phrases("container or portion", cut_phrases(text, find_phrases("gross or net", text)))
+    stems = [phrase.last_word[:3] for phrase in containers]
+    return len(set(stems)) < len(stems)
+
+
+def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
+    """Return whether the net mass is more than the gross one beside it, so that one of them is a slip."""
+    grams = (decimal(drug.get("amount")) or 0) * GRAMS.get(str(drug.get("unit")), 0)
+    for reading in filter(None, map(read_amount, declared)):
+        digits, (unit, _factor), _is_plain = reading.value
+        if unit in GRAMS and all(Decimal(number) * GRAMS[unit] < grams for number in readings(digits)):
+            return True
+    return False
+
+
+def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
+    substance = str(drug.get("substance"))
+    is_medicine = counted_form(substance, "") == "tablet" and substance != "mdma"
+    is_named = bool(concepts(fold(text)))  # the cell of an amount holds a total
+    is_weighed = labels_amount("mass label", text) or drug.get("form") in ("powder", "crystal")
+    return is_medicine and is_named and _is_as_light_as_tablet(drug) and not is_weighed
+
+
+def _is_as_light_as_tablet(drug: Mapping[str, Value]) -> bool:
+    unit = str(drug.get("unit"))
+    return unit in GRAMS and (decimal(drug.get("amount")) or 0) * GRAMS[unit] <= _STRONGEST_TABLET_G
+
+
+def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count: bool = False) -> None:
+    """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
+    unit, is_in_tablets = str(drug.get("unit")), bool(find_phrases("tablet", text))
+    if unit in ("tablet", "package"):  # «трамадол-225 таблетки», "tramadol 10 talik pachka"
+        strengths = {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
+        may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
+    elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
+        may_be_size = bool(find_phrases("gross", text) or find_phrases("net label", text))
+    elif (
+        unit in ("l", "ml")
+        and USUAL_FORMS.get(str(drug.get("substance"))) == "plant"
+        and find_phrases("container", text)
+    ):
+        may_be_size = True  # «в мешках общим объемом 50 л»
+    elif find_phrases("mass of a container", split_amount_qualifiers(text).text):  # «общий вес свертков»
+        may_be_size = True
+    elif labels_amount("total", text) or labels_amount("quantity", text):
+        may_be_size = False
+    elif _may_be_capacity(text, unit) or (is_in_tablets and _is_as_light_as_tablet(drug)):
+        may_be_size = True
+    elif labels_amount("mass label", text):
+        may_be_size = False
+    else:
+        is_medicine = counted_form(str(drug.get("substance")), "") == "tablet"
+        is_dose = unit == "mg" or (is_medicine and _is_as_light_as_tablet(drug))
+        may_be_size = (is_dose and bool(find_phrases("container", text))) or has_count or _has_uncounted_packages(text)
+    if may_be_size:
+        raise _doubt_amount(text, amount)
+
+
+def _doubt_amount(text: str, amount: str) -> StrayNumberError:
+    return StrayNumberError(
+        "{text}: {amount} may not be the amount that was seized; an accepted form is: {example}",
+        text=text,
+        amount=amount,
+        example=_EXAMPLE,
+    )
+
+
+def _may_be_capacity(text: str, unit: str) -> bool:
+    """Return whether an amount may say what a container can hold: «в банке 3 л», "50 kg lik qopda"."""
+    is_adjective = _is_adjective(text) or bool(find_phrases("capacity", text))
+    return bool(find_phrases("container", text)) and (unit in ("l", "ml") or is_adjective)
+
+
+def _is_adjective(text: str) -> bool:
+    return bool(find_phrases("adjective ending", detach_suffixes(text)))
+
+
+def _has_uncounted_packages(text: str) -> bool:
+    """Return whether a text has packages in the plural without their number, as "5 grammlik paketlar" does."""
+    containers = find_phrases("container", split_amount_qualifiers(text).text)
+    plurals = (phrase for phrase in containers if phrase.last_word.endswith(("lar", "lari", "i", "s")))
+    return any(phrase.before[-1:] != ["in"] and not phrase.last_word.endswith(("gi", "quti")) for phrase in plurals)
