@@ -48,6 +48,8 @@ def run_suggested(town, refusal, by):
     return town.ok(f"{shlex.join(words)} --yes", by)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revoke_refuses_and_prints_a_command_that_signs_at_once_with_a_warning(town, records):
     before = count_acts(town)
     status, _out, refusal = town.run(f"{REVOKE} --yes", "mia")
@@ -61,12 +63,16 @@ def test_revoke_refuses_and_prints_a_command_that_signs_at_once_with_a_warning(t
 
 
 @pytest.mark.parametrize("line", [f"{REVOKE} --all --yes", "stolen Saidov --yes"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_no_peer_can_block_an_explicit_revocation(town, records, line):
     said = town.ok(line, "mia")
     assert UNSEEN in said
     assert "Everything that these keys have signed so far stays valid" not in said
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_person_may_choose_to_go_on(town, records):
     with answering("no"):
         assert town.run("stolen Saidov", "mia")[0] == 9
@@ -79,6 +85,8 @@ def test_the_report_of_a_loss_warns_too(town, records):
     assert UNSEEN in town.ok("stolen Saidov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revoke_waits_for_the_log_and_keeps_what_arrives(town, records, monkeypatch):
     monkeypatch.setattr(cutoffs, "fetch_holdings", lambda home: KnownHoldings(load_holdings(home), may_arrive=True))
     monkeypatch.setattr(cutoffs, "sleep", lambda _seconds: town.carry("scc-hq", "mia-hq"))
@@ -91,16 +99,22 @@ def test_the_wait_ends(town, records, monkeypatch):
     assert town.run(f"{REVOKE} --yes", "mia")[0] == 9
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_entries_that_arrive_while_the_passphrase_is_typed_are_not_made_void(town, records, monkeypatch):
     save_holdings(open_home(Path("mia-hq")), [])
     monkeypatch.setattr(revocation, "unlock_certifier", lambda *_: town.carry("scc-hq", "mia-hq"))
     assert "later entries than were shown" in town.refused(f"{REVOKE} --yes", "mia")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_another_keys_missing_entries_delay_nothing(town, records):
     assert "Other nodes have" not in town.ok("revoke Yusupov --reason left --yes", "mia")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_cutoff_that_keeps_the_missing_entries_gets_no_warning(town, records):
     assert "become void too" not in town.ok(f"{REVOKE} --last 2:{records[-1]} --yes", "mia")
 
@@ -110,6 +124,8 @@ def test_entries_in_logs_that_were_not_compared_yet_may_be_anybodys(town):
     assert "catching up, and may lack entries of Saidov" in town.refused(f"{REVOKE} --yes", "mia")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_entries_that_a_checkpoint_attests_are_known_to_be_missing(town, records):
     save_holdings(open_home(Path("mia-hq")), [])
     attest(Path.cwd(), "scc-hq")
@@ -135,6 +151,8 @@ def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_repl
     assert town.json("revoke mia-hq --reason dead --yes", "mia", "new")["last"] is not None
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_proposal_that_ends_logs_refuses_and_a_vote_only_warns(town, records):
     refusal = town.refused("council propose remove mia --yes", "scc")
     assert UNSEEN in refusal
@@ -183,12 +201,16 @@ def test_a_stick_settles_a_total_that_a_revocation_has_made_unreachable(town):
     assert town.run("find Denov")[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_revoked_node_is_no_longer_believed(town):
     expect(None, 500)
     town.ok("revoke scc-hq --all --reason stolen --yes", "scc")
     assert town.run("find Denov")[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_is_restored_from_an_incomplete_copy_knows_what_it_lacks(town, records):
     town.run("copy copied")
     town.ok(f"restore copied --name mia-2 --agency mia --unit mia-hq {NODE} --yes", at="new")

@@ -104,6 +104,8 @@ def test_filter_leaves_as_many_rows_as_it_says(window: Window) -> None:
         assert f"On record: {count}<" in window.get(window.send("/find", {"words": unescape(query)}))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_short_page_is_sorted_and_counted_from_all_matches(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     address = window.send("/find", {"words": "type:seizure since:2023 until:2023"})
     views = [f"{address}?{part}" for part in ("page=1", "up=1", "order=amount")]
@@ -117,6 +119,8 @@ def test_a_short_page_is_sorted_and_counted_from_all_matches(window: Window, mon
         assert "opium 10" in text_of(screen)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure"}) + "?order=amount"
     screen = window.get(address)
@@ -127,6 +131,8 @@ def test_marked_record_is_sorted_and_counted_only_for_a_purpose(window: Window) 
     assert days_listed(screen)[0] == "03-15"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_export_has_all_pages_and_says_what_it_lacks(window: Window) -> None:
     address = window.send("/find", {"words": "type:seizure since:2023-03 until:2023-03"})
     screen = window.get(window.send(f"{address}/export", {"format": "csv", ":back": address}))
@@ -134,6 +140,8 @@ def test_export_has_all_pages_and_says_what_it_lacks(window: Window) -> None:
     assert len(Path(re.search(r"Saved as (\S+\.csv)", screen)[1]).read_text().splitlines()) == 31
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_saved_search_can_be_stopped(units: Units, window: Window) -> None:
     address = window.send("/find", {"words": "Lochinbek"})
     assert "Saved as lochin" in window.get(window.send(f"{address}/watch", {"name": "lochin", ":back": address}))
@@ -144,6 +152,8 @@ def test_saved_search_can_be_stopped(units: Units, window: Window) -> None:
     )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Window) -> None:
     screen = window.get("/picture?kind=month&first=20230320")
     assert "March 2023 2023-03-01 to 2023-03-31, compared with 2023-02-01 to 2023-02-28" in text_of(screen)
@@ -156,6 +166,8 @@ def test_month_is_compared_with_the_one_before_and_the_paper_follows(window: Win
     )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_preview_has_the_figures_of_the_whole_report_and_links_to_it(window: Window) -> None:
     preview = window.get("/picture/preview?kind=month&first=20230320")
     assert "This preview lists 20 of 30 seizures." in preview
@@ -167,11 +179,15 @@ def test_preview_has_the_figures_of_the_whole_report_and_links_to_it(window: Win
     assert preview_rows < all_rows
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_preview_of_a_short_report_is_the_report(window: Window) -> None:
     preview, whole = (window.get(f"/picture/{name}?kind=month&first=20230210") for name in ("preview", "report"))
     assert re.sub("Prepared by.*", "", preview) == re.sub("Prepared by.*", "", whole)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_part_of_a_month_is_marked_on_the_screen_and_on_paper(window: Window) -> None:
     dates = "kind=dates&first=2023-02-01&last=2023-03-10"
     assert re.findall(r'(?s)partial">.*?<span>([^<]*)', window.follow(f"/picture?{dates}")) == ["1–10 Mar"]
@@ -212,6 +228,8 @@ def test_chart_folds_records_into_ties_and_finds_a_path(units: Units, window: Wi
     assert "name only: opium 6 g" in window.get(window.send(f"{address}/case", picked, press=[option]))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units, window: Window) -> None:
     rows = [
         f"0{day}.04.2020;Бухара;Олот;опий;{mass};Тошев Улугбек;10A55{day}AA"
@@ -234,6 +252,8 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     assert "from a file named apil.csv; check the name" in window.get(window.send("/import/undo", {"name": "apil.csv"}))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units, window: Window) -> None:
     rows = "01.06.2019;Бухара;опий;600\n01.06.2019;Навои;опий;50\n01.06.2019;За сутки;опий;650\nВсего;;;700\n"
     address = drop(window, "form.csv", f"Сводка <b>\nДата;Область;Вид;Вес\n{rows}Начальник отдела;;;\n".encode())
@@ -247,6 +267,8 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
     assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:
     content = BytesIO()
     with open_workbook_writer(content, tmp_path) as append:
@@ -262,10 +284,14 @@ def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff\x00\x01", b"PK\x03\x04 broken", b"a;b\n1;2", b"[1]", b"hamkor bundle"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_that_is_no_table_gets_a_sentence(window: Window, content: bytes) -> None:
     assert 'role="alert"' in window.get(drop(window, "odd.csv", content))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Units, window: Window) -> None:
     for mark in ((), ("handling.tlp=AMBER",)):
         fields = ("kind=alert", "status=actual", "to=imt-4", "targets=75W404WW", "instruction=Stop")

@@ -43,6 +43,8 @@ def seize(units: Units, day: str, item: str, *fields: str) -> str:
     return units.write("karimov", "add", "seizure", f"seized_at={day} 10:00", "region=UZ-SU", f"items={item}", *fields)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_shows_on_what_is_linked_until_it_ends(units: Units, window: Window) -> None:
     units.write("karimov", "add", "person", "names=Saidov Rustam", "date_of_birth=1984", "vehicles=01B204CA")
     units.write("karimov", "add", "vehicle", "plate=75A128BB", "owner=Saidov Rustam")
@@ -59,6 +61,8 @@ def test_alert_shows_on_what_is_linked_until_it_ends(units: Units, window: Windo
     assert "linked vehicle" not in search(window, "Saidov Rustam 1984")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units, window: Window) -> None:
     exhibit = units.write(
         "karimov", "add", "evidence", "exhibit_no=E-9", "object=slabs", "seal_no=A1", "net_mass_g=340"
@@ -72,6 +76,8 @@ def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units
     assert "A1" not in held
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "--until=01.02.2020", "Long ago.")
     for officer in ("karimov", "tosheva"):
@@ -79,6 +85,8 @@ def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, win
     assert re.search("overlaps .*No longer in force .*Long ago", text_of(window.get("/board")))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> None:
     seize(units, "2024-02-05", "opium 500 g powder")
     seize(units, "2024-03-05", "heroin 1111.25 g powder")
@@ -113,16 +121,22 @@ def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> 
         ("until:2024", ""),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_report_is_compared_with_the_period_before(words: str, before: str) -> None:
     assert words_for_period_before(words, 1_715_299_200_000) == before  # 10 May 2024, 05:00
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_column_has_one_unit_and_one_number_of_decimals() -> None:
     masses = [*map(Decimal, ("51320", "32962", "40", "0.2", "0"))]
     assert [*map(mass_column(masses), masses)] == ["51.320 kg", "32.962 kg", "0.040 kg", "< 0.001 kg", "0.000 kg"]
     assert [*map(mass_column(masses[2:]), masses[2:])] == ["40.0 g", "0.2 g", "0.0 g"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_namesakes_records_are_only_offered_and_keep_their_label(units: Units, window: Window) -> None:
     person = units.write("karimov", "add", "person", "names=Rahimov Aziz", "date_of_birth=1978", "phones=901112233")
     picked, other = (
@@ -147,6 +161,8 @@ def test_namesakes_records_are_only_offered_and_keep_their_label(units: Units, w
     assert units.run("karimov", "show", picked)["links"] == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_wide_chart_draws_the_main_points_and_counts_the_rest(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -165,6 +181,8 @@ def test_wide_chart_draws_the_main_points_and_counts_the_rest(
 # Tests that seal a record come last, because each later screen takes longer for decrypting it.
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_says_that_it_counts_a_sealed_record_and_lacks_its_text(units: Units, window: Window) -> None:
     seize(units, "2021-05-05", "heroin 9 g powder", "place=Burgut", "--to=imt-4", "--yes")
     screen = window.get(window.send("/picture/export?kind=month&first=20210501", {"format": "csv"}))

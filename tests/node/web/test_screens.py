@@ -131,6 +131,8 @@ def test_fifty_lines_mean_the_same_as_on_the_terminal(
         assert shown(units, window.send("/new/seizure", form))["fields"] == on_terminal
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_line_that_reads_two_ways_is_asked_about(units: Units, window: Window) -> None:
     form = SEIZURE | {"items": ["opiy 5 g kukun", "geroin 3 kg"]}
     refusal = window.post("/new/seizure", form).json
@@ -141,6 +143,8 @@ def test_line_that_reads_two_ways_is_asked_about(units: Units, window: Window) -
     assert "On record" in window.post("/new/seizure/line", {"name": "vehicles", "text": "01 в 204 са"}).json["html"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_form_that_comes_twice_is_signed_once(window: Window) -> None:
     first, again, other = (window.send("/new/case", {"title": "twice", ":once": once}) for once in "aab")
     assert first == again != other
@@ -161,6 +165,8 @@ def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window:
     assert not drafts.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_correction_changes_only_what_was_changed(units: Units, window: Window) -> None:
     address = window.send("/new/seizure", SEIZURE | {"narrative": "one\r\ntwo\u00a0", "suspects": "Kim Oleg"})
     form = form_inputs(window.get(f"{address}/correct"))
@@ -175,6 +181,8 @@ def test_correction_changes_only_what_was_changed(units: Units, window: Window) 
     assert shown(units, address)["fields"]["suspects"] == chosen["value"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None:
     fields = SEIZURE | {"seized_at": "20.05.2022 10:00", "vehicles": "40A111AA"}
     address = window.send("/new/seizure", fields)
@@ -237,6 +245,8 @@ def test_one_look_at_a_marked_record_is_written_down_once(units: Units, window: 
     assert len(readings(units, "karimov", record)) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_of_a_marked_record_is_refused_without_a_purpose_and_nothing_is_asked(window: Window) -> None:
     token = window.request("POST", "/upload", b"a picture", X_Name="a.png").json["token"]
     address = window.send("/new/case", {"title": "Surat", ":tlp": "AMBER", ":file": token})
@@ -355,6 +365,8 @@ def test_garbage_gets_a_sentence(window: Window) -> None:
     assert "<svg" in window.get("/picture/report")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answer_counts_only_for_the_words_that_were_shown() -> None:
     def ask(readers: str, *tokens: str) -> bool:
         dialogue = Dialogue(tokens)

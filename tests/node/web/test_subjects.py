@@ -43,6 +43,8 @@ def caveats(screen: str) -> dict[str, str]:
         ("plate:204", None), ("01B204CA heroin", None), ("01B204CA type:alert", None), ("Saidov", None), ("4567", None),
     ],
 )  # fmt: skip
+@pytest.mark.slow
+@pytest.mark.ci
 def test_only_one_whole_plate_phone_or_name_is_a_subject(words: str, text: str | None) -> None:
     subject = read_subject(words)
     assert (subject and subject.text) == text
@@ -73,6 +75,8 @@ def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: W
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_timeline_marks_exactly_the_alerts_in_force(units: Units, window: Window) -> None:
     send = ("alert", "send", "--to=imt-4", "--target=10C555DE")
     plain, disputed, ended = (units.write("karimov", *send, text) for text in ("Stop it", "Search it", "Follow it"))
@@ -109,6 +113,8 @@ def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> Non
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unknown_phone_says_so_and_fills_in_the_forms(window: Window) -> None:
     address = window.send("/find", {"words": "93 555 00 11"})
     assert "nothing on record here" in window.get(address).lower()
@@ -118,6 +124,8 @@ def test_unknown_phone_says_so_and_fills_in_the_forms(window: Window) -> None:
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> None:
     record = units.write("karimov", *SEIZURE)
     assert window.send("/find", {"words": record[:7].upper()}) == f"/r/{record[:7]}"
@@ -126,6 +134,8 @@ def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> 
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_subject_counts_the_records_that_it_does_not_show(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -142,6 +152,8 @@ def test_subject_counts_the_records_that_it_does_not_show(
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_subject_says_how_many_of_its_records_are_retracted(units: Units, window: Window) -> None:
     plate = "95Z952ZZ"
     seizure = units.write("tosheva", *SEIZURE, f"vehicles={plate}", "--yes")
@@ -169,6 +181,8 @@ def add_seizures(units: Units, rows: list[dict[str, object]]) -> None:
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_subject_cuts_only_its_lists(window: Window, courier: str) -> None:
     address = window.send("/find", {"words": courier})
     screen = window.get(address)
@@ -183,6 +197,8 @@ def test_subject_cuts_only_its_lists(window: Window, courier: str) -> None:
 
 @pytest.mark.live
 @pytest.mark.parametrize("form", [{"entity": "Person:Normatov Sherzod"}, {"query": "Normatov"}])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courier: str, form: dict[str, str]) -> None:
     address = window.send("/links", form)
     screen = window.get(address)
@@ -197,6 +213,8 @@ def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courie
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_chart_loads_what_it_draws_and_counts_each_match_once(
     units: Units, window: Window, courier: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -217,6 +235,8 @@ def test_chart_loads_what_it_draws_and_counts_each_match_once(
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(list_limits, "CHART_MATCHES", 25)
     address = window.send("/links", {"entity": f"Person:{courier}"})
@@ -227,6 +247,8 @@ def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, mo
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_later_namesake_does_not_hide_a_person(units: Units, window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     for limit in ("PAGE_EVENTS", "CHART_FIRST_MATCHES"):
         monkeypatch.setattr(list_limits, limit, 2)
@@ -239,6 +261,8 @@ def test_later_namesake_does_not_hide_a_person(units: Units, window: Window, mon
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -259,6 +283,8 @@ def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -274,6 +300,8 @@ def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_wanted_man_is_shown_by_any_spelling_and_before_not_on_record(units: Units, window: Window) -> None:
     units.write("karimov", *SEIZURE, "suspects=Юсупов Азиз 1987")
     sister = units.write("karimov", *SEIZURE, "suspects=Юсупова Азиза 1987")
@@ -288,6 +316,8 @@ def test_a_wanted_man_is_shown_by_any_spelling_and_before_not_on_record(units: U
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "Задержать Щеглова Якова, вооружён")
     for name, caveat in (("Щеглов Яков", "similar spelling"), ("Щеглов Захар", "matches «Щеглов»")):
@@ -299,6 +329,8 @@ def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: 
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_and_marked_records_keep_their_protection(units: Units, window: Window) -> None:
     window.send("/new/vehicle", {"plate": "75H001HA", "owner": "Lochin Bek", ":readers": "oct"}, press=[AGREE])
     units.write("karimov", "add", "vehicle", "plate=75H001HA", "make=Burgut", "handling.tlp=AMBER")
@@ -312,6 +344,8 @@ def test_sealed_and_marked_records_keep_their_protection(units: Units, window: W
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_form_that_begins_on_a_marked_plate_keeps_the_mark_or_warns(units: Units, window: Window) -> None:
     units.write("karimov", "add", "vehicle", "plate=75H002HA", "handling.tlp=AMBER", "handling.codes=H1")
     address = window.send("/find", {"words": "75H002HA"})

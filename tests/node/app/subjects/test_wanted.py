@@ -105,6 +105,8 @@ def test_every_row_is_compared_and_only_the_print_is_cut(net, monkeypatch):
 
 
 @pytest.mark.parametrize("by_words", [0, 50])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_only_matching_marked_alerts_are_logged_as_read(net, monkeypatch, by_words):
     monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", by_words)
     marked = ALERT | {"handling": {"tlp": "AMBER"}}
@@ -117,6 +119,8 @@ def test_only_matching_marked_alerts_are_logged_as_read(net, monkeypatch, by_wor
     assert ["post 3" in run(net, "mia", "consultations", id_)[1] for id_ in (wanting, other)] == [True, False]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marked_alerts_that_are_left_out_are_counted_whatever_they_say(net):
     client = net.client("mia")
     marked = client.add("alert", ALERT | {"handling": {"tlp": "AMBER"}}).id
@@ -140,6 +144,8 @@ def send_plain_and_sealed(town):
     ]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_text_of_a_script_goes_to_no_alert_if_their_readers_differ(town):
     alerts = send_plain_and_sealed(town)
     told = town.ok("alert sighting 01A555AA stopped --place Boysun 'Lochin is in the cab'", "Karimov")
@@ -148,6 +154,8 @@ def test_text_of_a_script_goes_to_no_alert_if_their_readers_differ(town):
         assert ("Boysun" in town.page(alert, "Karimov"), "Lochin" in town.page(alert, "Karimov")) == (True, False)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_text_goes_to_all_alerts_that_have_the_same_readers(town):
     alerts = [
         town.json("alert send --to scc-hq --target 01A555AA --yes Stop", by)["ids"][0] for by in ("Karimov", "Saidov")
@@ -270,6 +278,8 @@ def test_imei_is_found_with_its_check_digit(net):
         ({"targets": ["Ganiyev Tohir 1967"]}, "Ganiyev T."),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marked_seizure_gives_the_card_that_a_plain_one_would_and_no_other_is_read(net, alert, suspect):
     sender, writer = hamkor.Client(net.home("mia"), key=net.key("mia"), why="duty"), net.client("scc")
     sender.add("alert", ALERT | alert)
@@ -320,11 +330,15 @@ def test_part_of_a_target_is_not_called_a_mention(net, words):
         ("AA1234560", "UZB AA 1234560"),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_stands_beside_a_document_is_no_part_of_its_number(town, target, number):
     town.ok(f"alert send --to scc-hq --target '{target}' --yes Stop", "Karimov")
     assert "is WANTED" in town.ok(f"add document kind=passport 'number={number}' --yes", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
     plain, _sealed = send_plain_and_sealed(town)
     town.ok("alert sighting 01A555AA stopped --target Lochin", "Karimov")
@@ -334,6 +348,8 @@ def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
 @pytest.mark.parametrize(
     ("line", "is_hit"), [("comment {} '75A128BB is clean'", False), ("fix {} targets=75A128BB", True)]
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is_hit):
     town.ok(line.format(town.json("alert send --to scc-hq --target 40A001AA Stop", "Karimov")["ids"][0]), "Karimov")
     with Session(home_option=Path("mia-hq")).node() as node:
@@ -364,6 +380,8 @@ def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is
         ({"targets": ["KG 01 123 ABC"]}, {"narrative": "mashina KG 01 123 ABC"}, "wanted"),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_seizure_is_told_what_the_alert_means(net, alert, seizure, kind):
     client = net.client("mia")
     client.add("alert", {name: value for name, value in (ALERT | alert).items() if value})
@@ -420,6 +438,8 @@ def send(town, *targets, more="Stop"):
     return town.json(f"alert send --to scc-hq {words} {more}", "Karimov")["ids"][0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_text_that_may_answer_a_sealed_alert_is_not_published_on_a_plain_one(town):
     plain = send(town, "33A102AA")
     send(town, "33A999AA", more="'It travels with 33A102AA' --sealed --yes")
@@ -446,6 +466,8 @@ def test_look_up_finds_the_alert_that_wants_a_name_in_another_division(town):
     assert town.run("find Aminov Muhammadali 1990 --format ids")[:2] == (0, f"{alert}\n")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
     town.ok(
         "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=01A777BC handling.tlp=AMBER", "Karimov"

@@ -98,6 +98,8 @@ def test_other_decisions_take_an_ended_watch_off_the_list(town, later, decision)
     assert list_ending(town) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_list_does_not_show_the_words_of_a_marked_record(town, later):
     record = watch_record(town, "handling.tlp=AMBER")
     later(200)
@@ -129,6 +131,8 @@ def test_desk_is_told_of_a_watch_whose_unit_has_no_officer_left(town, later):
     assert len(list_ending(town)) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(town, later):
     marked = f"add alert kind=alert status=actual to=scc-hq targets={PLATE} instruction=Stop handling.tlp=AMBER --yes"
     expired, cancelled = (town.json(f"{marked} {more}", "Karimov")["ids"][0] for more in ("valid_until=+2d", ""))
@@ -140,6 +144,8 @@ def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(tow
 
 
 @pytest.mark.parametrize("days", [440, 460])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordinator_ends_it(town, later, days):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} --sealed --yes Stop", "Tosheva")["ids"][0]
     later(days)
@@ -365,6 +371,8 @@ def test_renewal_names_silent_and_open_watches_apart(town, later):
     assert re.search("silently watch: 50A001AA(?!,)", told)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cancelling_by_the_first_id_names_the_targets_that_were_last_in_force(town):
     first = town.json("alert send --to scc-hq --target 75M482OA Stop --yes", "Karimov")["ids"][0]
     update = town.json(f"alert send --update {first} --target 30K246MM --yes", "Karimov")["ids"][0]

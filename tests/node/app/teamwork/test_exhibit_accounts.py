@@ -204,6 +204,8 @@ def test_exhibit_that_a_transferred_officer_gives_twice_is_still_an_alarm(bag):
     assert "GIVEN TWICE" in bag.proof_alarms()[0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_of_a_case_says_that_it_was_handed_over(bag):
     case = bag.write("Karimov", "add case title=Burgut")
     bag.write("Karimov", f"step {case} transfer to=scc-hq reason=investigation")
@@ -232,6 +234,8 @@ def test_laboratory_can_say_that_it_found_no_drug(in_laboratory, words):
         "н/о",
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
     options = f"--substance '{words}' --left 995 --used 5 --report 1"
     assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
@@ -259,6 +263,8 @@ def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
 
 
 @pytest.mark.parametrize("protection", ["handling.tlp=AMBER", "--to scc-hq --yes"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_of_a_seizure_is_silent_about_an_exhibit_that_is_more_protected(town, protection):
     seizure = town.json(SEIZURE, "Karimov")["ids"][0]
     report(Bag(town, more=f"record={seizure} {protection}"), "tramadol", who="Karimov")
@@ -339,6 +345,8 @@ def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
     assert "no purity" in in_laboratory.refuse("Tosheva", "result", options)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_of_a_plain_report_quotes_no_marked_report_of_the_same_seizure(town):
     plain = town.json(SEIZURE, "Karimov")["ids"][0]
     other = town.json(SEIZURE.replace("heroin", "fentanyl"), "Tosheva")["ids"][0]
@@ -442,6 +450,8 @@ def test_late_result_that_leaves_another_mass_than_the_handover_is_an_alarm(in_l
         assert any("THAT IT LEAVES DIFFERS" in alarm for alarm in alarms)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_untying_an_exhibit_warns_of_its_results(in_laboratory):
     report(in_laboratory, "no drug")
     said = in_laboratory.town.ok(f"fix {in_laboratory.id} --unset record", "Karimov")
@@ -469,6 +479,8 @@ def test_loss_outside_is_an_alarm_although_the_registration_has_no_mass(town):
     assert "signed for its return" in page
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_result_uses_nothing_up_of_an_exhibit_that_is_gone(bag):
     bag.do("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
     report(bag, figures="--left 700 --used 300", who="Karimov")
@@ -478,6 +490,8 @@ def test_result_uses_nothing_up_of_an_exhibit_that_is_gone(bag):
 
 
 @pytest.mark.parametrize(("seized", "found"), [("марихуана", "ТГК"), ("спайс", "MDMB-4en-PINACA")])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_active_substance_does_not_contradict_its_plant_or_family(town, seized, found):
     seizure = town.json(SEIZURE.replace("heroin 1 kg powder", f"{seized} 1 kg"), "Karimov")["ids"][0]
     report(Bag(town, more=f"record={seizure}"), found, who="Karimov")
@@ -497,6 +511,8 @@ def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_l
     assert "may have been a laboratory's result" in sentence
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_first_page_names_the_new_seal_of_a_laboratory_without_an_alarm(in_laboratory):
     report(in_laboratory, figures="--left 1000 --used 0 --seal Z9")
     page = in_laboratory.first_page()
@@ -516,11 +532,15 @@ def test_another_drug_after_the_handover_is_not_taken_for_a_mixture(town, in_lab
     assert "something else: 1" in " ".join(town.ok("stats").split())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_seizures_proof_says_which_results_it_cannot_mention(town, in_laboratory):
     town.run(f"prove {in_laboratory.seizure} --partial -o seizure.html")
     assert "cannot mention a result on an exhibit that was erased" in Path("seizure.html").read_text()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in_laboratory):
     bag, case = in_laboratory, town.json("add case title=Shamol", "Karimov")["ids"][0]
     add_to_case(KARIMOV.start_session(), bag.seizure, case)
@@ -530,6 +550,8 @@ def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in
     assert "Read whether the remarks on E1 explain this" in town.page(case)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_retracting_a_seizure_names_the_exhibit_whose_results_it_takes_along(town, in_laboratory):
     assert f"Exhibit {in_laboratory.id[:7]} names" in town.ok(f"retract {in_laboratory.seizure} twice", "Karimov")
 

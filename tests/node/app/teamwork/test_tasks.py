@@ -154,6 +154,8 @@ def test_reply_in_other_words_is_said_to_report_the_task_as_done(town):
 
 
 @pytest.mark.parametrize("is_sealed", [True, False])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(town, is_sealed):
     task = give()
     town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
@@ -172,6 +174,8 @@ def test_sender_is_told_if_the_addressees_node_shows_no_task_and_does_not_ring(t
     assert town.ok("rfi task --to scc-hq,imt-4 --urgency urgent Post", "Karimov").count("Telephone them") == count
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_later_time_replaces_a_sealed_answer_too(town):
     task = give()
     town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")

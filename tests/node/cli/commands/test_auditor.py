@@ -183,6 +183,8 @@ def test_copy_without_its_order_of_arrival_still_has_every_record(ids):
 
 
 @pytest.mark.parametrize("is_deleted", [False, True])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_altered_entry_is_refused_and_a_missing_one_is_announced(ids, is_deleted):
     assert "incomplete" not in run("find Denov")[2]
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
@@ -235,6 +237,8 @@ def test_cache_that_another_command_reads_is_not_deleted(ids):
     assert not home.path.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_marked_records_need_a_purpose_which_is_logged_beside_the_cache(ids):
     assert run(f"show {ids.vehicle}")[0] == 2
     assert PLATE in run(f"show {ids.vehicle} --why 'audit 7'")[1]
@@ -275,6 +279,8 @@ def test_plain_audit_says_that_it_did_not_check_an_index(ids):
     assert content_of("copy") == before
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_record_that_differs_is_named(ids):
     edit_index("UPDATE items SET mass_g = 1", f"UPDATE docs SET marked_ms = 0 WHERE record = x'{ids.vehicle}'")
     report = audit()
@@ -314,6 +320,8 @@ def test_cursor_that_was_set_back_changes_no_answer_and_hides_no_edit(ids):
     assert ids.seizure in {fault["id"] for fault in audit()["faults"]}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_text_that_the_store_hides_or_shows_against_the_orders_is_reported(ids):
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
         txn.put("meta", GONE + bytes.fromhex(ids.alert), CLOSED)
@@ -358,6 +366,8 @@ def test_change_to_any_table_of_an_index_is_found(ids):
 # -- the three questions ------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_knew_lists_writers_readers_and_acknowledgements(shared_ids):
     answer = ask(f"consultations --about '{PLATE[:2]} {PLATE[2:].lower()}' --why 'audit 7'")
     assert [record["id"] for record in answer["records"]] == [shared_ids.vehicle, shared_ids.alert]
@@ -370,6 +380,8 @@ def test_who_knew_lists_writers_readers_and_acknowledgements(shared_ids):
     assert (page["events"], page["total"], page["cursor"]) == (answer["events"][1:3], answer["total"], 3)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_knew_says_what_it_cannot_know(shared_ids):
     status, out, err = run(f"consultations {PHONE}")
     assert (status, shared_ids.alert[:7] in out, shared_ids.vehicle[:7] in out) == (0, True, False)
@@ -379,6 +391,8 @@ def test_who_knew_says_what_it_cannot_know(shared_ids):
     assert [run(f"consultations 01A999BC {more}")[0] for more in ("", "--why 'audit 7'")] == [2, 1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_knew_takes_a_name_or_a_record(shared_ids):
     assert shared_ids.seizure in [record["id"] for record in ask("consultations --about Олим Рахимов")["records"]]
     assert not ask("consultations --about Rahimov Anvar --why 'audit 7'")["records"], "these are two people"
@@ -391,6 +405,8 @@ def test_who_knew_takes_a_name_or_a_record(shared_ids):
     assert "events" not in ask("consultations Saidov"), "a bare officer keeps its meaning"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_log_of_a_period_has_what_an_officer_wrote_and_read(shared_ids):
     answer = ask("log --key Saidov --since 1d")
     assert [entry["id"] for entry in answer["entries"]] == [shared_ids.comment]
@@ -414,6 +430,8 @@ def test_erased_lists_what_was_removed_by_whom_and_why(shared_ids):
     assert "shown: 1 of 6; more: --since-cursor 1" in run("erased --all --limit 1")[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_word_that_is_not_understood_is_refused(shared_ids):
     lines = [
         "consultations nobody-here",

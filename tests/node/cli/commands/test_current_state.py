@@ -128,12 +128,16 @@ def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
     assert (elsewhere["refused"], total_grams(stranger, "Olotpost")) == (2, 50_000)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_map_says_how_many_records_have_no_position(office: Office, reports: object, tmp_path: Path) -> None:
     _status, _out, err = office.run(0, "export", tmp_path / "map", "Kogon", "--format", "geojson")
     assert "1 record without a position" in err
     assert json.loads((tmp_path / "map").read_text())["left_out"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_second_report_is_labelled_and_is_not_known_twice(office: Office, reports: tuple[str, str, str]) -> None:
     assert f"[counted as {reports[0][:7]}]" in office.ok(0, "find", "Olotpost")
     assert f"counted as {reports[0][:7]}" in office.ok(0, "show", reports[1])
@@ -240,6 +244,8 @@ def test_i2_has_one_entity_for_each_person_and_no_loose_link(office: Office, tmp
     assert rows[0]["Entity 2 identity"] == rows[1]["Entity 1 identity"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_workbook_that_does_not_fit_leaves_nothing_on_the_disk(office: Office, small: Path) -> None:  # noqa: F811
     office.write(0, "add", "person", "names[]=Secretov Ali", by=MIA)
     free = os.statvfs(small)

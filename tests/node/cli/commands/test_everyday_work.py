@@ -53,6 +53,8 @@ def test_types_are_listed_and_a_type_shows_its_fields_and_codes(office: Office) 
 
 
 @pytest.mark.parametrize("name", type_names())
+@pytest.mark.slow
+@pytest.mark.ci
 def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> None:
     line = next(line for line in office.ok(0, "types", name).splitlines() if line.startswith("  hamkor add "))
     words = shlex.split(line)
@@ -60,6 +62,8 @@ def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> No
     assert (shown["type"], shown["status"]) == (name, "ok")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office) -> None:
     status, out, err = office.run(
         0, "add", "seizure", "seized_at=soon", "items[0].form=powdr", "regio=UZ-SU", "vehicles[0]=?", by=0
@@ -72,6 +76,8 @@ def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office)
         assert told in err, told
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_a_person_types_is_fitted_to_the_type(office: Office) -> None:
     record = office.write(
         0, "add", "seizure", "seized_at=2026-03-14 22:40", "region=Surxondaryo", "items[0].substance=героин",
@@ -141,6 +147,8 @@ def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Of
     assert "this is a proposal" in office.run(1, "amend", record, "place=x", by=1)[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_comment_tag_link_and_retract(office: Office) -> None:
     record = office.write(0, *SEIZURE, by=0)
     case = office.write(0, "add", "case", "title=Ko‘prik", by=0)
@@ -164,6 +172,8 @@ def test_comment_tag_link_and_retract(office: Office) -> None:
     assert office.json(0, "show", record)["links"] == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_long_record_is_written_and_amended_in_an_editor(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -205,6 +215,8 @@ def test_long_record_is_written_and_amended_in_an_editor(
     assert not kept.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_field_is_unset_and_nested_fields_are_changed_in_place(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Denov", by=0)
     office.ok(0, "amend", record, "--unset", "place", "items[1].substance=opium", "items[1].form=plant",
@@ -248,6 +260,8 @@ def test_file_is_fetched_only_when_asked_resumed_after_a_cut_and_verified(office
     assert (out / "foto.jpg").read_bytes() == content
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_files_of_one_name_and_unsafe_ones_all_come_and_one_that_cannot_be_written_ends_nothing(
     office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -299,6 +313,8 @@ def test_small_files_come_by_themselves_where_the_settings_say_so(office: Office
     assert "large.txt (199998 B, not fetched)" in office.ok(1, "show", record)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_that_is_too_large_or_not_there_is_refused(office: Office, tmp_path: Path) -> None:
     record = office.write(0, "add", "case", "title=Katta", by=0)
     with (tmp_path / "big").open("wb") as file:
@@ -327,6 +343,8 @@ def test_readdressed_request_gets_its_receipt_and_deadline(office: Office) -> No
         office.both(office.write(0, "retract", record, "done", by=0))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_request_runs_on_its_clock_from_receipt_to_answer(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-1", "--urgency", "urgent", "Whose", "truck?", by=0)
     until(lambda: "open" in office.ok(0, "rfi", "list"), 20, "node-1 says that it has it")
@@ -346,6 +364,8 @@ def test_request_runs_on_its_clock_from_receipt_to_answer(office: Office) -> Non
     assert request in office.ok(0, "find", "status:replied", "--format", "ids")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_overdue_request_is_named_and_a_refusal_closes_it(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-1", "--due", "2026-01-01 10:00", "Late?", by=0)
     office.both(request)
@@ -355,6 +375,8 @@ def test_overdue_request_is_named_and_a_refusal_closes_it(office: Office) -> Non
     assert request not in office.run(0, "find", "status:overdue", "--format", "ids")[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_shows_how_far_it_has_come(office: Office) -> None:
     alert = office.write(0, "alert", "send", "--to", "unit-1", "--target", "01B204CA", "Stop", "it", by=0)
 
@@ -378,6 +400,8 @@ def test_alert_shows_how_far_it_has_come(office: Office) -> None:
     assert office.ok(0, "show", alert).startswith("REPLACED ")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:
     procedure = office.write(
         0,
@@ -401,6 +425,8 @@ def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:
     assert [item["name"] for item in row["missing"]] == ["officer 3"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=24 paket", "net_mass_g=24350", by=0)
     office.both(office.write(0, "evidence", "give", exhibit, "--to", "lab", "--seal", "A 1", "--mass", "24350", by=0))
@@ -417,6 +443,8 @@ def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Offi
     assert "no handover is pending" in office.run(1, "evidence", "take", exhibit, "--seal", "A", "--mass", "1", by=1)[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_node_is_not_heard(office: Office) -> None:
     window = ("--from", "2036-03-14 22:00", "--to", "2036-03-15 06:00", "--radius", "2000")
     status, _, err = office.run(0, "op", "add", "--kind", "search", "--at", "38.4147,67.9589", *window, by=0)
@@ -443,6 +471,8 @@ def test_operations_that_meet_are_told_to_both_and_absence_is_unknown_while_a_no
     assert "LATITUDE,LONGITUDE" in office.run(0, "op", "add", "--kind", "search", "--at", "x", *window, by=0)[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: Office) -> None:
     words = ("add", "seizure", "seized_at=2011-05-05 10:00", "region=UZ-XO", "items[0].substance=opium",
              "items[0].form=plant", "items[0].amount=7.25", "items[0].unit=kg")  # fmt: skip
@@ -465,6 +495,8 @@ def test_joint_seizure_is_counted_once_when_both_agencies_have_said_so(office: O
     assert "only two seizures" in office.run(0, "same", ours, office.write(0, "add", "case", "title=x", by=0), by=0)[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_equipment_rosters_and_situation_reports(office: Office) -> None:
     asset = office.write(0, "asset", "add", "serial=RX-1", "kind=scanner", "holder_unit=unit-0", "condition=good", by=0)
     office.ok(0, "asset", "move", asset, "--unit", "unit-1", "--reason", "chegara", by=0)
@@ -504,6 +536,8 @@ def found(office: Office) -> str:
         "qo'ngirot", "to‘xtat since:2019 until:2019", "by:officer since:2019-06 until:2019-08",
     ],
 )  # fmt: skip
+@pytest.mark.slow
+@pytest.mark.ci
 def test_record_is_found_by(office: Office, found: str, query: str) -> None:
     assert found in office.ok(0, "find", query.replace("plate:'60 a 123-bc'", 'plate:"60 a 123-bc"'), "--format", "ids")
 
@@ -515,23 +549,31 @@ def test_record_is_found_by(office: Office, found: str, query: str) -> None:
      "until:2019-06-30 shahrisabz", "plate:60A124BC", "phone:907654322", "unit:unit-1 shahrisabz",
      "agency:scc shahrisabz", "type:intel shahrisabz"],
 )  # fmt: skip
+@pytest.mark.slow
+@pytest.mark.ci
 def test_record_is_not_found_by(office: Office, found: str, query: str) -> None:
     assert found not in office.run(0, "find", query, "--format", "ids")[1]
 
 
 @pytest.mark.parametrize("query", ["near:x", "since:tomorrowish", "plate:?", "phone:abc", "type:", "until:2026-13"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_query_that_means_nothing_is_misuse_that_says_how(office: Office, query: str) -> None:
     status, _, err = office.run(0, "find", query)
     assert (status, err.count("\n")) == (2, 1)
     assert query.partition(":")[0] in err
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_spelling_that_only_sounds_the_same_is_found_after_the_exact_one(office: Office, found: str) -> None:
     assert found in office.ok(0, "find", "kongirot", "--format", "ids")
     exact = office.write(0, "add", "case", "title=Kongirot", by=0)
     assert office.ok(0, "find", "kongirot", "--format", "ids").split() == [exact, found]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_formats_are_stable(office: Office, found: str) -> None:
     answer = json.loads(office.ok(0, "find", "shahrisabz", "--format", "json"))
     assert answer["format"] == 1
@@ -543,6 +585,8 @@ def test_formats_are_stable(office: Office, found: str) -> None:
     assert "hashish 100 g" in line
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -> None:
     office.ok(0, "find", "shahrisabz", "--save", "shahri")
     assert found in office.ok(0, "find", "@shahri", "since:2019 until:2019", "--format", "ids")
@@ -586,6 +630,8 @@ def test_watch_prints_new_hits_as_they_arrive(office: Office) -> None:
     assert [json.loads(line)["id"] for line in lines] == written[-len(lines) :]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_absence_names_who_is_not_heard(office: Office) -> None:
     with office.apart():
         status, out, err = office.run(0, "find", "nosuchwordatall")
@@ -617,6 +663,8 @@ nonsense,Sux,Denov,heroin,10,g
 """
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
     (tmp_path / "in.csv").write_text(CSV)
@@ -742,6 +790,8 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
         ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "cannot be read as CSV"),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_table_or_map_that_is_wrong_is_one_sentence(
     office: Office, tmp_path: Path, map_: str, table: str | None, told: str
 ) -> None:
@@ -756,6 +806,8 @@ def test_table_or_map_that_is_wrong_is_one_sentence(
     assert err.count("\n") == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_records_are_exported_as_csv_json_lines_and_a_map(office: Office, found: str, tmp_path: Path) -> None:
     assert "1 record" in office.ok(0, "export", tmp_path / "a.csv", "shahrisabz", "--format", "csv")
     with (tmp_path / "a.csv").open(newline="") as file:

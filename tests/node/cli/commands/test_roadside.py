@@ -81,6 +81,8 @@ def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, o
         assert ANSWER in sit(0, *words), words
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_correction_outlives_wrong_passphrases(sit, office):
     record = office.write(0, "add", "case", "title=Termez", by=0)
     with pytest.MonkeyPatch.context() as patch:
@@ -114,6 +116,8 @@ def test_sent_is_said_only_when_another_node_holds_it(sit, office):
         office.nodes[1].process.send_signal(signal.SIGCONT)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_only_carries_a_sealed_record_is_not_named_as_its_addressee(sit):
     screen = sit(0, "add", "case", "title=ours", "--to", "unit-0", "--yes")
     assert re.search(r"sealed\. A copy is at unit-1; only its readers", screen)
@@ -134,6 +138,8 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     assert "your key is needed" not in sit(0, secrets=())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_form_takes_the_short_id_that_screens_show(sit, office):
     case = office.write(0, "add", "case", "title=Denov", by=0)
     screen = sit(0, "new", "evidence", typed=[case[:7], "bag", "E-1"])
@@ -141,6 +147,8 @@ def test_form_takes_the_short_id_that_screens_show(sit, office):
     assert office.json(0, "show", id_in(screen))["fields"]["record"] == case
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_correction_by_enter_alone_signs_nothing(sit):
     record = id_in(sit(0, "add", "seizure", "seized_at=14.03.2025 22:40", "region=Buxoro", "items=heroin 2 kg powder"))
     assert "nothing was changed" in sit(0, "fix", record, status=2)
@@ -203,6 +211,8 @@ def test_exhibit_and_people_stand_in_news_and_handover(sit, office):
     assert "Sobirov Anvar · Bukhara Region to read the whole record: hamkor show" in sit(1, "find", "Собиров")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, monkeypatch):
     def ask():
         office.write(1, "ask", "unit-0", "Who drives 30K111KK?", by=1)
@@ -219,6 +229,8 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
 
 
 @pytest.mark.parametrize("words", [("ask", "unit-1"), ("alert", "send", "--to=unit-1")])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monkeypatch, words):
     opened = load_key_file(office.keys[0], b"secret")
     monkeypatch.setattr("node.app.core.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
@@ -246,6 +258,8 @@ def test_giver_learns_that_less_was_taken(sit, office):
         assert "the seal differs: given A1, taken A2 10.5 g LESS" in sit(0, *words), words
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     record = id_in(sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 3 kg liquid"))
     office.settled()
@@ -260,6 +274,8 @@ def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     assert "опий 3 → 4 кг" in sit(0, "--lang", "ru", "conflicts", record)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
     report = id_in(sit(0, "add", "intel", "report_no=1", "source_grade=B", "info_grade=4", "narrative=Blue truck"))
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=9", "object=box", f"record={report}"))
@@ -269,6 +285,8 @@ def test_reader_gets_words_for_grades_and_relations_and_no_whole_ids(sit):
         assert not re.search("related|[0-9a-f]{13}", sit(0, "--lang", "ru", *words)), words
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_ctrl_d_at_a_question_is_no_fault_of_the_program(sit, monkeypatch):
     def ended(*_):
         raise EOFError

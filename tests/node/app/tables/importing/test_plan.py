@@ -191,12 +191,16 @@ def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> 
     assert feed.take(table("Olimova"), options)["withdrawn"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_next_weeks_list_that_differs_only_in_its_dates_is_new(feed: Feed) -> None:
     for day in ("03.11.2025", "10.11.2025"):
         table = SEIZURES + "".join(f"{at};{day};Хорезм;опий;{at};Мирзаев\n" for at in range(1, 6))
         assert feed.take(table)["written"] == 5
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed: Feed) -> None:
     feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
     table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
@@ -223,6 +227,8 @@ def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> 
     assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sealed_import_does_not_correct_an_unsealed_record(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov"})
     (problem,) = feed.vehicles(f"{feed.source} --to scc", {1: "Informer"}, status=1)["problems"]
@@ -251,6 +257,8 @@ def test_crash_around_signing_leaves_no_row_unnoted_and_none_lost(feed: Feed, is
     assert feed.record(feed.plate(1))["fields"]["owner"] == "Olimov"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(spool, "_IN_MEMORY_MAX", 2)
     rows = dict.fromkeys(range(1, 6), "Olimov")
@@ -317,6 +325,8 @@ def test_row_that_returns_gets_its_record_back_each_time(feed: Feed, readers: st
     assert withheld(feed.vehicles(whole, {1: "Olimov", 2: "Aliyeva"})) == [(3, "retracted")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_vanished_column_leaves_its_values(feed: Feed) -> None:
     options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
     feed.take(f"no;Дата;Область;Вид;Форма;Вес, г;ФИО\n{key};02.02.2026;Бухара;героин;порошок;5;Тошев\n", options)
@@ -328,6 +338,8 @@ def test_vanished_column_leaves_its_values(feed: Feed) -> None:
     assert after["items"] == [before["items"][0] | {"amount": "6", "mass_g": "6"}]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_corrected_place_brings_its_region_although_the_map_has_none(feed: Feed) -> None:
     columns = '"seized_at" = "day"\n"place" = "place"\n"items" = "drugs"\n'
     Path("place.toml").write_text(f'[fields]\n{columns}[options]\nkey = "no"\n')
