@@ -13,13 +13,17 @@ from ledger.search.language.unused_words import bounds_amount, is_negation, may_
 from ledger.search.language.word_kinds import GROSS, SUSPECTED
 
 # All patterns are for folded words.
-_EXCLUSION: Final = re.compile(r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa")
+_EXCLUSION: Final = re.compile(
+    r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa"
+    r"|olmaganda|hisoblamaganda|schitaya"
+)
 _AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
 _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
 _PART_OF_PERIOD: Final = re.compile(
     r"(?:nachale|kon[sc]e|seredin|polovin|dekad|boshid|boshlar|oxirid|ortas)[a-z]*|early|late|mid"
 )
 _HOUR: Final = re.compile(r"\d ?chas|\bsoat \d|\bs \d\d? do \d\d?$")
+_HOLIDAY: Final = re.compile(r"\b(?:vixodn|prazdni|nov[a-z]+ god|yangi yil|dam olish|bayram|weekend|holiday|new year)")
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -89,7 +93,12 @@ def _has_loose_period_or_qualifier(words: list[str]) -> bool:
     days = [word for word in words if word.isalpha() and date_parts(word)]
     is_list = len(days) > 1 and not {"i", "ili", "va", "yoki", "and", "or"}.isdisjoint(words)
     is_part = bool(days) and any(map(_PART_OF_PERIOD.fullmatch, words))
-    return is_list or is_part or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None
+    return (
+        is_list
+        or is_part
+        or _HOLIDAY.search(" ".join(words)) is not None
+        or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None
+    )
 
 
 def _is_excluded(words: list[str], start: int, end: int) -> bool:
@@ -116,6 +125,8 @@ def _compares_in_words(words: list[str]) -> bool:
         is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
         may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit() and len(following) != 3
         if bounds_amount(word) and is_amount and not may_be_date:
+            return True
+        if word.isalpha() and may_be_number(word) and unit_of(following):  # «три килограмма»
             return True
         if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):
             return True

@@ -153,7 +153,7 @@ COUNT_WORDS: Final = {
     fold(word): count
     for count, words in enumerate(
         (
-            "a an one один одна одну одни одном одной bir bitta",
+            "a an one один одна одну одни одном одного одной bir bitta",
             "two два две двое двух двумя ikki ikkita",
             "three три трое трех трёх uch uchta",
             "four четыре четверо четырех четырёх to‘rt to‘rtta",

@@ -103,10 +103,10 @@ def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choos
 
 
 def _names_one_of_many(text: str) -> bool:
-    """Return whether a text names the same container twice, as «в пакетах, в пакете 2 г» does."""
+    """Return whether a text is like «в пакетах, в пакете 2 г» or «расфасованный, 1 пакет 2 г»."""
     containers = find_phrases("container or portion", cut_phrases(text, find_phrases("gross or net", text)))
     stems = [phrase.last_word[:3] for phrase in containers]
-    return len(set(stems)) < len(stems)
+    return len(set(stems)) < len(stems) or bool(find_phrases("divided", text) and find_phrases("one container", text))
 
 
 def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
@@ -147,7 +147,9 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         and find_phrases("container", text)
     ):
         may_be_size = True  # «в мешках общим объемом 50 л»
-    elif find_phrases("mass of a container", split_amount_qualifiers(text).text):  # «общий вес свертков»
+    elif find_phrases(
+        "mass of a container", cut_phrases(text, find_phrases("gross or net", text))
+    ):  # «общий вес свертков»
         may_be_size = True
     elif labels_amount("total", text) or labels_amount("quantity", text):
         may_be_size = False

@@ -28,6 +28,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "total": kinds.TOTAL,
     "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
     "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?! so? )"
+    rf"|(?:ves|mass)[a-z]* (?:odn[a-z]+|1) (?:{kinds.CONTAINER}|{kinds.PORTION})"
     rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
     "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}",
     "part": kinds.PART_OF_TOTAL,
@@ -40,6 +41,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     f"(?:{kinds.CONTAINER}|{kinds.PORTION})",
     "former content": kinds.FORMER_CONTENT,
     "container or portion": f"{kinds.CONTAINER}|{kinds.PORTION}",
+    "divided": "(?:ras)?fasov[a-z]+",
+    "one container": f"(?:1|odin|odna) {kinds.CONTAINER}",
     "in wrapping": "v (?:upakovke|tare)|qado[qg]i?da",
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
     r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",

@@ -87,6 +87,7 @@ _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # dig
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
 _JOINED_COUNT: Final = re.compile(r"\W?\d+[^\W\d]{2,}\W*")  # such as «30фл.»
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
+_RANGE_OF_CLOCKS: Final = re.compile(r" \d\d?:\d\d ?-\d\d:\d\d$")  # unless it is read as a time with its zone
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
 _NUMBERED_LOT: Final = re.compile(  # its number is no part of the amount after it
     r"\s*(?:[№#] ?\d+|(?:пакет|св[её]рток|объект|paket|bag) \d(?= \d{3}))", re.IGNORECASE
@@ -447,6 +448,7 @@ def qualifiers_of_time(text: str, now_ms: int | None, time: str) -> list[str]:
     """Return "approximate" in a list if the text of a `time` has "about" or «после», or is a range."""
     unused = read_time(text, now_ms).unused
     is_range = ":00:00" in time and has_range_of_hours(without_words(text, unused))
+    is_range = is_range or (time.endswith(ZONE_SUFFIX) and _RANGE_OF_CLOCKS.search(text) is not None)
     is_days_ago = (distance_from_now(text) or timedelta()) <= timedelta(days=-1)  # «2 дня назад» names no hour
     return ["approximate"] if is_range or is_days_ago or says_about(text) or any(map(changes_meaning, unused)) else []
 

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.search.language.birth_dates import find_birth, is_birth_word
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
@@ -111,11 +112,23 @@ def split_people(text: str, choose: Choose) -> list[str]:
         is_remark = len(after) == 1 < len(_list_words(piece)) and not _has_surname(after)  # «житель Термеза»
         return bool(before and after) and not is_remark and not _describes_origin(piece)
 
+    if _denies_name(_WORD.findall(text[:_CHARS_MAX])):
+        raise UsageError("{text} is not a name; an example is Karimov Olim 1985", text=repr(text))
     parts = _split_where(text, is_next)
     if len(parts) == 1:
         return [text]
     question = _("One person or two?") if len(parts) == 2 else _("One person or several?")
     return parts if choose(question, Unranked([_("one person"), " + ".join(parts)])) else [text]
+
+
+def _denies_name(words: list[str]) -> bool:
+    """Return whether words are like «не Каримов» or "Sobirov Anvar emas", and not like «не установлен»."""
+    for index, word in enumerate(map(fold, words)):
+        if word in ("ne", "not") and _has_surname([name for name in words[index + 1 :][:1] if name.istitle()]):
+            return True
+        if word == "emas" and _has_surname(words[:index]) and words[index - 1].istitle():
+            return True
+    return False
 
 
 def _describes_origin(piece: str) -> bool:

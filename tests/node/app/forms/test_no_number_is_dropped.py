@@ -177,6 +177,10 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "Лирика в 4 упаковках (14 капсул в упаковке)"), ("items", "героин, общий вес свертков 20 г"),
         ("items", "героин нетто 12 г брутто 10 г"), ("items", "трамадол 3 пачки, в пачке всего 20 таблеток"),
         ("items", "героин в 5 пакетах * 2 г"), ("items", "гашиш в 5 кусках, кусок 2 г"),
+        ("items", "героин, вес 1 свертка 0,5 г"), ("items", "geroin, bitta paket og'irligi 2 g"),
+        ("items", "героин расфасованный, 1 пакетик 0,5 г"), ("items", "geroin kukun 5 g manfiy"),
+        ("items", "гашиш, масса одной плитки 100 г"), ("suspects", "Sobirov Anvar emas"),
+        ("suspects", "не Каримов Олим"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -233,6 +237,7 @@ def test_person_can_say_what_a_number_means():
     assert len(read_items("героин 2 кг; героин 1 кг; героин 3 кг", choose_last)) == 3
     assert read("seized_at", "14.03.2026 10-11", choose_last) == "2026-03-14T10:00:00+05:00 [approximate]"
     assert read("seized_at", "14.03.2026 10-11", lambda _question, _options: 0) == "2026-03-14T10:11:00+05:00"
+    assert read("seized_at", "14.03.2026 10:30-11:00", lambda _question, _options: 0).endswith("[approximate]")
     assert read("seized_at", "вчера ночью", choose_last)[:10] == "2026-12-18"
     for text in ("kecha tunda 2 da", "вчера ночью в 2"):
         assert read("seized_at", text, choose_last)[:16] == "2026-12-18T02:00"
@@ -387,6 +392,8 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "gashish uch kilo",
+        "гашиш на прошлых выходных",
         "гашиш до 500",
         "гашиш 100-500",
         "gashish Xorazmsiz",
