@@ -223,9 +223,11 @@ def says_night_before(text: str) -> bool:
 
 def is_last_night(text: str) -> bool:
     """Return whether a text has "yesterday" and "night", which people also say of the hours after midnight."""
-    words = fold(text)
-    has_night = any(part.lastgroup == "night" for part in re.finditer(_DAY_PART, words))
-    return has_night and any(_DAYS_AHEAD.get(word, 0) < 0 for word in words_of(words))
+    return says_night(text) and any(_DAYS_AHEAD.get(word, 0) < 0 for word in words_of(fold(text)))
+
+
+def says_night(text: str) -> bool:
+    return any(part.lastgroup == "night" for part in re.finditer(_DAY_PART, fold(text)))
 
 
 def date_parts(text: str) -> list[DateParts]:

@@ -10,7 +10,7 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
 from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number
-from ledger.search.language.word_kinds import GROSS, SUSPECTED
+from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
 
 # All patterns are for folded words.
 _EXCLUSION: Final = re.compile(
@@ -23,7 +23,10 @@ _PART_OF_PERIOD: Final = re.compile(
     r"(?:nachale|kon[sc]e|seredin|polovin|dekad|boshid|boshlar|oxirid|ortas)[a-z]*|early|late|mid"
 )
 _HOUR: Final = re.compile(r"\d ?chas|\bsoat \d|\bs \d\d? do \d\d?$")
-_HOLIDAY: Final = re.compile(r"\b(?:vixodn|prazdni|nov[a-z]+ god|yangi yil|dam olish|bayram|weekend|holiday|new year)")
+_SEASON_OR_HOLIDAY: Final = re.compile(
+    r"\b(?:vixodn|prazdni|nov[a-z]+ god|yangi yil|dam olish|bayram|weekend|holiday|new year"
+    r"|(?:osenyu|zimoy|vesnoy|letom|kuzda|qishda|bahorda|yozda|autumn|winter|spring|summer)\b)"
+)
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -96,7 +99,7 @@ def _has_loose_period_or_qualifier(words: list[str]) -> bool:
     return (
         is_list
         or is_part
-        or _HOLIDAY.search(" ".join(words)) is not None
+        or _SEASON_OR_HOLIDAY.search(" ".join(words)) is not None
         or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None
     )
 
@@ -126,7 +129,8 @@ def _compares_in_words(words: list[str]) -> bool:
         may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit() and len(following) != 3
         if bounds_amount(word) and is_amount and not may_be_date:
             return True
-        if word.isalpha() and may_be_number(word) and unit_of(following):  # «три килограмма»
+        is_quantity = word.isalpha() and (may_be_number(word) or re.fullmatch(ABOUT, word))
+        if is_quantity and unit_of(following):  # «три килограмма», «около килограмма»
             return True
         if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):
             return True

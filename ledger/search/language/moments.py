@@ -11,7 +11,7 @@ from datetime import date, datetime, timedelta
 from typing import Final, Literal, TypeAlias
 
 from keys.errors import UsageError
-from ledger.search.language.date_words import DateParts, date_parts, distance_from_now, month_number
+from ledger.search.language.date_words import DateParts, date_parts, distance_from_now, month_number, says_night
 from protocol.zone import ZONE, ZONE_SUFFIX, local, parse_iso
 
 _MOMENT: Final = re.compile(
@@ -121,6 +121,9 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
             old is not None and parts == DateParts(parts.clock, is_range=parts.is_range) and len(earlier) >= _DAY_CHARS
         ):
             full_parts = DateParts(parts.clock, old.year, old.month, old.day)
+        is_later_today = parts.days_ahead == 0 and (parts.clock or (0, 0)) > (max(now.hour, 17), 59)
+        if tense == "past" and is_later_today and says_night(text):  # «сегодня ночью в 23:30», said in the morning
+            readings += filter(None, [_complete_parts(full_parts._replace(days_ahead=-1), now, tense)])
         readings += filter(None, [_complete_parts(full_parts, now, tense)])
     if old is not None and len(earlier) > _DAY_CHARS:
         return [reading if "T" in reading else f"{reading}T{old.timetz().isoformat()}" for reading in readings]

@@ -149,6 +149,11 @@ SUSPECTED: Final = (
     "|(?:suspected|believed|presumed|thought)(?: to be)?|presumably|possibly|probably|resembling|similar to"
     "|(?:ga )?oxshash|(?:deb |deya |ekanligi |ekani )?(?:gumon|taxmin) (?:qilin|etil)[a-z]+|gumonli|ehtimol"
 )
+OF_DRUG_OR_AMOUNT: Final = _one_of(  # among those two kinds
+    "taxmin tahmin ориентировочн предполож предполага предварительн вероятн возможн наверн вроде кажется ehtimol "
+    "probabl possibl maybe",
+    "[a-z]*",
+)
 COUNT_WORDS: Final = {
     fold(word): count
     for count, words in enumerate(
@@ -181,6 +186,7 @@ NUMBER_WORD: Final = "|".join((  # beside `COUNT_WORDS`. They are only recognise
     ),
     _kind(adjectives="перв втор трет пят шест седьм восьм девят", nouns="пар раз", uzbek="yuz juft marta"),
     _one_of("сто ста пол ноль оба обе много часть both few many each times"),
+    _one_of("o‘nlab yuzlab minglab donalab поштучно множество"),
     _one_of("bir ikki uch to‘rt besh olti yetti sakkiz to‘qqiz o‘n", "(?:ta|i?nchi)?(?:dan|da|ga|larda)?"),
 ))  # fmt: skip
 

@@ -57,6 +57,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
             "gross" in qualifiers and find_phrases("net label", text),
             _exceeds_gross_mass(drug, declared),
             is_per_package(rest),
+            "+" in rest,  # «героин + пакет 50 г»
             _names_one_of_many(text),
             _may_be_strength(text, drug),
             (decimal(drug.get("amount")) or 0) >= 1000 and find_phrases("two numbers", text),

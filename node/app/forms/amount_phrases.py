@@ -210,8 +210,7 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
     for qualifier in wanted:
         if phrases := [phrase for phrase in find_phrases(qualifier, text) if not _doubts_amount(phrase)]:
             text = cut_phrases(text, phrases)
-            qualifiers += ["suspected"] * any(map(_presumes_drug, phrases))
-            qualifiers.append(qualifier)
+            qualifiers += [meaning for phrase in phrases for meaning in _list_meanings(qualifier, phrase)]
     return QualifiedText(text, tuple(dict.fromkeys(qualifiers)))
 
 
@@ -231,9 +230,26 @@ def _compares_with_drug(likeness: _Phrase) -> bool:
     return bool(concepts(previous))
 
 
-def _presumes_drug(phrase: _Phrase) -> bool:
-    """Before a drug's name, "taxminan" also means "presumably"."""
-    return phrase.last_word in ("taxminan", "tahminan") and bool(concepts(phrase.after[:1]))
+def _list_meanings(qualifier: str, phrase: _Phrase) -> list[str]:
+    """A word such as «ориентировочно» qualifies what it stands beside. Where that is unclear, it qualifies both."""
+    if not re.fullmatch(kinds.OF_DRUG_OR_AMOUNT, phrase.last_word):
+        return [qualifier]
+    labels = [*takewhile(_is_mass_label, phrase.after)]
+    is_before_amount = "".join(phrase.after[len(labels) :])[:1].isdigit()
+    if qualifier == "approximate":
+        is_after_amount = _follows_amount(phrase._replace(before=[word for word in phrase.before if word not in "(,"]))
+        is_of_amount = is_before_amount or (is_after_amount and not concepts(phrase.after))
+        return [qualifier] if is_of_amount else ["suspected", qualifier]
+    previous = "".join(phrase.before[-1:])
+    is_adjective = phrase.last_word.endswith(("iy", "aya", "im", "oy"))  # «предполагаемый вес»
+    if is_before_amount and (_is_mass_label(previous) or (labels and is_adjective)):
+        return ["approximate"]
+    is_apart_from_drug = previous in ("", ",") and not concepts(phrase.after)
+    return [qualifier, "approximate"] if is_before_amount and is_apart_from_drug else [qualifier]
+
+
+def _is_mass_label(word: str) -> bool:
+    return re.fullmatch(kinds.MASS_LABEL, word) is not None
 
 
 def _doubts_amount(phrase: _Phrase) -> bool:

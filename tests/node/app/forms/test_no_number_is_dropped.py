@@ -181,6 +181,7 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "героин расфасованный, 1 пакетик 0,5 г"), ("items", "geroin kukun 5 g manfiy"),
         ("items", "гашиш, масса одной плитки 100 г"), ("suspects", "Sobirov Anvar emas"),
         ("suspects", "не Каримов Олим"),
+        ("items", "героин + пакет 50 г"), ("items", "geroin 5 g o'nlab paket"), ("seized_at", "сегодня ночью в 23:30"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -392,6 +393,8 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш осенью",
+        "гашиш около килограмма",
         "gashish uch kilo",
         "гашиш на прошлых выходных",
         "гашиш до 500",
@@ -549,3 +552,20 @@ def test_total_that_is_given_as_an_item_of_its_own_is_asked_about(town):
     items = "items[0]='опий 7 г порошок' items[1]='опий 8 г порошок' items[2]='итого опий 16 г порошок'"
     with answering("no"):
         assert "may repeat the others" in town.refused(f"add seizure seized_at=now region=UZ-SU {items}", "Karimov")
+
+
+@pytest.mark.parametrize(
+    ("text", "qualifiers"),
+    [
+        ("героин ориентировочно 50 г", "approximate"),
+        ("героин 50 г (ориентировочно)", "approximate"),
+        ("героин, вес предположительно 50 г", "approximate"),
+        ("героин предполагаемый вес 50 г", "approximate"),
+        ("героин предположительно 50 г", "suspected"),
+        ("порошок, ориентировочно героин, весом 50 г", "suspected approximate"),
+        ("50 g oq kukun, geroin taxminan", "suspected approximate"),
+        ("героин, предварительно 50 г", "suspected approximate"),
+    ],
+)
+def test_word_of_doubt_qualifies_what_it_stands_beside(text, qualifiers):
+    assert read_items(text) == [("heroin", 50, {*qualifiers.split()})]
