@@ -27,6 +27,10 @@ _SEASON_OR_HOLIDAY: Final = re.compile(
     r"\b(?:vixodn|prazdni|nov[a-z]+ god|yangi yil|dam olish|bayram|weekend|holiday|new year"
     r"|(?:osenyu|zimoy|vesnoy|letom|kuzda|qishda|bahorda|yozda|autumn|winter|spring|summer)\b)"
 )
+_RELATIVE_DAY: Final = re.compile(
+    r"(?:vcherashn|segodnyashn|ponedelnik|vtornik|chetverg|pyatni|subbot|voskresen)[a-z]+"
+    r"|kechagi|bugungi|nazad|oldin|ago"
+)
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -98,6 +102,7 @@ def _has_loose_period_or_qualifier(words: list[str]) -> bool:
     is_part = bool(days) and any(map(_PART_OF_PERIOD.fullmatch, words))
     return (
         is_list
+        or any(map(_RELATIVE_DAY.fullmatch, words))
         or is_part
         or _SEASON_OR_HOLIDAY.search(" ".join(words)) is not None
         or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None

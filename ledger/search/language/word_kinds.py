@@ -142,7 +142,8 @@ SUSPECTED: Final = (
     "|poxoje(?: na)?|vrode(?: bi)?|kajetsya|vidimo|naverno(?:ye)?|skoreye vsego|predvaritelno|po (?:zapaxu|vidu)"
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
     "|so slov"
-    "|pod voprosom|predpoloj|predp|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
+    "|pod voprosom|predp(?:ol(?:oj(?:it)?)?)?"
+    "|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|bor|keladigan|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}"
     "|oziga xos(?= (?!otkir)[a-z]+ hid)|(?<!oziga )xos|typical of|[?]"
@@ -186,7 +187,7 @@ NUMBER_WORD: Final = "|".join((  # beside `COUNT_WORDS`. They are only recognise
     ),
     _kind(adjectives="перв втор трет пят шест седьм восьм девят", nouns="пар раз", uzbek="yuz juft marta"),
     _one_of("сто ста пол ноль оба обе много часть both few many each times"),
-    _one_of("o‘nlab yuzlab minglab donalab поштучно множество"),
+    _one_of("o‘nlab yuzlab minglab donalab поштучно множество столько shuncha"),
     _one_of("bir ikki uch to‘rt besh olti yetti sakkiz to‘qqiz o‘n", "(?:ta|i?nchi)?(?:dan|da|ga|larda)?"),
 ))  # fmt: skip
 

@@ -98,6 +98,13 @@ def says_each(remark: str, amount: str = "") -> bool:
     return _EACH_IN_NAME.search(fold(remark)) is not None
 
 
+def may_count_doses(remark: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a remark such as «4 упаковки» stands beside what may be the size of one dose or vial."""
+    is_size = drug.get("unit") in ("mg", "ml") or _is_as_light_as_tablet(drug)
+    has_count = _COUNT_IN_NAME.search(remark) and (find_phrases("tablet", remark) or find_phrases("pieces", remark))
+    return is_size and bool(has_count or find_phrases("packages", remark))
+
+
 def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
     question = _("{text}: is {amount} all that was seized, in all packages together?")
     confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
@@ -141,7 +148,7 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         strengths = {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
         may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
-        may_be_size = bool(find_phrases("gross", text) or find_phrases("net label", text))
+        may_be_size = any(find_phrases(kind, text) for kind in ("gross", "net label", "total", "container or portion"))
     elif (
         unit in ("l", "ml")
         and USUAL_FORMS.get(str(drug.get("substance"))) == "plant"

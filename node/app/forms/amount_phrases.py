@@ -43,9 +43,10 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "container or portion": f"{kinds.CONTAINER}|{kinds.PORTION}",
     "divided": "(?:ras)?fasov[a-z]+",
     "one container": f"(?:1|odin|odna) {kinds.CONTAINER}",
+    "pieces": "sht[a-z]*|dona|pcs",
     "in wrapping": "v (?:upakovke|tare)|qado[qg]i?da",
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
-    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
+    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",

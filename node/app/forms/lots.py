@@ -12,6 +12,7 @@ from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import (
+    find_phrases,
     find_total_word,
     list_outer_qualifiers,
     may_be_weighed_twice,
@@ -27,6 +28,7 @@ from node.text.i18n import _
 _LINES_MAX: Final = 100  # of a seizure; its schema refuses more
 _CHARS_MAX: Final = 2000
 _WORDS_AFTER_COMMA: Final = re.compile(r",([^\d()]+)$")
+_COUNT_AFTER_COMMA: Final = re.compile(r", ((?:в|in) \d+ [^\W\d]+)$")
 _DOUBLE_READINGS_MAX: Final = 6  # of amounts such as "2,410"
 
 
@@ -76,11 +78,7 @@ def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
     is_said_of_each = all(outer.issubset(split_amount_qualifiers(line).qualifiers) for line in lines)
     if words := _find_shared_total(lines) if is_said_of_each else ", ".join(map(_, sorted(outer))):
         text = ", ".join(lines)[:200]
-        error = UsageError(
-            "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
-            text=text,
-            words=words,
-        )
+        error = _unclear_words_error(lines, words)
         question = _("{text}: does «{words}» apply only to the drug beside it?").format(text=text, words=words)
         confirm_or_raise(error, question, _("yes, and keep the text as written"), choose)
 
@@ -96,14 +94,20 @@ def check_words_between(lines: Sequence[str]) -> None:
     """Raise UsageError if words between commas may go with either drug: «гашиш 5 г, возможно, кокаин 3 г»."""
     for line, next_line in pairwise(lines):
         tail = _WORDS_AFTER_COMMA.search(line)
+        if find_phrases("container", next_line) and (count := _COUNT_AFTER_COMMA.search(line)):
+            raise _unclear_words_error(lines, count[1])  # «опий 5 г, в 3 пакетах, в пакете героин 2 г»
         if tail is None or read_drug(tail[1]).value.code:
             continue
         if split_amount_qualifiers(tail[1]).qualifiers or list_outer_qualifiers(next_line, ""):
-            raise UsageError(
-                "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
-                text=", ".join(lines)[:200],
-                words=tail[1].strip(),
-            )
+            raise _unclear_words_error(lines, tail[1].strip())
+
+
+def _unclear_words_error(lines: Sequence[str], words: str) -> UsageError:
+    return UsageError(
+        "{text}: «{words}» may apply to one drug or to all; say it of each, and put ; between them",
+        text=", ".join(lines)[:200],
+        words=words,
+    )
 
 
 def _name_drug(text: str) -> str:

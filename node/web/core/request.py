@@ -192,10 +192,8 @@ class PageCall:
         if purpose:
             self.shift.offered_purpose = "" if self.session.memory.is_about_sealed else purpose
         if purpose and self._shows_sealed_record():
-            self.shift.is_purpose_sealed, self.shift.purpose_record = (
-                True,
-                self.session.memory.purpose_record if self.part("id") else None,
-            )
+            self.shift.is_purpose_sealed = True
+            self.shift.purpose_record = self.session.memory.purpose_record if self.part("id") else None
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False

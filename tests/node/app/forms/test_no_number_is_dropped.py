@@ -182,6 +182,9 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "гашиш, масса одной плитки 100 г"), ("suspects", "Sobirov Anvar emas"),
         ("suspects", "не Каримов Олим"),
         ("items", "героин + пакет 50 г"), ("items", "geroin 5 g o'nlab paket"), ("seized_at", "сегодня ночью в 23:30"),
+        ("items", "сверток весом 1 кг, 950 г героина"), ("vehicles", "Нексия 30 B 456 CA ни при чем"),
+        ("items", "гашиш 5 г, столько же дома"), ("items", "гашиш 5 г в среднем"),
+        ("items", "опий 5 г, в 3 пакетах, в пакете героин 2 г"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
@@ -376,6 +379,7 @@ def test_count_of_vials_is_no_part_of_the_drugs_name():
         ("героин 20 г с рваным пакетом", "gross"),
         ("nasha hidi bor modda 20 gr", "suspected"),
         ("героин 20 г (в т.ч. упаковка)", "gross"),
+        ("героин (предпол.) 20 г", "suspected"),
         ("героин 20 г+", "approximate"),
         ("вещество цвета гашиша 20 г", "suspected"),
         ("geroin ko'rinishidagi modda 20 g", "suspected"),
@@ -393,6 +397,8 @@ def test_doubt_or_wrapping_qualifies_the_item(text, qualifier):
         "gashish 100 grammdan yuqori",
         "гашиш тяжелее килограмма",
         "гашиш -Навои",
+        "гашиш с понедельника",
+        "kechagi gashish",
         "гашиш осенью",
         "гашиш около килограмма",
         "gashish uch kilo",
@@ -569,3 +575,8 @@ def test_total_that_is_given_as_an_item_of_its_own_is_asked_about(town):
 )
 def test_word_of_doubt_qualifies_what_it_stands_beside(text, qualifiers):
     assert read_items(text) == [("heroin", 50, {*qualifiers.split()})]
+
+
+def test_import_warns_of_packages_that_only_a_remark_counts(town):
+    Path("t.csv").write_text("Дата;Место;Вид;Вес;Примечание\n07.10.2026;Термез;Лирика;300 мг;4 упаковки\n")
+    assert "4 упаковки: the remark" in town.ok("import t.csv --dry-run", "Karimov")
