@@ -77,8 +77,9 @@ def write_sealed(
                 written[index] = SealedRecord(entry_id, audience, records[index][0])
             if len(groups) > 1:
                 sealed = fetch_keys(session.home, node, signer.public)  # now with the keys that were just made
-        is_inherited = isinstance(readers, Definition)
-        notices = keep_record_targets(session, node, type_name, [*written.values()], is_inherited=is_inherited)
+        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
+        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
+        notices = [] if is_follow_up else keep_record_targets(session, node, type_name, [*written.values()])
     ids = tuple(written[index].id for index in range(len(records)))
     return WriteResult(ids, frozenset(addressees), tuple(notices))
 

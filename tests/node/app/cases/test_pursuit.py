@@ -153,7 +153,7 @@ def test_stop_stays_in_the_story_when_the_cases_alert_is_retracted(town, case, a
 
 def test_handover_names_a_sealed_alert_of_the_story_that_the_receiver_cannot_read(town, case):
     alert = send_another(to=["mia-hq"], readers=["mia-hq"])
-    assert f"{alert[:7]}  alert" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")
+    assert f"{alert[:7]} alert: Stop" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")
 
 
 def test_alert_is_not_taken_for_an_exhibits_seizure_without_a_word(town):

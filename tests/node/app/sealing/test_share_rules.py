@@ -40,7 +40,7 @@ def test_sharing_is_confirmed_after_showing_each_record_by_its_summary_or_only_i
         declined = share(staff, "Karimov", [open_one, marked], "Umarov", yes=False)
     preview = [
         f"{open_one.hex()[:7]} intelligence report: Ochiq",
-        f"{marked.hex()[:7]} intelligence report: AMBER",
+        f"{marked.hex()[:7]} intelligence report: AMBER (Karimov, 2026-01-01 05:00)",
         "who will be able to read it: sss Umarov",
         "They also get its comments and files, and everything added later. This cannot be undone.",
     ]
