@@ -22,6 +22,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     made.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_request_may_name_more_records_than_a_peer_may(cluster: Cluster) -> None:
     """`as-of ... stats` asks for the marks of all seizures."""
     ids: Any = [number.to_bytes(32) for number in range(ITEMS_MAX + 1)]
@@ -34,6 +36,8 @@ def test_request_that_is_too_large_is_refused_with_its_cause(cluster: Cluster) -
         cluster.nodes[0].ask("marks", records=[bytes(32)] * 130_000)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_record_nested_to_the_limit_is_shown(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     node, nested = cluster.nodes[0], "innermost"
     for _ in range(DEPTH_MAX - 2):

@@ -81,6 +81,8 @@ def test_a_person_may_choose_to_go_on(town, records):
     assert "void for ever" in questions[0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_report_of_a_loss_warns_too(town, records):
     assert UNSEEN in town.ok("stolen Saidov")
 
@@ -93,6 +95,8 @@ def test_revoke_waits_for_the_log_and_keeps_what_arrives(town, records, monkeypa
     assert town.json(f"{REVOKE} --yes", "mia")["last"] == records[-1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_wait_ends(town, records, monkeypatch):
     monkeypatch.setattr(cutoffs, "fetch_holdings", lambda home: KnownHoldings(load_holdings(home), may_arrive=True))
     monkeypatch.setattr(cutoffs, "WAIT_S", 0)
@@ -162,6 +166,8 @@ def test_a_proposal_that_ends_logs_refuses_and_a_vote_only_warns(town, records):
     assert UNSEEN in town.ok(f"council approve {proposal} --yes", "sss")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_new_root_key_is_not_proposed_on_a_part_of_the_old_ones_log(town):
     town.ok("agency new sss --title sss", "sss-2")
     expect(key_of("sss.key"), 9)

@@ -109,6 +109,8 @@ def test_a_bundle_for_the_newcomers_heads_brings_the_withheld_texts(town, chief)
     assert chief[:7] in town.ok("find Burgut", at="post")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_root_key_that_last_set_up_a_desk_and_a_team_can_sign_at_the_new_node(town):
     town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
     town.ok("team imt-4 mia scc --yes", "mia")
@@ -141,11 +143,15 @@ def test_logs_that_do_not_fit_are_refused_with_the_cause(town, monkeypatch):
     assert f"the longest is that of key {read_owner(Path('mia.key')).public.hex()[:12]}" in refusal
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_text_is_the_same_invitation(town, chief):
     invite(town)
     assert town.json("invite --text")["text"] == to_text(Path("new.inv").read_bytes())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chief):
     invite(town)
     town.ok(SETUP, at="post")

@@ -45,11 +45,15 @@ def later(monkeypatch: pytest.MonkeyPatch) -> Later:
     return lambda days: monkeypatch.setattr(time, "time_ns", lambda: now_ns + days * DAY_MS * 10**6)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_healthy_node_has_no_doubt(office: Office) -> None:
     assert office.run(0, "wanted")[2] == ""
     assert "coverage" not in office.json(0, "find", "01A111AA")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_first_screen_warns_a_month_before_an_alert_lapses(office: Office, later: Later) -> None:
     later(55)
     assert "lapse" not in office.ok(0)
@@ -57,6 +61,8 @@ def test_the_first_screen_warns_a_month_before_an_alert_lapses(office: Office, l
     assert office.ok(0).count("alert lapses on") == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_only_hidden_records_that_could_be_in_the_answer_are_counted(office: Office, later: Later) -> None:
     later(95)
     for words, count in (("wanted",), 1), (("find", "type:vehicle"), 1), (("find", "01A111AA"), 4), (("stats",), 0):

@@ -182,6 +182,8 @@ def test_reader_that_has_enough_ends_a_command_quietly(office: Office, more: lis
 
 
 @pytest.mark.parametrize("words", [["--help"], ["log"], ["status", "--json"]])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_answer_that_cannot_be_written_is_one_sentence(office: Office, words: list[str]) -> None:
     command = [sys.executable, "-m", "node.cli", "--home", str(office.node.home.path), *words]
     env = os.environ | {"PYTHONPATH": str(ROOT), "PYTHONUNBUFFERED": ""}
@@ -219,6 +221,8 @@ def test_second_daemon_in_a_home_is_refused_and_the_first_goes_on(office: Office
     assert office.number("entries") > FILLED
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_status_and_peers_have_stable_names(office: Office) -> None:
     status = office.json_here("status")
     assert {
@@ -239,6 +243,8 @@ def test_offline_and_online(office: Office) -> None:
     assert office.json_here("online") == {"offline": False}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_those_who_follow_the_node_leave_room_for_the_others(office: Office) -> None:
     request = encode({"op": "log", "follow": True, "limit": 1})
     with ExitStack() as stack:
@@ -292,6 +298,8 @@ async def test_node_that_starts_waits_for_a_command_that_has_its_store(tmp_path:
     opened[0].close()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_command_waits_for_who_has_the_store_for_a_moment(tmp_path: Path) -> None:
     """A node that is starting, or another command."""
     home = Cluster.found(tmp_path, nodes=1).nodes[0].home
@@ -311,6 +319,8 @@ def test_command_waits_for_who_has_the_store_for_a_moment(tmp_path: Path) -> Non
     assert opened.is_set()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_node_whose_terminal_is_closed_stops_cleanly(office: Office) -> None:
     process = office.node.process
     assert process is not None

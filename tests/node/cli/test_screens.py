@@ -157,6 +157,8 @@ def test_change_is_told_as_a_person_says_it(look, desk):
     assert "{" not in text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_news_is_shown_once_and_questions_until_they_are_answered(look, desk):
     status, lines = look("news")
     assert (status, "answers" in lines) == (0, True)
@@ -198,11 +200,15 @@ def test_mistyped_id_is_told_with_the_nearest(look, desk):
     assert (status, known in " ".join(lines)) == (3, True)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_is_no_selector_is_looked_for(look):
     assert look("find", "https://example.org")[0] == 1
     assert look("find", "type:case", "nothing")[0] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cut_list_says_of_how_many_and_that_an_alert_lies_beyond(look):
     lines = look("find", PLATE, "--limit=1")[1]
     assert lines[0].startswith("ON RECORD: 4")

@@ -141,6 +141,8 @@ def test_four_agencies_apart_found_a_network_and_hold_the_same_in_the_end(apart:
     assert len(roots) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_is_of_another_network_is_refused(apart: dict[str, Shell], founded: Shell) -> None:
     shell = apart["mia"]
     founded.ok("--home", "a", "heads", "-o", "other.heads")
@@ -156,6 +158,8 @@ def test_what_is_of_another_network_is_refused(apart: dict[str, Shell], founded:
     assert json.loads(found[1])["faults"][0]["kind"] == "network"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_certifier_decides_on_rank_unit_and_roles_and_an_admin_makes_no_admins(apart: dict[str, Shell]) -> None:
     shell = apart["sss"]
     for name, role in (("chief", "admin"), ("deputy", "admin"), ("clerk", "auditor")):
@@ -182,6 +186,8 @@ def test_founding_leaves_a_verified_charter(founded: Shell) -> None:
     assert founded.here("charter", "verify", "draft")[0] == 1  # one signature only
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_record_is_found_shown_and_logged(founded: Shell) -> None:
     found = json.loads(founded.ok("--home", "a", "find", "sariosiyo", "--json"))["hits"]
     assert [hit["fields"]["items"] for hit in found] == [[{
@@ -497,6 +503,8 @@ def test_lost_card_is_made_again_from_its_key_and_no_key_is_written_over(founded
     assert (tmp_path / "odd.card.card").read_bytes().startswith(b"hamkor card ")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_help_of_every_command_shows_an_example() -> None:
     from node.cli.parsing.table import EXTRAS
     from node.cli.toplevel.parser import build_parser

@@ -59,6 +59,8 @@ def home(town, monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize("state", STATES)
+@pytest.mark.slow
+@pytest.mark.ci
 def test_index_of_a_running_node_stays_as_it_is(home, state):
     STATES[state]()
     before = read_index_file()

@@ -73,6 +73,8 @@ def test_a_drug_or_a_region_becomes_a_filter_and_other_names_stay(text: str, que
     assert with_name_filters(text, lambda _name: None) == (query or text)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_figures_take_periods_units_agencies_and_unlisted_drugs_in_any_order(node: Node) -> None:
     expected = {
         "героин за март 2025 г. в Навои": f"substance:heroin region:UZ-NW {MARCH}",
@@ -114,6 +116,8 @@ def test_every_command_refuses_a_wrong_value_beside_a_right_one(office: Office, 
     assert (status, "the nearest is substance:opium" in out + err, [*tmp_path.iterdir()]) == (2, True, [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_program_is_refused_too_and_a_watch_is_only_warned_of_what_may_yet_come(node: Node) -> None:
     with pytest.raises(UsageError, match="region:UZ-SU"):
         find(node, "region:Termiz")
@@ -149,6 +153,8 @@ def test_the_working_report_lists_other_records_that_mention_the_drug(office: Of
     assert office.json(0, "report", "героин", "--full", "-o", tmp_path / "report.html")["records"] == 2
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_figures_and_empty_answers_say_how_the_query_was_read(office: Office, tmp_path: Path) -> None:
     err = office.run(0, "stats", "героин", "Навои", "за", "9", "месяцев", "2025", "Каримов", lang="ru")[2]
     assert "2025-01-01 – 2025-09-30; вещество: героин; регион: Навоийская область; слова «Каримов»" in err

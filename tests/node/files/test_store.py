@@ -85,6 +85,8 @@ def test_list_that_is_none_is_refused(source: FileStore, listed: bytes) -> None:
         source.missing(source.save(listed))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_file_is_fetched_from_several_peers_each_chunk_once(source: FileStore, tmp_path: Path) -> None:
     (tmp_path / "in").write_bytes(content(9))
     known, _, whole = source.add_file(tmp_path / "in")
@@ -257,6 +259,8 @@ def test_files_that_nobody_has_do_not_stand_in_the_way(source: FileStore, tmp_pa
     assert net.exchange.fetch(known) == (0, 4)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_peer_that_has_nothing_is_not_flooded_with_questions(source: FileStore, tmp_path: Path) -> None:
     """A node ends the link to whoever sends it 60,000 messages in 30 s."""
     net = Net(tmp_path / "target", {PEERS[0]: source})

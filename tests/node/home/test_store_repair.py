@@ -104,6 +104,8 @@ def test_what_follows_a_damaged_block_is_taken_and_its_author_is_told_here(two: 
     assert second.status()["failure"] is None
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_run_that_joins_what_cannot_be_read_is_set_aside_and_the_next_is_taken(two: Cluster) -> None:
     first, (hurt, sound) = two.nodes[0], two.officers
     with closing(open_lmdb(first.home.store_path)) as storage:

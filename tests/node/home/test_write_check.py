@@ -106,6 +106,8 @@ def test_what_is_on_a_full_disk_or_a_read_only_one_is_read(
     assert READ_ONLY in err
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_index_leaves_room_for_those_who_write(small: Path, capsys: pytest.CaptureFixture[str]) -> None:  # noqa: F811
     """Else a flood fills the disk after all: its index comes after it."""
     cluster = Cluster.found(small, nodes=1, officers=1, checkpoint_s=0)

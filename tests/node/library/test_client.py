@@ -41,6 +41,8 @@ def test_library_and_json_get_the_findings_of_the_terminal(net):
     assert kinds_in_json("add", "seizure", *twin) == {"second_report": [report]}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_script_is_warned_of_what_a_person_is(net):
     client = net.client("scc")
     seizure = client.add("seizure", SEIZURE).id
@@ -50,6 +52,8 @@ def test_a_script_is_warned_of_what_a_person_is(net):
     assert [notice for notice in alert.notices if "30B123CA: only in the text" in notice]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_correction_shows_and_changes_only_what_it_names(net):
     client = net.client("scc")
     record = client.add("vehicle", {"plate": "01A777BC", "make": "MAN", "colour": "oq"}).id
@@ -62,6 +66,8 @@ def test_a_correction_shows_and_changes_only_what_it_names(net):
     assert (client.get(record)["status"], client.get(record)["retracted"]) == ("retracted", "a mistake")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_numbers_and_times_are_signed_as_the_program_means_them(net):
     amounts = {"heroin": Decimal("3.200"), "opium": 1.234, "cocaine": 0.1 + 0.2, "hashish": 5.0, "amphetamine": 7}
     grams = {"heroin": 3200, "opium": 1234, "cocaine": 300, "hashish": 5000, "amphetamine": 7000}
@@ -74,6 +80,8 @@ def test_numbers_and_times_are_signed_as_the_program_means_them(net):
     assert not {"place", "narrative"} & client.find("type:seizure")[0]["fields"].keys()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_cannot_be_signed_is_refused_with_its_cause(net):
     client, endless = net.client("scc"), []
     endless.append(endless)
@@ -178,6 +186,8 @@ def test_a_failure_says_whether_the_entry_is_signed(net, monkeypatch):
     assert [client.get(id_)["fields"]["plate"] for id_ in kept_in_json["signed_ids"]] == ["01A444AA"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_logged_reading_does_not_make_a_refused_write_look_signed(net):
     client = net.client("scc", why="case 7")
     record = client.add("vehicle", {"plate": "01A777BC", "handling": {"tlp": "AMBER"}}, to=["scc"]).id
@@ -234,6 +244,8 @@ def test_a_program_can_write_while_it_follows_the_changes_of_a_stopped_node(net)
     assert [row["id"] for row in page["rows"]] == [record]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_audit_returns_only_for_a_sound_ledger(net):
     net.client("scc").add("vehicle", {"plate": "01A777BC"})
     run(net, "scc", "export", bundle := net.folder / "ledger.bundle", has_key=False)

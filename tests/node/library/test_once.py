@@ -80,6 +80,8 @@ def test_name_that_was_used_on_one_record_does_not_swallow_the_same_step_on_anot
         client.step(second, "comment", {"text": "Seen"}, once="1")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_name_stands_for_one_content_of_one_key_at_every_node(net):
     client = net.client("scc")
     fields = {"title": "Burgut", "narrative": "Lochin"}
@@ -129,6 +131,8 @@ def test_an_erased_record_is_not_written_again_and_a_total_says_that_it_is_gone(
     assert [notice for notice in client.stats().notices if "records since erased" in notice]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_node_that_was_restored_from_an_older_copy_gets_no_second_record(net):
     client, store = net.client("scc"), net.home("scc") / "store/data.mdb"
     shutil.copy(store, older := net.folder / "older")

@@ -46,6 +46,8 @@ def test_modules_of_two_pythons_lie_side_by_side_and_a_clash_is_refused(tmp_path
 
 
 @pytest.mark.skipif(which("dpkg-deb") is None, reason="needs dpkg-deb")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SOURCE_DATE_EPOCH", "1700000000")
     built = []

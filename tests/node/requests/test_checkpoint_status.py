@@ -121,6 +121,8 @@ def test_node_without_a_certificate_or_with_an_ended_one_attests_nothing(three: 
     assert not is_due(one.ledger, one.key.public)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alarm_is_raised_once_by_each_node_and_again_after_the_index_was_lost(three: list[Witness]) -> None:
     one, two, liar = three
     lie = liar.attest(root=bytes(32))

@@ -368,6 +368,8 @@ def test_a_bundle_with_marked_records_is_written_down(marked: Marked, tmp_path: 
         assert "a bundle" in marked.ask("consultations", about=known.hex())["pending"][-1]["why"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_a_next_step_rests_on_is_written_down(marked: Marked) -> None:
     case = marked.ids["case"].hex()
     for words, count in (("comment", "x"), 0), (("amend", "title=y"), 1), (("tag", "y"), 0), (("tag", "--remove=y"), 1):

@@ -84,6 +84,8 @@ def test_own_processes_start_in_a_folder_with_files_named_as_ours(cluster: Clust
     ],
     ids=" ".join,
 )  # fmt: skip
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_question_to_the_index_says_that_not_all_was_searched(
     cluster: Cluster, words: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -154,6 +156,8 @@ def test_status_says_that_a_restored_home_signs_nothing(
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can leave files that others cannot use")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_root_leaves_nothing_of_its_own_in_a_home(cluster: Cluster, tmp_path: Path) -> None:
     home = cluster.nodes[0].home
     for path in (home.path, *home.path.rglob("*")):
@@ -185,6 +189,8 @@ def test_status_answers_while_a_damaged_index_is_built_anew(cluster: Cluster) ->
     until(lambda: main(["--home", str(node.home.path), "find", "qorovul"]) == 0, 30, "all is searched")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_write_succeeds_although_the_index_lags(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(*_: object, **_options: object) -> int:
         raise StorageError("the disk is full")

@@ -173,6 +173,8 @@ def test_line_that_a_power_cut_left_in_part_is_no_line(tmp_path: Path) -> None:
         assert journal.pending() == [*expected, noted(2)]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_damage_before_the_last_line_is_told_and_nothing_is_added(tmp_path: Path) -> None:
     path, ledger = tmp_path / "journal", a_ledger()
     journal = ReadingJournal(path, ledger, NODE.public, copies=False)
@@ -418,6 +420,8 @@ def test_readings_sealed_to_a_lost_key_do_not_stop_those_after_them(tmp_path: Pa
     assert renewed.pending() == [noted(0), noted(2)]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_writing_a_long_journal_reads_each_written_entry_once(tmp_path: Path, monkeypatch) -> None:
     node = Node(tmp_path / "journal", a_ledger())
     node.journal.add([noted(number) for number in range(1, 41)])

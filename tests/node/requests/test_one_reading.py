@@ -79,6 +79,8 @@ def test_a_power_cut_while_a_line_is_replaced_loses_no_reading(office: MarkedOff
 
 
 @pytest.mark.parametrize("by", [None, 0])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_each_command_logs_one_reading(office: MarkedOffice, tmp_path: Path, by: int | None) -> None:
     for words, records in (
         (("report", "-o", tmp_path / "report.html", "--full"), {office.seizure, office.person}),

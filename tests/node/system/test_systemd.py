@@ -131,6 +131,8 @@ def test_account_that_forgets_sudo_is_warned_and_gets_its_own_node(
     assert not any(machine.iterdir())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_group_reads_settings_and_charter_whenever_they_are_written(machine: Path) -> None:
     Path("charter").write_bytes(charter_file())
     assert with_secret("init", "--charter", "charter", "--name", "hq", "--agency", "mia") == 0
@@ -139,6 +141,8 @@ def test_group_reads_settings_and_charter_whenever_they_are_written(machine: Pat
     assert shared == {"hamkor.toml", "charter"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 async def test_service_waits_for_a_command_that_has_the_store(
     cluster: Cluster, systemd: socket.socket, monkeypatch: pytest.MonkeyPatch, autojump_clock: trio.abc.Clock
 ) -> None:
@@ -169,6 +173,8 @@ async def test_stop_signal_that_meets_an_indexer_still_starting_is_no_failure(
     assert indexing.failure == ""
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_machines_node_reads_a_bundle_from_its_own_home(
     cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

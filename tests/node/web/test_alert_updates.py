@@ -43,6 +43,8 @@ def test_update_opens_the_filled_form_and_shows_the_difference_first(units: Unit
     assert [target["value"] for target in units.run("tosheva", "wanted")["targets"]] == ["01A444AA"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_comment_is_withdrawn_and_restored_from_the_history(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "--yes")
     comment = units.write("tosheva", "comment", record, "Meant for another record")

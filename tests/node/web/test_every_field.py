@@ -120,6 +120,8 @@ def test_every_part_of_every_field_is_set_and_corrected(
     assert re.findall(r"[a-z]+_[a-z]+|UZ-[A-Z]{2}|[0-9a-f]{64}|: [+−] ", text) == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_tags_and_links_are_added_and_removed(units: Units, window: Window, seizures: list[str]) -> None:
     theirs, other = seizures
     units.write("karimov", "tag", theirs, "theirs")
@@ -134,6 +136,8 @@ def test_tags_and_links_are_added_and_removed(units: Units, window: Window, seiz
     assert (record["tags"], record["links"]) == (["konvoy", "theirs"], [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_link_that_cannot_be_made_is_refused(units: Units, window: Window, seizures: list[str]) -> None:
     sealed = units.write("tosheva", "add", "case", "title=Qora", "--to=oct", "--yes")
     for line, refusal in (

@@ -52,6 +52,8 @@ def test_unit_that_is_not_heard_is_named_on_every_screen(units: Units, window: W
     assert "Not heard from: oct" in window.get("/cases").partition("<footer")[2]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_drive_carries_an_alert_between_stopped_nodes(units: Units, window: Window, tmp_path: Path) -> None:
     for node in units.cluster.nodes:
         node.kill()

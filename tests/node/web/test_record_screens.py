@@ -55,6 +55,8 @@ def test_add_to_a_case_can_start_one(units: Units, window: Window) -> None:
     assert [link["to"] for link in units.run("karimov", "show", second)["links"]] == [case.removeprefix("/r/")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_main_action_of_a_message_follows_its_state_and_the_officers_part(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Whose car is it?")
     assert main_action(window, question) == "Answer"
@@ -91,6 +93,8 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     assert main_action(window, seizure) == "Restore the record"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, window: Window) -> None:
     person = units.write("karimov", "add", "person", "names=Botir Ali")
     plain = units.write("karimov", "add", "case", "title=<b>Burgut</b>")
@@ -107,12 +111,16 @@ def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, wind
     assert marked[:7] in text_of(part(screen, 'id="history"', "</section>"))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_warning_is_never_folded(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "--target=30K555AA", "Armed driver")
     screen = window.get(window.send("/new/vehicle", {"plate": "30K555AA"}))
     assert "30K555AA is WANTED: 1 alert" in part(screen, 'id="outcome"', "</div>").partition("<details")[0]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_count_of_a_person_is_that_of_the_list_under_it(units: Units, window: Window) -> None:
     for name in ("Rahmonov Zafar", "Rahmonov Zafar", "Rahmanov Zafar"):
         units.write("karimov", "add", "person", f"names={name}", "date_of_birth=1985")

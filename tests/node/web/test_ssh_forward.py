@@ -88,6 +88,8 @@ def test_officer_works_through_a_forward_and_nobody_else_can(sites: Sites) -> No
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_port_that_another_program_holds_gives_no_address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     units = Units(tmp_path, 1)
     monkeypatch.setattr("node.web.server.close_to_others", lambda: None)

@@ -111,6 +111,8 @@ def test_public_address_is_refused_also_behind_a_name(monkeypatch: pytest.Monkey
         assert str(listener.private_address(host)) == host
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_pairing_prints_a_qr_code_of_its_address_on_one_screen(
     units: Units, station: StationServer, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -123,6 +125,8 @@ def test_pairing_prints_a_qr_code_of_its_address_on_one_screen(
     assert Device(address).redeem(address).status == 303
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_pairing_refuses_what_cannot_work(units: Units, phone: Device, tmp_path: Path) -> None:
     create_key_file(tmp_path / "open.key", seeded("karimov"), b"", OFFICERS["karimov"], cost=COSTS["none"])
     key = str(units.key("tosheva"))
@@ -134,6 +138,8 @@ def test_pairing_refuses_what_cannot_work(units: Units, phone: Device, tmp_path:
     assert [(row["name"], row["officer"]) for row in page_json("--devices")["devices"]] == [("phone", "Z. Tosheva")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_code_works_once_and_for_ten_minutes(
     units: Units, station: StationServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -155,6 +161,8 @@ def test_code_works_once_and_for_ten_minutes(
     assert logged("phone") == ["code made", "code made", "paired", "unpaired paired again"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_device_and_code_of_one_home_open_no_other(units: Units, phone: Device, tmp_path: Path) -> None:
     def cookie_name(home: Path) -> str:
         return f"__Host-hamkor-{sha256(str(home.resolve()).encode()).hexdigest()[:8]}"
@@ -207,6 +215,8 @@ def test_strangers_cannot_take_the_connections_of_devices(units: Units, station:
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_device_gets_one_key_and_nothing_of_the_machine(units: Units, phone: Device, tmp_path: Path) -> None:
     (saved := tmp_path / "hamkor-saved" / "a.txt").parent.mkdir()
     saved.touch()
@@ -220,6 +230,8 @@ def test_device_gets_one_key_and_nothing_of_the_machine(units: Units, phone: Dev
     assert saved.exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unpairing_ends_the_key_process_and_the_threads(station: StationServer, phone: Device) -> None:
     before = set(threading.enumerate())
     phone.enter()
@@ -232,6 +244,8 @@ def test_unpairing_ends_the_key_process_and_the_threads(station: StationServer, 
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_removing_the_key_file_locks(units: Units, station: StationServer, tmp_path: Path) -> None:
     device = pair("pc", Path(shutil.copy(units.key("karimov"), tmp_path)))
     device.enter()
@@ -264,6 +278,8 @@ def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_admin_sets_the_time_of_silence_while_the_station_runs(
     station: StationServer, phone: Device, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -279,6 +295,8 @@ def test_admin_sets_the_time_of_silence_while_the_station_runs(
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_empty_sign_ins_are_not_counted(phone: Device) -> None:
     assert all(phone.enter("").status == 401 for _try in range(6))
     assert "wrong passphrase" not in logged("phone")
@@ -286,6 +304,8 @@ def test_empty_sign_ins_are_not_counted(phone: Device) -> None:
     assert phone.is_entered
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_pairing_follows_the_browser_and_sign_in_warns_an_old_one(units: Units, station: StationServer) -> None:
     device = Device(address := new_code(units))
     device.headers["Accept-Language"] = "ru-RU,ru;q=0.9"
@@ -296,6 +316,8 @@ def test_pairing_follows_the_browser_and_sign_in_warns_an_old_one(units: Units, 
     assert "Chrome 109" not in device.get("/", User_Agent="Chrome/109.0.0.0")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_pairing_speaks_the_stations_language_unless_another_is_chosen(
     units: Units, station: StationServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -398,6 +420,8 @@ def test_garbage_writes_nothing_to_the_journal_and_the_last_address_is_served_ag
 
 
 @pytest.mark.usefixtures("_key_in_this_process")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_certificate_warns_from_sixty_days_before_it_expires(
     phone: Device, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -410,6 +434,8 @@ def test_certificate_warns_from_sixty_days_before_it_expires(
             assert warning in text if warning else "certificate" not in text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_agency_supplies_its_own_certificate(units: Units, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     home, (authority, own) = units.nodes["tosheva"].home, certificate._create_certificates(HOST)
     station_folder().mkdir()
@@ -425,6 +451,8 @@ def test_agency_supplies_its_own_certificate(units: Units, tmp_path: Path, capsy
     assert not certificate.authority_path(HOST).exists()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_bare_address_works_with_a_warning_and_no_authority_key_is_stored(units: Units) -> None:
     with serving_station(units.nodes["tosheva"].home, f"127.0.0.1:{free_ports(1)[0]}") as server:
         assert "Prefer a name" in server.address_notices()[-1].text

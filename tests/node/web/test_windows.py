@@ -63,6 +63,8 @@ def test_other_windows_are_answered_during_a_slow_request(window: Window, monkey
     assert "The Denov route" in screen.result()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_was_read_before_the_page_was_locked_is_not_shown(window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     with slow_cases(window, monkeypatch) as screen:
         window.send("/lock")

@@ -2,12 +2,16 @@
 
 import json
 
+import pytest
+
 from node.app.core.reading_names import WRITING_COMMANDS
 from tests.support.command_table import list_writing_commands
 from tests.support.sealed_town import town as town
 from tests.support.write_path import add
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_every_writing_command_is_known_as_one():
     assert list_writing_commands() == WRITING_COMMANDS
 

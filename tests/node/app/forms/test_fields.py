@@ -74,6 +74,8 @@ def test_what_cannot_be_understood_is_misuse(words: list[str]) -> None:
 
 
 @given(st.lists(st.text(alphabet="ab.[]0:={\"}' ", max_size=12), max_size=4))
+@pytest.mark.slow
+@pytest.mark.ci
 def test_any_words_give_fields_or_misuse(words: list[str]) -> None:
     try:
         fields = read(words, empty=True)
@@ -178,6 +180,8 @@ def test_type_that_is_no_lower_case_word_is_misuse(capsys: pytest.CaptureFixture
     assert capsys.readouterr().err.startswith("hamkor: there is no type 'Seizure'; the types are: alert, ")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_options_may_stand_among_the_fields() -> None:
     from node.cli.toplevel.parser import parse
 

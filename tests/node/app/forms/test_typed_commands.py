@@ -32,6 +32,8 @@ def test_unodc_table_keeps_its_qualifiers(town):
     assert {*town.json("stats")["rows"][0]["qualified"]} == {"suspected", "gross"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_usual_headers_of_a_list_of_people(town):
     Path("t.csv").write_text("ФИО;birthday;Автомашина\nНоров Умид;09.11.1982 г.р.;01 A 123 BC\n", "utf-8")
     town.ok("import t.csv --yes", "Karimov")
@@ -40,6 +42,8 @@ def test_usual_headers_of_a_list_of_people(town):
 
 
 @pytest.mark.parametrize(("other", "expected"), [("13-45", "T10:11"), ("12-14", "with a colon")])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("10-11", other))
     Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}", "utf-8")
@@ -49,12 +53,16 @@ def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
 
 @pytest.mark.parametrize("command", ["find", "stats"])
 @pytest.mark.parametrize("words", ["героин больше 1 кг", "героин кроме Навои"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_misread_search_is_not_answered_with_nothing(town, command, words):
     town.ok(f"{SEIZURE} items='героин 2 кг'", "Karimov")
     assert "substance:heroin" in town.refused(f"{command} {words}")
 
 
 @pytest.mark.parametrize("words", ["--unset items[0] items[2].amount=8", "items-=опий items[1].amount=8"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_item_is_not_removed_and_another_corrected_at_once(town, words):
     record = town.json(f"{SEIZURE} items='опий 5 г порошок; гашиш 2 г; героин? 7 г'", "Karimov")["ids"][0]
     assert "two commands" in town.refused(f"fix {record} {words}", "Karimov")
@@ -62,11 +70,15 @@ def test_item_is_not_removed_and_another_corrected_at_once(town, words):
     assert {row["key"] for row in town.json("stats")["rows"]} == {"hashish", "heroin"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_item_is_not_mistaken_for_one_that_differs_only_in_a_qualifier(town):
     record = town.json(f"{SEIZURE} items='героин 5 г; героин? 5 г'", "Karimov")["ids"][0]
     assert "whole list" in town.refused(f"fix {record} --unset items[0]", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_header_gives_the_unit_of_a_field_in_grams(town):
     Path("e.csv").write_text("n;o;Масса, кг\nB1;пакет;1,25\n", "utf-8")
     Path("m.toml").write_text('[fields]\nexhibit_no="n"\nobject="o"\nnet_mass_g="Масса, кг"\n', "utf-8")
@@ -74,6 +86,8 @@ def test_header_gives_the_unit_of_a_field_in_grams(town):
     assert town.json("evidence list --all")["rows"][0]["net_mass_g"] == "1250"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_deadline_in_a_cell_lasts_to_the_end_of_its_day(town):
     Path("c.csv").write_text("title;deadline\nBurgut;15.02.2031\n", "utf-8")
     town.ok("import c.csv --type case --yes", "Karimov")

@@ -147,6 +147,8 @@ def test_impossible_day_of_a_seizure_is_refused(when: str) -> None:
         seizure(when)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_json_beyond_the_limits_is_refused_by_name(tmp_path) -> None:
     with pytest.raises(FormatError, match="more than 32 levels"):
         parse_json('{"a":' * 40 + "1" + "}" * 40)

@@ -146,6 +146,8 @@ def test_a_damaged_file_gives_what_it_can_and_stays_and_is_named(ring: Round) ->
     assert ring.has(1, photo)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_other_files_are_left_alone_and_a_renamed_one_is_found(ring: Round) -> None:
     ring.write(0)
     ring.stop(0)
@@ -160,6 +162,8 @@ def test_other_files_are_left_alone_and_a_renamed_one_is_found(ring: Round) -> N
     assert len(list(ring.stick.iterdir())) == 6
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_stick_that_is_pulled_keeps_the_old_file(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     def gone(*_: object) -> None:
         raise OSError(errno.EIO, os.strerror(errno.EIO))
@@ -179,6 +183,8 @@ def test_a_stick_that_is_pulled_keeps_the_old_file(ring: Round, monkeypatch: pyt
     assert ring.file() != old
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_locked_stick_is_taken_in(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     def locked(_: Path) -> None:
         raise OSError(errno.EROFS, os.strerror(errno.EROFS))
@@ -230,6 +236,8 @@ def test_a_node_that_never_comes_does_not_keep_others_from_their_part(
     assert ring.agree()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_large_file_goes_in_as_several_bundles(ring: Round, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(intake, "_BUNDLE_BYTES", 1)
     monkeypatch.setattr(fill, "FRAME_ENTRIES_MAX", 10)

@@ -193,6 +193,8 @@ def test_person_chooses_the_alerts_that_get_the_text(town, monkeypatch):
         ("Nexia", "only these words.", True),
     ],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_sender_sees_how_a_target_is_understood_and_is_asked_if_that_is_unclear(
     town, monkeypatch, target, meaning, is_asked
 ):
@@ -231,6 +233,8 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
 
 
 @pytest.mark.parametrize("plate", ["03 555 ABD KG", "KG 03 555 ABD", "03 KG 555 ABD"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_kyrgyz_plate_keeps_its_letters_when_it_is_signed(net, plate):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["03 555 ABD KG"]}).id
@@ -264,6 +268,8 @@ def test_unchanged_and_restored_rows_of_a_feed_are_compared_too(net):
     assert feed(rows) == feed(rows) == feed(rows | {2: rows[2] | {"make": "MAN"}}) == {alert: "wanted"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_imei_is_found_with_its_check_digit(net):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["IMEI 35209900176148"]})
@@ -303,6 +309,8 @@ def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_i
 
 
 @pytest.mark.parametrize("words", ['"01 A 777 BC"', '"+998 90 123 45 67"', '"Bobur Ergashev"'])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_target_in_quotes_is_wanted(net, words):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["01A777BC", "+998901234567", "Ergashev Bobur 1980"]}).id
@@ -311,6 +319,8 @@ def test_target_in_quotes_is_wanted(net, words):
 
 
 @pytest.mark.parametrize("words", ["Ergashev Nexia", "Ergashev Bob", "phone:4567"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_part_of_a_target_is_not_called_a_mention(net, words):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["+998901234567", "Ergashev Bobur 1980"], "instruction": "In a Nexia"})
@@ -419,6 +429,8 @@ def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
     assert "add --why" in town.ok("add vehicle plate=01A333AA", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
     alert = town.json("alert send --to mia-hq --target 01A777BC 'Call 93 555 00 11' --yes", "Karimov")["ids"][0]
     assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
@@ -481,6 +493,8 @@ def test_news_say_that_a_marked_alert_was_not_compared_with_new_seizures(town):
     ("target", "words"),
     [("паспорт АД 8812340", "AD8812340"), ("тел. 555-66-77", "+998905556677"), ("4412345", "AA4412345")],
 )
+@pytest.mark.slow
+@pytest.mark.ci
 def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(town, target, words):
     alert = town.json(f"alert send --to scc-hq --target '{target}' Stop --yes", "Karimov")["ids"][0]
     assert alert in json.dumps(town.json(f"find {words}"))

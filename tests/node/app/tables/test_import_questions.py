@@ -59,6 +59,8 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
     assert written(town, "suspects")["Denov"] == ["Rahimov 3"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(town: Town) -> None:  # noqa: F811
     rows = "01.02.2025;Termez;heroin;10\n02.02.2025;Qorasuv ko‘chasi;heroin;20\n"
     Path("t.csv").write_text("Date;Place;Substance;Amount\n" + rows, "utf-8")
@@ -67,6 +69,8 @@ def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(tow
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
     Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n", "utf-8")
     with saying("yes"):
@@ -89,6 +93,8 @@ def test_vague_columns_are_asked_about_and_errors_are_told_once(town: Town) -> N
     assert screen.count('line 3: the amount "300" has no unit, such as g or kg; the date "13.03" has no year') == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_refused_rows_name_their_columns_before_the_question(town: Town) -> None:  # noqa: F811
     rows = [
         "14.03.2025;Buxoro;geroin;2;kg", "soon;Buxoro;geroin;2;kg", "14.03.2025;Buxoro;opiy;much;kg",

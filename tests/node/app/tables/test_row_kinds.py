@@ -231,6 +231,8 @@ def test_document_without_a_table_gets_no_advice_on_maps(town: Town, content: st
 
 
 @pytest.mark.usefixtures("store_stays_open")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: Town) -> None:
     Path("w.csv").write_text(f"Список\n{PERSONS}Особо опасные;\nJohn Smith;\nВсего: 3 человека;\n", "utf-8")
     answer: dict[str, Any] = town.json("import w.csv --yes --refused bad.csv", "Karimov")
@@ -243,6 +245,8 @@ def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: 
     assert "1 written, 2 were already imported, 0 refused" in screen
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
     Path("u.csv").write_text(TWO + "Дата;Область;Вид;Вес, кг\nскоро;Бухара;героин;2\n", "utf-8")
     assert "line 5: seized_at" in town.refused("import u.csv --yes --refused fix.csv", "Karimov")
@@ -251,6 +255,8 @@ def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
 
 
 @pytest.mark.usefixtures("store_stays_open")
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unit_that_was_given_for_one_file_is_only_mentioned_for_the_next(town: Town) -> None:
     for name, row in (("customs", "героин;2,5"), ("police", "гашиш;350")):
         Path(f"{name}.csv").write_text(f"Дата;Область;Вид;Вес\n03.04.2025;Бухара;{row}\n", "utf-8")

@@ -114,6 +114,8 @@ def test_retraction_of_a_marked_alert_brings_its_card_back_without_saying_that_i
     assert not list_cards()[alert].is_back
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_alert_that_expires_goes_quietly(monkeypatch):
     alert = send(valid_until="+1d")
     assert [*list_cards()] == [alert]
@@ -129,6 +131,8 @@ def test_card_goes_when_its_alert_is_no_longer_addressed_to_the_unit():
     assert list_cards() == {}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_dismissed_cancellation_that_is_made_an_alert_gets_a_card():
     cancellation = send(kind="cancel")
     dismiss_all()
@@ -136,6 +140,8 @@ def test_dismissed_cancellation_that_is_made_an_alert_gets_a_card():
     assert [*list_cards()] == [cancellation]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_end_of_an_alert_stays_on_its_card_although_a_colleague_acknowledges_it_afterwards():
     alert = send()
     list_cards()
@@ -145,6 +151,8 @@ def test_end_of_an_alert_stays_on_its_card_although_a_colleague_acknowledges_it_
     assert list_causes(list_cards()) == {alert: "cancelled"}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_ended_alert_that_the_unit_still_owes_comes_back_when_its_text_changes():
     cancel(alert := send(), to=["sss-hq"])
     dismiss_all()
@@ -167,6 +175,8 @@ def test_one_cancellation_stands_for_all_its_alerts_and_is_dismissed_with_them()
     assert list_cards() == {}
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_agency():
     own, foreign = send(), send(UMAROV, to=["scc-hq"])
     cancellation = cancel(own, foreign)
@@ -228,6 +238,8 @@ def test_card_has_the_targets_of_all_sides_of_a_conflict_and_of_the_cancelled_al
     assert sorted(list_cards()[cancellation].targets) == ["01A111BC", "01A222BC", "01A333BC"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_writer_gets_a_card_once_a_teammate_has_changed_their_alert():
     alert = send(SAIDOV, to=["scc-hq"])
     assert list_cards() == {}
@@ -235,6 +247,8 @@ def test_writer_gets_a_card_once_a_teammate_has_changed_their_alert():
     assert [*list_cards()] == [alert]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_was_dismissed_in_release_0_5_stays_dismissed_until_its_text_changes():
     same, changed = send(), send()
     digests = {alert: sha256(alert.encode()).hexdigest()[:12] for alert in (same, changed)}

@@ -103,6 +103,8 @@ def _open_store(left_behind):
 # -- the text and the addressees ----------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_program_that_gives_no_text_is_refused(standing):
     for options in ({"to": ["scc-hq"]}, {"replaces": standing}):
         with pytest.raises(UsageError, match="the alert has no text"):
@@ -111,6 +113,8 @@ def test_program_that_gives_no_text_is_refused(standing):
         send(None, cancels=standing)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_person_is_asked_for_units_only_for_a_new_alert_and_is_told_how_to_follow_it():
     sent = send(None, person=Typist("scc-hq", "Stop"))
     assert sent.alert.values == ALERT
@@ -195,6 +199,8 @@ def test_update_by_another_agency_is_a_comment_that_wants_nobody_and_ends_nothin
     assert list_causes(alert) == [""]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_update_keeps_an_end_that_is_to_come_but_not_one_that_has_passed():
     expired = add_alert(valid_until=PAST)
     with pytest.raises(UsageError, match="the alert has expired, and an update keeps its end"):
@@ -216,6 +222,8 @@ def test_officer_is_warned_whenever_a_sealed_update_ends_a_plain_alert():
 # -- cancellations ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_for_further_units():
     first = add_alert(to=["imt-4"])
     middle = add_update(first, to=["scc-hq"])
@@ -230,6 +238,8 @@ def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_
     assert (forwarded.alert.to, forwarded.said) == (["mia-hq", "imt-4"], ["earlier text: Stop"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_chain_that_an_earlier_release_cancelled_gets_its_end_when_it_is_cancelled_again():
     first = add_alert()
     update = add_update(first)
@@ -241,6 +251,8 @@ def test_chain_that_an_earlier_release_cancelled_gets_its_end_when_it_is_cancell
 # -- after the last officer of an agency has left -----------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cancellation_leaves_out_a_dissolved_unit_unless_no_other_is_left(left_behind):
     assert send("Found", cancels=left_behind["also for sss"]).alert.to == ["scc-hq"]
     update = send("Follow", replaces=left_behind["for sss"])
@@ -249,6 +261,8 @@ def test_cancellation_leaves_out_a_dissolved_unit_unless_no_other_is_left(left_b
     assert (sealed.to, sealed.readers is not None) == (["sss-hq"], True)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_coordinator_ends_an_alert_that_nobody_answers_for_and_can_undo_that(left_behind):
     alert = left_behind["to end"]
     assert send("Left", cancels=alert).said == ["earlier text: Stop"]
@@ -258,6 +272,8 @@ def test_coordinator_ends_an_alert_that_nobody_answers_for_and_can_undo_that(lef
     assert list_causes(alert) == [""]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_officer_is_offered_the_alerts_of_their_agency_and_those_that_nobody_answers_for(left_behind, standing):
     own = add_alert(TOSHEVA)
     offered = {row["id"] for row in cancellable_alerts(TOSHEVA.start_session())}

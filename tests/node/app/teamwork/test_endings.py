@@ -157,6 +157,8 @@ def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordin
     assert "endings" not in town.json("news", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_case_shows_its_lapsed_alert(town, later):
     case = town.json("add case title=Burgut", "Karimov")["ids"][0]
     town.ok(f"link {send_alert(town)} {case} --relation part_of", "Karimov")
@@ -164,6 +166,8 @@ def test_case_shows_its_lapsed_alert(town, later):
     assert "LAPSED alert" in town.ok(f"show {case}")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     send_alert(town)
     later(280)
@@ -171,6 +175,8 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     assert "unless they were reviewed: 1" in town.ok("review terms alert --months 6 --clock-is-right", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
     town.ok(f"fix {send_alert(town)} handling.review_at={day_of(wall_ms() + 5 * DAY_MS)}", "Karimov")
     later(21)
@@ -274,6 +280,8 @@ def test_revocation_names_a_marked_alert_without_its_targets(town, voided):
 
 
 @pytest.mark.parametrize("voided", ["fix {} handling.review_at=2099-01-01", "review terms alert --months 60"])
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revocation_warns_if_it_voids_what_kept_an_old_alert_in_force(town, later, voided):
     town.ok(voided.format(town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Tosheva")["ids"][0]), "Aliyev")
     later(470)
@@ -341,6 +349,8 @@ def test_whatever_brings_a_lapsed_alert_back_says_so(town, later, line):
     assert list_wanted(town) == [PLATE]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later):
     alert = town.json(f"alert send --to scc-hq --target {PLATE} --until +2d --yes Stop", "Karimov")["ids"][0]
     later(470)

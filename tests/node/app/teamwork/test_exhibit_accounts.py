@@ -110,6 +110,8 @@ def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
     assert "withdr" not in (bag.first_page() + bag.verified().split("Chain of custody")[1].split("\n\n")[0]).lower()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_only_the_holder_accounts_for_an_exhibit_that_is_not_on_its_way(bag):
     assert "mia-hq holds this exhibit" in bag.refuse("Tosheva", "record", "--what destroyed --seal A1 --mass 1000")
     bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
@@ -372,12 +374,16 @@ def test_retracting_an_exhibit_hides_no_result(in_laboratory):
         assert "has found no drug" in " ".join(text.split())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_proof_can_be_made_from_a_bundle(bag):
     bag.town.ok("export all.bundle")
     bag.town.ok(f"prove {bag.id} --partial -o proof.html --charter charter", at="all.bundle")
     assert "from a bundle or a copy" in Path("proof.html").read_text()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_what_happened_may_be_named_in_any_language(bag):
     bag.do("Karimov", "record", "--what 'sudga topshirildi' --seal A1 --mass 1000")
     assert bag.row()["gone"]["what"] == "given_to_court"

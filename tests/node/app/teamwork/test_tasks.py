@@ -66,6 +66,8 @@ def test_officer_finds_their_task_behind_more_urgent_ones_unless_that_would_tell
     assert answer["unlisted"]["owed_questions"] == 2
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_writer_is_told_whom_the_name_calls(town):
     def check(name: str) -> str:
         task = KARIMOV.draft_record("rfi", to=["scc-hq"], urgency="normal", question="Who?", officer=name)

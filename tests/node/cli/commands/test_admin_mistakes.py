@@ -71,6 +71,8 @@ def test_refusal_that_needs_no_passphrase_comes_before_the_prompt(network: Netwo
     assert len(prompts) == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unlock_is_suggested_only_where_it_would_work(network: Network, prompts: list[str]) -> None:
     def errors_of_two_writes() -> str:
         (network.folder / "tosheva.key.asked").unlink(missing_ok=True)
@@ -131,6 +133,8 @@ def test_what_is_typed_while_a_passphrase_is_checked_is_neither_shown_nor_left_f
     assert os.read(program, 100) == b"next command\n"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_audit_of_an_older_backup_says_what_to_run_and_still_fails(network: Network) -> None:
     network.text("--home", "scc", "copy", "old copy")
     network.write("tosheva", "add", "case", "title=Route")

@@ -121,6 +121,8 @@ def test_all_cores_find_what_one_finds(folder: Path) -> None:
         assert found.sound
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_process_that_checks_knows_what_was_checked(monkeypatch: pytest.MonkeyPatch) -> None:
     world = large_world(600)
     runs = [run for run in world.runs() if len(run.rows) == 100]
@@ -312,6 +314,8 @@ def test_summary_and_page_say_until_when_each_agency_attests(folder: Path, capsy
     assert "in the future: a clock is wrong (ahead)" in capsys.readouterr().out
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_altered_copy_is_named_before_any_officer(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     world = sound_world()
     checkpoint(world, "node")

@@ -95,6 +95,8 @@ def test_clock_that_was_wrong_once_does_not_stay_wrong(machine: Machine) -> None
     assert "its log dates it" in machine.run("show", hit["id"])[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     machine.days = -20
     status, _, err = machine.run("add", "case", "title=behind", by=2)

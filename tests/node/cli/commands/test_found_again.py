@@ -60,6 +60,8 @@ def test_a_failed_founding_can_be_repeated_and_a_finished_one_names_its_key(
     assert hamkor(f"{FOUND} --key mia-2.key") == 0
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_new_node_says_where_it_listens_and_invites_to_where_it_is_now(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

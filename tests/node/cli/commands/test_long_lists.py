@@ -62,6 +62,8 @@ def hamkor(home: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.M
     [("alert list", "expired-one", 15), ("rfi due", "question-", 25), ("rfi list", "question-", 25),
      ("evidence list", "packet", 25)],
 )  # fmt: skip
+@pytest.mark.slow
+@pytest.mark.ci
 def test_only_a_terminal_gets_a_short_list(hamkor: Run, line: str, word: str, count: int) -> None:
     assert hamkor(line, terminal=False).count(word) == hamkor(f"{line} --all").count(word) == count
     assert hamkor(f"{line} --json").count(word) >= count
@@ -83,6 +85,8 @@ def test_the_oldest_exhibit_is_shown_while_it_waits_to_be_taken(hamkor: Run) -> 
     assert "E-01" not in short
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_handover_counts_the_questions_and_exhibits_that_it_leaves_out(hamkor: Run) -> None:
     short = hamkor("handover")
     assert "shown: 20 of 26; more: hamkor rfi due --all" in short

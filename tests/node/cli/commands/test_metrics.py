@@ -67,6 +67,8 @@ def test_metrics_describe_the_node_and_each_peer_and_no_record(office: Office) -
     assert not re.search("Boysun|case|officer", text)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_clock_that_is_ahead_of_its_peers_has_a_positive_error(office: Office) -> None:
     assert "\nhamkor_clock_error_seconds 500\n" in with_odd_peers(office)
 
@@ -91,6 +93,8 @@ def test_rules_and_manual_name_only_metrics_that_exist(office: Office) -> None:
 
 
 @needs_promtool
+@pytest.mark.slow
+@pytest.mark.ci
 def test_promtool_accepts_the_metrics(office: Office) -> None:
     for text in (office.ok(0, "metrics"), office.ok(2, "metrics"), with_odd_peers(office)):
         promtool("check", "metrics", given=text)

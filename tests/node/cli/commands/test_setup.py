@@ -257,6 +257,8 @@ def test_two_agencies_found_by_mail(tmp_path: Path) -> None:
             node.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -> None:
     office = Office(tmp_path / "net", 1)
     first = office.nodes[0]
@@ -273,6 +275,8 @@ def test_a_team_that_pays_for_each_megabyte_is_set_to_one_link(tmp_path: Path) -
     assert open_home(tmp_path / "team" / ".hamkor").settings.links == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path) -> None:
     plan = "--agency mia --title M --network n --count 2 --name hq --unit hq --kdf interactive"
     first = QuickTerminal(tmp_path, f"hamkor found {plan} --listen /ip4/127.0.0.1/tcp/{free_ports(1)[0]}")
@@ -297,6 +301,8 @@ def test_short_passphrase_gets_a_warning_in_time_to_choose_another(tmp_path: Pat
     assert "differ" not in founder.seen
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_founder_is_asked_again_after_wrong_words_or_an_invalid_short_name(tmp_path: Path) -> None:
     host_port, guest_port = free_ports(2)
     host = founder(tmp_path / "mia", "hamkor found", "mia", host_port, ("Uzbekistan", "2"), QuickTerminal)

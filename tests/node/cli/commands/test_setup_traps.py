@@ -67,6 +67,8 @@ def test_old_sqlite_is_refused_before_a_root_key_is_made(shell: Shell, monkeypat
     assert not any(shell.folder.iterdir())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_root_key_that_the_council_cannot_replace_is_never_retired(shell: Shell) -> None:
     assert WARNING in shell.here("--home", "hq", *FOUND, "--count=1", *KDF, secret=SECRET)[2]
     rekey = ("rekey", "--key", "mia.key", "-o", "new.key", *KDF)

@@ -86,6 +86,8 @@ def test_revocation_that_changes_nothing_is_refused_with_the_reason(network: Net
     assert network.run(*words, "--all")["changes"][0]["void"] == 1
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Network) -> None:  # noqa: F811
     record = network.write("karimov", "add", "case", "title=by karimov")
     told = network.run("--home", "scc", "stolen", "chief", "--since", "2020", secret=None)
@@ -257,6 +259,8 @@ def test_change_that_cannot_be_made_is_not_proposed(network: Network, words: tup
     assert (status, why in error) == (3, True), error
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_threshold_and_admission_pass_and_acts_without_effect_are_listed(network: Network) -> None:  # noqa: F811
     network.run("agency", "new", "ncdc", "--title", "Center", "--key", "ncdc.key", "--kdf", "interactive")
     proposed = network.run("--home", "scc", "council", "propose", "admit", "ncdc.card", "--key", "scc.key")

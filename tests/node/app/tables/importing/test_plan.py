@@ -267,6 +267,8 @@ def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest
     assert feed.vehicles(feed.source, dict.fromkeys(rows, "Aliyev"))["corrected"] == 5
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_damaged_notes_stop_the_import_and_are_named(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     shutil.copy("mia-hq/imports.db", "good.db")
@@ -351,6 +353,8 @@ def test_corrected_place_brings_its_region_although_the_map_has_none(feed: Feed)
     assert regions == ["UZ-SU", "UZ-SA"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
     options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
     feed.take(f"no;Дата;Героин, г;Опий, г\n{key};02.02.2026;5;7\n", options)
@@ -358,6 +362,8 @@ def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
     assert [drug["amount"] for drug in feed.record(key)["fields"]["items"]] == ["5", "8"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(guards, "_WAIT_S_MAX", 0.1)
     feed.vehicles("--dry-run", {1: "Olimov"})
@@ -421,6 +427,8 @@ def test_value_that_the_source_took_over_from_an_officer_is_the_sources(feed: Fe
         assert (feed.record(feed.plate(1))["fields"]["owner"], len(warnings)) == (kept, said != kept)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_key_that_is_still_in_the_file_is_never_retracted(feed: Feed) -> None:
     feed.vehicles(feed.source, {1: "Olimov", 2: "Aliyev", 3: "Toshev"})
     table = f"no,plate,make,owner\nK{feed.number}-1,{feed.plate(1)},MAN,Olimov\nK{feed.number}-2,Total,,\n"
@@ -462,6 +470,8 @@ def test_column_of_markings_that_is_not_read_stops_the_import(feed: Feed, headin
     assert (status, f"restricts its rows ({mark})" in err) == (2, True)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_export_takes_its_format_from_the_name(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     for name, start in (("e.XLSX", b"PK"), ("e.csv", b"id,type"), ("e.jsonl", b"{"), ("e.2026", b"hamkor ")):
@@ -501,6 +511,8 @@ def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: F
     assert (fields["region"], fields["place"], feed.take(edited)["known"]) == ("UZ-NW", "Karmana", 1)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_cell_that_is_typed_into_a_masked_row_changes_nothing(feed: Feed) -> None:
     feed.town.ok(f"add vehicle plate={feed.plate(1)} make=MAN handling.tlp=AMBER", "Karimov")
     feed.town.ok(f"export m{feed.number}.jsonl type:vehicle", "Karimov")
