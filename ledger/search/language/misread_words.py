@@ -122,7 +122,7 @@ def _compares_amount(text: str, *, names_drug: bool) -> bool:
     ]
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
-    if names_drug and re.search(r"[<>≤≥]=? ?\d|\bpolkil|(?<!\S)\d+-\d+00(?!\S)", text):
+    if names_drug and re.search(r"[<>≤≥]=? ?\d|\d\+|\bpolkil|(?<!\S)\d+-\d+00(?!\S)", text):
         return True
     return any(names_drug or has_bound or amount["range"] for amount in amounts)
 

@@ -229,7 +229,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     is_named_before = bool(name_before.value.code or meaningful_words(name_before.unused, "drug"))
     unknown_unit = ""  # as in «марихуана 2 стакана»
     has_known_word = any(_is_unit(word) or form_of(word) or changes_meaning(word) for word in other_words)
-    if re.match(r" ?[^\W\d]+\.? ?/", after):  # «5 г/пакет» is a rate, and no amount
+    if not unit.code and re.match(r" ?[^\W\d]+\.? ?/", after):  # «5 г/пакет» is a rate, and no amount
         raise UsageError("{number} is not a number; write 24.35 or 1250", number=digits + after.split("/")[0] + "/…")
     if is_named_before and not unit.code and not has_known_word:
         unknown_unit, other_words = "".join(other_words[:1]), other_words[1:]
