@@ -15,7 +15,7 @@ from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
 # All patterns are for folded words.
 _EXCLUSION: Final = re.compile(
     r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa"
-    r"|olmaganda|hisoblamaganda|schitaya"
+    r"|olmaganda|hisoblamaganda|schitaya|drugix|ostalnix"
 )
 _AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
 _AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
@@ -136,6 +136,8 @@ def _compares_in_words(words: list[str]) -> bool:
             return True
         is_quantity = word.isalpha() and (may_be_number(word) or re.fullmatch(ABOUT, word))
         if is_quantity and unit_of(following):  # «три килограмма», «около килограмма»
+            return True
+        if word.startswith(("krupn", "yirik")) and following.startswith(("parti", "miqdor")):
             return True
         if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):
             return True

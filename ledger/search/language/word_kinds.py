@@ -187,7 +187,7 @@ NUMBER_WORD: Final = "|".join((  # beside `COUNT_WORDS`. They are only recognise
     ),
     _kind(adjectives="перв втор трет пят шест седьм восьм девят", nouns="пар раз", uzbek="yuz juft marta"),
     _one_of("сто ста пол ноль оба обе много часть both few many each times"),
-    _one_of("o‘nlab yuzlab minglab donalab поштучно множество столько shuncha"),
+    _one_of("o‘nlab yuzlab minglab donalab поштучно множество столько shuncha обоих обеих ikkalasi ikkalasida"),
     _one_of("bir ikki uch to‘rt besh olti yetti sakkiz to‘qqiz o‘n", "(?:ta|i?nchi)?(?:dan|da|ga|larda)?"),
 ))  # fmt: skip
 

@@ -62,7 +62,10 @@ def find_doubtful_lots(lines: Sequence[str]) -> Iterator[str]:
             raise UsageError("{text} names no drug; give each lot once, and no total", text=lot.line)
     all_lots = [lot for lots in lots_by_drug.values() for lot in lots]
     for drug, own_lots in lots_by_drug.items():
-        lots = own_lots if drug in substance_codes() else all_lots  # «всего обнаружено» may be no drug's name
+        # «всего обнаружено» may be no drug's name, and «итого марихуана» another name for the lots before it.
+        totals = (word for lot in own_lots if lot.line != lines[0] for word in find_phrases("total", lot.line))
+        may_sum_others = drug not in substance_codes() or any(not word.before for word in totals)
+        lots = all_lots if may_sum_others else own_lots
         own_lines = [lot.line for lot in own_lots]
         has_words_for_repeat = any(map(may_name_total, own_lines)) or may_be_weighed_twice(own_lines)
         is_remark = own_lines != lines[:1] and not may_be_drug_name(drug)  # «уничтожено 2 г порошка»

@@ -133,7 +133,7 @@ def split_plate_and_words(text: str) -> ValueWithWords:
     before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
     is_denied = any(map(denies, words_of(_NO_DENIAL.sub(" ", fold(f"{before} {after}")))))  # «не 01A123BC»
-    is_denied = is_denied or re.search(r"dan boshqa|\bni pri", fold(after)) is not None
+    is_denied = is_denied or re.search(r"dan boshqa|\bni pri|^\W*(?:\?|ga oxsha|boshqa)", fold(after)) is not None
     return ValueWithWords(plate_keys[0], words) if _WORD.search(words) and not is_denied else ValueWithWords(text, "")
 
 
