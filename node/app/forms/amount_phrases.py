@@ -274,6 +274,7 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     is_inside = is_inside and not find_phrases(
         "container", cut_phrases(text, [packages])
     )  # «в 3 пачках, в пачке 20 таблеток»
+    is_inside = is_inside and not packages.last_word.startswith(("ampul", "flakon", "vial", "blister", "shpri"))
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 
 

@@ -187,6 +187,7 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "опий 5 г, в 3 пакетах, в пакете героин 2 г"),
         ("items", "анаша 40 г; итого марихуана 40 г"), ("vehicles", "Nexia 80 K 422 MA (?)"),
         ("vehicles", "80 K 426 MA ga o'xshash"),
+        ("items", "морфин 0,01 г в 5 ампулах"), ("items", "трамадол в 3 блистерах (10 таблеток)"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
         ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
