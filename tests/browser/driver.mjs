@@ -7,7 +7,8 @@ import puppeteer from "puppeteer-core";
 
 const WAIT_MS = 60_000;
 const [endpoint, protocol] = process.argv.slice(2);
-const browser = await puppeteer.connect({ browserWSEndpoint: endpoint, protocol, defaultViewport: null });
+const connect = () => puppeteer.connect({ browserWSEndpoint: endpoint, protocol, defaultViewport: null });
+let browser = await connect();
 const errors = [];
 
 // Repeats a look until it gives something. A look fails while one screen replaces another.
@@ -20,11 +21,19 @@ async function until(what, look) {
   throw new Error(`${what} did not appear ${failure}`);
 }
 
-const page = await until("the window", async () => {
+const findWindow = () => until("the window", async () => {
   for (const candidate of await browser.pages()) {
     if (await candidate.evaluate(() => document.title.endsWith("· hamkor"))) return candidate;
   }
 });
+let page = await findWindow();
+// Puppeteer clicks from a script world of its own, which it may fail to make while Chromium opens the first screen.
+// It ignores that failure, and the first click then times out. So connect again, now that the screen is there.
+if (protocol === "cdp") {
+  await browser.disconnect();
+  browser = await connect();
+  page = await findWindow();
+}
 // Browsers report a request that a navigation or a stopped server has cut off as an error of the page.
 const CUT_OFF = /Failed to fetch|NetworkError|AbortError|establish a connection to the server|interrupted while the page/;
 page.on("pageerror", error => CUT_OFF.test(error.message) || errors.push(error.message));
