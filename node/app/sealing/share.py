@@ -1,6 +1,6 @@
 """Shares sealed records with more readers (SPEC.md 13.8)."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from shlex import quote
 from typing import NamedTuple
@@ -155,6 +155,14 @@ def check_may_share(
     for audience in audiences:
         _check_tlp(decrypted, record, audience)
     check_inherited_limits(session, decrypted, record, audiences)
+
+
+def leave_out_red(marks: Mapping[EntryId, str]) -> list[EntryId]:
+    """Return the records that one answer may share together. What is for named persons only is not among them."""
+    records = [record for record, mark in marks.items() if sealed_level(mark) != "RED"]
+    if len(records) < len(marks):
+        notify(Notice(_("Records that are marked RED are left out. Share each of them by itself.")))
+    return records
 
 
 def may_share(session: Session, view: DecryptedView, record: EntryId, audience: Definition) -> bool:

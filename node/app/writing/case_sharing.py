@@ -12,7 +12,13 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
 from node.app.sealing.addressee_access import define_audience, find_shut_out_units
-from node.app.sealing.share import may_share, name_sealed_record, notify_of_sharing, word_sharing_question
+from node.app.sealing.share import (
+    leave_out_red,
+    may_share,
+    name_sealed_record,
+    notify_of_sharing,
+    word_sharing_question,
+)
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target
 from node.client.sealed_access import DecryptedView
@@ -28,7 +34,8 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
 
     A script is only told what the unit cannot read.
     """
-    sealed_ids = _list_sealed_records(session, case)
+    marks = _list_sealed_records(session, case)
+    sealed_ids = [*marks]
     if not sealed_ids:
         return [], []
     with session.node() as node:
@@ -41,7 +48,7 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
     if not session.is_answering:
         return [], []
     audience = define_audience(session, view, [unit])
-    records = [record for record in records if may_share(session, view, record, audience)]
+    records = leave_out_red({record: marks[record] for record in records if may_share(session, view, record, audience)})
     if not records:
         return [], []
     with session.node() as node:
@@ -50,8 +57,8 @@ def offer_sealed_records(session: Session, case: Target, unit: str) -> tuple[lis
     return (records, [audience]) if agreed(question, default=False) else ([], [])
 
 
-def _list_sealed_records(session: Session, case: Target) -> list[EntryId]:
-    """Return the sealed records that the officer reads in a case, exhibits and alerts too."""
+def _list_sealed_records(session: Session, case: Target) -> dict[EntryId, str]:
+    """Return the marks of the sealed records that the officer reads in a case, exhibits and alerts too."""
     reading = read_all_for_writing(session)
     with open_reading(reading) as node:
         case_view = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **reading.purpose()))
@@ -59,7 +66,7 @@ def _list_sealed_records(session: Session, case: Target) -> list[EntryId]:
         contents = load_case_contents(reading, node, case_view)
         alerts = load_pursuit(reading, node, contents).alerts
     rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits, *alerts)
-    return [*dict.fromkeys(EntryId(bytes.fromhex(row["id"])) for row in rows if row.get("sealed"))]
+    return {EntryId(bytes.fromhex(row["id"])): row["marked"] for row in rows if row.get("sealed")}
 
 
 def _is_shut_out(view: DecryptedView, record: EntryId, unit: str) -> bool:

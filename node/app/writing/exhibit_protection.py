@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from shlex import quote
 
 from ledger.records.handling import handling_level, is_weaker, with_mark
-from ledger.records.sharing_limits import sealed_level
 from node.api.calls.search import SearchMatch
 from node.app.case_contents.exhibits import find_own_exhibits
 from node.app.core.interaction import YesOrNo, agreed, notify
@@ -15,7 +14,15 @@ from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
 from node.app.sealing.inherited_limits import adds_readers
-from node.app.sealing.share import ShareResult, check_may_share, may_share, name_by_mark, read_wish, share_if_confirmed
+from node.app.sealing.share import (
+    ShareResult,
+    check_may_share,
+    leave_out_red,
+    may_share,
+    name_by_mark,
+    read_wish,
+    share_if_confirmed,
+)
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_correction
 from node.app.writing.takeover import read_all_for_writing
@@ -61,18 +68,10 @@ def _offer_sharing(
     notify(_list_exhibits(session, heading, exhibits, advice))
     if not session.is_answering:
         return []
-    records = _leave_out_red(exhibits, records)
+    records = leave_out_red({_id_of(row): row["marked"] for row in exhibits if _id_of(row) in records})
     question = _("Share the exhibits ({count}) with {readers} too?").format(count=len(records), readers=readers)
     is_agreed = records and agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure")), default=False)
     return records if is_agreed else []
-
-
-def _leave_out_red(exhibits: Sequence[SearchMatch], records: Sequence[EntryId]) -> list[EntryId]:
-    """What is for named persons only is not shared by one answer about all exhibits."""
-    red_ids = {_id_of(row) for row in exhibits if sealed_level(row["marked"]) == "RED"}
-    if red_ids:
-        notify(Notice(_("Exhibits that are marked RED are left out. Share each of them by itself.")))
-    return [record for record in records if record not in red_ids]
 
 
 def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: Target) -> list[RecordChange]:

@@ -107,6 +107,17 @@ def test_buttons_that_search_do_not_publish_the_purpose_of_a_sealed_record(units
     assert all([read["id"] for read in row["records"]] == [sealed] for row in rows if row["why"] == purpose)
 
 
+def test_adding_found_records_to_a_case_does_not_publish_the_purpose_of_a_sealed_one(units, window):
+    sealed = units.write("tosheva", "add", "person", "names=Shunqor", "handling.tlp=AMBER", "--to=imt-4", "--yes")
+    units.write("tosheva", "add", "case", "title=Ochiq", "handling.tlp=AMBER", "--yes")
+    found, purpose = window.send("/find", {"words": "Shunqor"}), "operation Shunqor"
+    assert sealed[:7] in window.get(window.send("/purpose", {"why": purpose, ":back": found}))
+    assert "Ochiq" in window.post(f"{found}/selected", {"record": sealed}).json["dialog"]
+    readings = units.nodes["tosheva"].ask("consultations", limit=1000)
+    rows = [row for row in (*readings["rows"], *readings["pending"]) if row["why"] == purpose]
+    assert {read["id"] for row in rows for read in row["records"]} == {sealed}
+
+
 def test_seizure_from_a_sealed_case_is_proposed_for_its_owner_too(units, window):
     case = units.write("karimov", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
     address = window.request("GET", f"{arrive(units, case)}/new/seizure", Accept="application/json").json["go"]

@@ -1,6 +1,7 @@
 """`hamkor add`: write a record, or many from a file."""
 
 import sys
+from dataclasses import replace
 from io import BufferedReader
 from pathlib import Path
 from typing import Final, cast
@@ -89,9 +90,12 @@ def add(
         refuse_editor(sealed=Protector(session).plan(type_, template, readers).is_sealed)
         with typed(session, type_) as text:
             return write_record(session, type_, _edit_until_valid(session, type_, template, text), readers=readers)
-    return write_changes(
-        session, read_records(session, type_, given_fields(empty=False, fields=fields, file=file), readers)
-    )
+    changes = read_records(session, type_, given_fields(empty=False, fields=fields, file=file), readers)
+    if len(changes) == 1 and session.is_answering:
+        from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
+
+        changes = [replace(changes[0], readers=offer_readers_of_alerts(session, type_, changes[0].fields, readers))]
+    return write_changes(session, changes)
 
 
 def _lacks_fields(session: TerminalSession, type_name: str, words: list[str]) -> bool:

@@ -3,6 +3,7 @@
 import pytest
 
 from node.app.cases.membership import add_to_case
+from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, MARKED, TOSHEVA
 
@@ -158,3 +159,13 @@ def test_handover_names_a_sealed_alert_of_the_story_that_the_receiver_cannot_rea
 
 def test_alert_is_not_taken_for_an_exhibits_seizure_without_a_word(town):
     assert "is no seizure" in town.ok(f"add evidence exhibit_no=1 object=bag record={send_another()}", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_one_answer_at_a_handover_shares_no_red_record(town):
+    case = KARIMOV.add("case", title="Anor")
+    person = town.json("add person names=Lochin handling.tlp=RED --to Karimov --yes", "Karimov")["ids"][0]
+    add_to_case(KARIMOV.start_session(), person, case)
+    with answering():
+        assert "RED are left out" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")

@@ -243,3 +243,13 @@ def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(to
     case = write(town, "add case title=Burgut handling.codes=H1 --to scc-hq --yes")
     said = " ".join(town.ok(f"rfi task --case {case} --to {unit} Check --yes", "Tosheva").split())
     assert (consent_notice(case[:7], "H1", "mia").text in said) == is_warned
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town):
+    town.ok("alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Karimov")
+    with answering("yes") as questions:
+        town.ok("add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB", "Karimov")
+    assert "Seal the seizure for mia-hq?" in questions[0]
+    assert town.json("find type:seizure 75L604TB", "Karimov")["hits"][0]["sealed"]
