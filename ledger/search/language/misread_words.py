@@ -2,14 +2,14 @@
 
 import re
 from itertools import pairwise
-from typing import Final
+from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from ledger.search.language.date_words import date_parts, is_day_part
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
-from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number
+from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number, meaningful_words
 from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
 
 # All patterns are for folded words.
@@ -38,28 +38,22 @@ _BOUND: Final = re.compile(
 )
 
 
+class _NamesInQuery(NamedTuple):
+    tokens: list[str]
+    text: str  # folded, without filters and quoted phrases
+    words: list[str]  # of that text
+    wanted: dict[str, list[str]]  # the codes, for "substance" and "region"
+    excluded: dict[str, list[str]]
+    filters: list[str]  # the query's own, and those for what it wants
+
+
 def refuse_misread_words(query: str) -> None:
     """Raise UsageError if a query that has found nothing compares an amount, excludes a name or has an hour.
 
     Such words were only looked for as text, so the lack of matches says nothing. The error gives the filters.
     """
-    tokens = split_tokens(query)
-    filters = [token for token in tokens if ":" in token and not token.startswith("-")]
-    text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
-    words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
-    wanted: dict[str, list[str]] = {"substance": [], "region": []}
-    excluded: dict[str, list[str]] = {"substance": [], "region": []}
-    is_excluding, last_end = False, -2
-    for start, end, concepts in named(words):
-        is_listed = is_excluding and words[last_end:start] in ([], ["i"], ["and"], ["va"])
-        is_excluding = is_listed or _is_excluded(words, start, end)
-        for name, codes in (("substance", substance_codes()), ("region", region_codes())):
-            (excluded if is_excluding else wanted)[name] += [code for code in concepts if code in codes]
-        last_end = end
-    if excluded["region"] and not wanted["region"]:
-        wanted["region"] = [code for code in (*region_codes(), UNKNOWN_REGION) if code not in excluded["region"]]
-    filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
-    advice = " ".join(filters) or "type:seizure"
+    tokens, text, words, wanted, excluded, filters = _read_names(query)
+    advice = _join_filters(filters)
     is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
     if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
         is_about_seizures and _compares_in_words(words)
@@ -81,11 +75,7 @@ def refuse_misread_words(query: str) -> None:
     has_denial = has_denial or any(re.match("-[a-z]+:", token) for token in tokens)
     has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
-        raise UsageError(
-            "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
-            text=query,
-            filters=advice,
-        )
+        raise _exclusion_error(query, filters)
     if wanted["substance"] and _has_loose_period_or_qualifier(words):
         raise UsageError(
             "{text}: a search does not read such a period or qualifier. Search for {filters}, and give any period "
@@ -93,6 +83,54 @@ def refuse_misread_words(query: str) -> None:
             text=query,
             filters=advice,
         )
+
+
+def refuse_excluded_names(query: str) -> None:
+    """Raise UsageError for «опий без Бухары», whose matches as text are the very records that were not wanted."""
+    names = _read_names(query)
+    if any(names.excluded.values()):
+        raise _exclusion_error(query, names.filters)
+
+
+def propose_filters(query: str) -> str:
+    """Return the filters for a query's drugs and regions, if it has a drug and words that are only text; else ""."""
+    names = _read_names(query)
+    name_indexes = {index for start, end, _concepts in named(names.words) for index in range(start, end)}
+    other_words = (word for index, word in enumerate(names.words) if index not in name_indexes)
+    has_drug = any(token.startswith("substance:") for token in names.filters)
+    return _join_filters(names.filters) if has_drug and meaningful_words(other_words, "names") else ""
+
+
+def _read_names(query: str) -> _NamesInQuery:
+    tokens = split_tokens(query)
+    filters = [token for token in tokens if ":" in token and not token.startswith("-")]
+    text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
+    words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
+    wanted: dict[str, list[str]] = {"substance": [], "region": []}
+    excluded: dict[str, list[str]] = {"substance": [], "region": []}
+    is_excluding, last_end = False, -2
+    for start, end, concepts in named(words):
+        is_listed = is_excluding and words[last_end:start] in ([], ["i"], ["and"], ["va"])
+        is_excluding = is_listed or _is_excluded(words, start, end)
+        for name, codes in (("substance", substance_codes()), ("region", region_codes())):
+            (excluded if is_excluding else wanted)[name] += [code for code in concepts if code in codes]
+        last_end = end
+    if excluded["region"] and not wanted["region"]:
+        wanted["region"] = [code for code in (*region_codes(), UNKNOWN_REGION) if code not in excluded["region"]]
+    filters += [f"{name}:{','.join(codes)}" for name, codes in wanted.items() if codes]
+    return _NamesInQuery(tokens, text, words, wanted, excluded, filters)
+
+
+def _join_filters(filters: list[str]) -> str:
+    return " ".join(filters) or "type:seizure"
+
+
+def _exclusion_error(query: str, filters: list[str]) -> UsageError:
+    return UsageError(
+        "{text}: a search cannot leave something out. Name what you want, as in: {filters}",
+        text=query,
+        filters=_join_filters(filters),
+    )
 
 
 def _has_loose_period_or_qualifier(words: list[str]) -> bool:

@@ -81,7 +81,7 @@ _NEGATIONS: Final = (
 _DENIALS: Final = (  # they take back what stands beside them
     r"neverno|nevern[a-z]+|nepravil[a-z]+|oshib[a-z]+|nepodtver[a-z]+|otri(?:t?s)atel[a-z]+|otsut?stv[a-z]+|yakobi"
     r"|notogri|xato[a-z]*|[a-z]{3,}ma(?:di|gan)|wrong|incorrect|mistake[a-z]*|false|unconfirmed|negative|never|isnt|wasnt"
-    r"|neprichast[a-z]+|aloqasiz|mas|vmesto|orniga|instead|mulyaj|imita[a-z]+|soxta|fake|okazal[a-z]+|otr|otrit?s"
+    r"|neprichast[a-z]+|aloqasiz|mas|vmesto|orniga|instead|mulyaj|vidom|imita[a-z]+|soxta|fake|okazal[a-z]+|otr|otrit?s"
     r"|manfiy|salbiy|otpa[ld][a-z]*|oprover[a-z]+|bekor|inkor|somnitel[a-z]+|vryad|nichego|neprichy?[eo]m|niprichy?[eo]m"
 )
 _AMOUNT_BOUNDS: Final = (

@@ -141,7 +141,7 @@ SUSPECTED: Final = (
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"
     "|poxoje(?: na)?|vrode(?: bi)?|kajetsya|vidimo|naverno(?:ye)?|skoreye vsego|predvaritelno|po (?:zapaxu|vidu)"
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
-    "|so slov"
+    "|so slov|kak bi|(?:kak )?budto(?: bi)?"
     "|pod voprosom|predp(?:ol(?:oj(?:it)?)?)?"
     "|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|bor|keladigan|keluvchi|kelayotgan))?"

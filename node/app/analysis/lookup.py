@@ -91,15 +91,24 @@ def look_up(
         if may_respell and is_missed and (respelt := respell_as_wanted(wanting)):
             return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
-    if " " in matches.empty_query and not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):
-        from ledger.search.language.misread_words import refuse_misread_words  # imported late: see `_FILTER`
-
-        refuse_misread_words(query)
+    if not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):
+        _refuse_if_misread(query, matches.empty_query)
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
     return Lookup(
         query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections, wanting
     )
+
+
+def _refuse_if_misread(query: str, empty_query: str) -> None:
+    if " " not in (empty_query or _FILTER.sub("", query).strip()):
+        return
+    from ledger.search.language import misread_words  # imported late: see `_FILTER`
+
+    if empty_query:
+        misread_words.refuse_misread_words(query)
+    else:
+        misread_words.refuse_excluded_names(query)
 
 
 def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:

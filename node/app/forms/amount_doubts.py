@@ -149,15 +149,7 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         may_be_size = any(find_phrases(kind, text) for kind in ("gross", "net label", "total", "container or portion"))
-    elif (
-        unit in ("l", "ml")
-        and USUAL_FORMS.get(str(drug.get("substance"))) == "plant"
-        and find_phrases("container", text)
-    ):
-        may_be_size = True  # «в мешках общим объемом 50 л»
-    elif find_phrases(
-        "mass of a container", cut_phrases(text, find_phrases("gross or net", text))
-    ):  # «общий вес свертков»
+    elif _measures_containers(text, drug):
         may_be_size = True
     elif labels_amount("total", text) or labels_amount("quantity", text):
         may_be_size = False
@@ -171,6 +163,14 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = (is_dose and bool(find_phrases("container", text))) or has_count or _has_uncounted_packages(text)
     if may_be_size:
         raise _doubt_amount(text, amount)
+
+
+def _measures_containers(text: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a text is like «общий вес свертков» or «марихуана в мешках общим объемом 50 л»."""
+    is_plant = USUAL_FORMS.get(str(drug.get("substance"))) == "plant"
+    if is_plant and drug.get("unit") in ("l", "ml") and find_phrases("container", text):
+        return True
+    return bool(find_phrases("mass of a container", cut_phrases(text, find_phrases("gross or net", text))))
 
 
 def _doubt_amount(text: str, amount: str) -> StrayNumberError:

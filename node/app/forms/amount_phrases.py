@@ -271,9 +271,8 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in find_phrases("container", text))
     is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
     is_one = is_one and (is_inside or not {"tablet", PIECES}.intersection(units))  # «1 пачка, 3 таблетки» may be both
-    is_inside = is_inside and not find_phrases(
-        "container", cut_phrases(text, [packages])
-    )  # «в 3 пачках, в пачке 20 таблеток»
+    other_containers = find_phrases("container", cut_phrases(text, [packages]))  # «в 3 пачках, в пачке 20 таблеток»
+    is_inside = is_inside and not other_containers
     is_inside = is_inside and not packages.last_word.startswith(("ampul", "flakon", "vial", "blister", "shpri"))
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 

@@ -162,7 +162,7 @@ def _is_foreign(concept: str) -> bool:
 def parse_region(place: str, choose: Choose) -> str:
     """Return the region that a text names or lies in, asking if that is not certain. Raises UsageError."""
     codes = find_regions(place)
-    return codes[0] if len(codes) == 1 else ask_region(region_question(place), codes, choose)
+    return codes[0] if len(codes) == 1 and "?" not in place else ask_region(region_question(place), codes, choose)
 
 
 def place_of(text: str, choose: Choose, earlier_region: str = "") -> dict[str, Value]:

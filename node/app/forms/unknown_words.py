@@ -6,8 +6,9 @@ from typing import Final, TypeVar
 
 from keys.errors import UsageError
 from ledger.search.language.date_words import is_time_word
-from ledger.search.language.folding import fold
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import UnusedWordsError, changes_meaning, may_be_confirmed, may_be_number
+from ledger.search.language.word_kinds import CONTAINER
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
@@ -18,6 +19,13 @@ _PLACE: Final = re.compile(  # or an occasion; folded
     r"(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
+_HIDING_PLACE: Final = re.compile(  # folded. The ending is that of one place: «в носках» may mean in each
+    r"\b(?:(?:vo?|na|pri) (?:[a-z]+(?:om|em|oy|ey) )?(?!itoge|summe|ostatke|pereschy?[eo]te|probe)[a-z]+[eiu]"
+    rf"|so? [a-z]+(?:im|oy|ey) {CONTAINER}"
+    r"|(?:pod|iz|u|in the|in a|in his|in her|under the) (?!vidom|ni[xm])[a-z]+"
+    r"|(?![hx]ar)[a-z]+ (?:ostida|tagida|ichida)n?|(?![hx]ar)[a-z]{3,}(?<!lar)(?<!lari)(?<!ta)(?:da|idan|dagi)"
+    r"|(?:obnaruj|nayden|spryatan|sokrit|topil|yashiril)(?!ma)[a-z]*|found|hidden)\b"
+)
 
 
 def confirm_reading(
@@ -27,7 +35,7 @@ def confirm_reading(
 
     Raises `error` if nobody can be asked, if the person wants to type again, or if the rest would be a guess.
     """
-    if not may_be_confirmed(error.words) or _may_change_value(error):
+    if not may_be_confirmed(error.words) or _may_change_value(error, text):
         raise error
     try:
         value = read(without_words(text, error.words))
@@ -49,14 +57,25 @@ def confirm_or_raise(error: UsageError, question: str, yes: str, choose: Choose)
         raise error
 
 
-def _may_change_value(error: UnusedWordsError) -> bool:
+def _may_change_value(error: UnusedWordsError, text: str) -> bool:
     """Return whether unknown words may hold a part of an amount or a time, as «два» does in «два часа назад»."""
     if error.kind == "phone":
         return False
     parts = [part for word in error.words for part in (word, *word.split("-"))]
     if error.kind == "date" and (any(map(is_time_word, parts)) or not _is_place_or_bound(error.words)):
         return True
+    if error.kind != "date" and not _say_only_where(error.words, text):
+        return True
     return any(may_be_number(part) or fold(part) == "k" for part in parts)  # «2к» is 2,000
+
+
+def _say_only_where(words: tuple[str, ...], text: str) -> bool:
+    """Return whether words beside an amount are bounds, or a place such as «в носке» or "yukxonada".
+
+    Any others may be a misspelt number or a denial that no list has.
+    """
+    rest = words_of(_HIDING_PLACE.sub(" ", fold(text)))
+    return all(changes_meaning(word) or {*words_of(fold(word))}.isdisjoint(rest) for word in words)
 
 
 def _is_place_or_bound(words: tuple[str, ...]) -> bool:

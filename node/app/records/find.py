@@ -17,7 +17,7 @@ from node.app.core.interaction import notify
 from node.app.core.officer_files import saved_searches
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.reading.gaps import nothing_notice
+from node.app.reading.gaps import no_match_notice, nothing_notice
 from node.app.reading.reader import add_awaited
 from node.app.records.local_cleanup import forget_subjects, note_subjects
 from node.client import Node
@@ -117,7 +117,7 @@ def search(
         matches,
         [row for row in answer["hits"] if "fits" in row],
         older_alerts,
-        nothing_notice(node),
+        nothing_notice(node) if matches else no_match_notice(node, phrase_query or query),
         _warn_of_unheard_senders([*answer["hits"], *older_alerts], answer["not_heard"]),
     )
 

@@ -213,7 +213,7 @@ def test_exhibit_far_lighter_than_its_seizure_is_questioned(window: Window) -> N
 @pytest.mark.slow
 @pytest.mark.ci
 def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, window: Window) -> None:
-    line = "героин 7 г брутто, порошок брумба"
+    line = "героин 7 г брутто, порошок в носке"
     question = window.post("/new/seizure/line", {"name": "items", "text": line, "finished": "1"}).json["html"]
     token = buttons(question)["yes, and keep the text as written"]
     form = SEIZURE | {"seized_at": "11.02.2024 около 22:40", "items": line, ":items": token}

@@ -12,6 +12,7 @@ from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import unit_of
 from ledger.search.language.unused_words import SIGNS, WordVerdict, changes_meaning, judge, multiplier_of
+from node.app.forms.amount_phrases import cut_phrases, find_phrases
 from node.app.forms.amounts import is_piece_word, kilograms_in
 from node.app.forms.substances import known_substance, read_drug
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
@@ -87,6 +88,8 @@ class NameMatch(NamedTuple):
     @property
     def verdict(self) -> WordVerdict:
         """What follows from the unused words. Those of an amount's name stand beside its unit, so none is just kept."""
+        if self.field == AMOUNT and (gross := find_phrases("gross", self.rest)):  # each amount gets that qualifier
+            return self._replace(rest=cut_phrases(self.rest, gross)).verdict
         if self.names_something_else():
             return "ask"
         if self.field != AMOUNT:

@@ -73,7 +73,7 @@ class FieldPlan:
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
-    has_colons: bool = False  # unless it also has times such as 13:45
+    has_other_times: bool = False  # unless it also has times such as 13:45 or 9.05
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
     @property
@@ -102,7 +102,7 @@ def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
     if _NUMBER.fullmatch(text := cell_at(cells, plan.indexes[-1])) and not text.startswith(("0.", "0,")):
         plan.has_hours = True
         plan.has_decimal_hours |= not text.isdigit() and not clock_time(text) and len(text.split(".")[0]) < 3
-    plan.has_colons |= ":" in text
+    plan.has_other_times |= "-" not in text and any(map(str.isdigit, text))
     plan.has_dashed_minutes |= "-" in text and _CLOCK.fullmatch(text) is not None and not _may_be_range(text)
 
 
@@ -342,7 +342,7 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     """Return the date in several columns: a day and its time; or a day, a month, a year and perhaps a time."""
     source = plan.source
     *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
-    if _may_be_range(clock) and (plan.has_colons or not plan.has_dashed_minutes):
+    if _may_be_range(clock) and (plan.has_other_times or not plan.has_dashed_minutes):
         raise _unclear_clock_error(clock)
     if _NUMBER.fullmatch(clock):
         may_be_fraction = isinstance(clock, NumberCell) and clock.startswith("0.") and not plan.has_hours

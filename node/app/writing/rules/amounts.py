@@ -14,7 +14,7 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
 from ledger.search.language.unused_words import meaningful_words
 from node.app.forms.amount_doubts import may_count_doses, says_each
-from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amount_phrases import find_total_word, split_amount_qualifiers
 from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
 from node.app.writing.change import RecordChange
@@ -67,12 +67,13 @@ def doubt_repeated_lots(change: RecordChange) -> Iterator[RuleFinding]:
     items, old_items = change.assigned.get("items"), change.before.get("items")
     if not isinstance(items, list) or len(items) <= (len(old_items) if isinstance(old_items, list) else 1):
         return
-    if len({str(drug.get("substance")) for drug in items if isinstance(drug, dict)}) == len(items):
-        return
     lines, all_words = [*map(item_text, items)], change.after.get(ITEM_WORDS)
     for index, words in enumerate(all_words[: len(lines)] if isinstance(all_words, list) else ()):
         if isinstance(words, dict) and words.get("text"):
             lines[index] = split_tag(words["text"])[0]
+    substances = {str(drug.get("substance")) for drug in items if isinstance(drug, dict)}
+    if len(substances) == len(items) and not any(map(find_total_word, lines)):
+        return
     try:
         for text in find_doubtful_lots(lines):
             notice = Notice(

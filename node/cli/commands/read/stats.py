@@ -3,7 +3,7 @@
 from decimal import Decimal
 
 from node.api.calls.seizures import StatsRow
-from node.app.reading.gaps import nothing_notice
+from node.app.reading.gaps import no_match_notice
 from node.app.reading.reader import open_reading
 from node.app.records.stats import count_seizures
 from node.app.subjects.unfollowed_names import describe_unfollowed
@@ -48,7 +48,7 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
         if outcome.is_empty:
             from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
 
-            print_notices([nothing_notice(node), *explain_empty_figures(session, node, outcome.query)])
+            print_notices([no_match_notice(node, outcome.query), *explain_empty_figures(session, node, outcome.query)])
             return session.coverage.empty_status
     if rows:
         table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])

@@ -141,10 +141,10 @@ def test_a_length_of_time_and_an_hour_are_told_apart(text: str, end: str) -> Non
 
 
 @pytest.mark.parametrize(("name", "value", "understood"), [
-    ("items", "героин 5 г порошок брумба", "heroin 5 g powder"),
+    ("items", "героин 5 г порошок в носке", "heroin 5 g powder"),
     ("items", "героин более 5 г порошок", "heroin 5 g powder (approximate)"),
     ("items", "geroin 5 grammgacha kukun", "heroin 5 g powder (approximate)"),
-    ("items", [ITEM | {"amount": "5 кг брумба"}], "heroin 5 kg powder"),
+    ("items", [ITEM | {"amount": "5 кг в носке"}], "heroin 5 kg powder"),
     ("seized_at", "14.03.2025 22:15 у брумбы", "2025-03-14 22:15"),
     ("seized_at", "14.03.2025 после 22:15", "2025-03-14 22:15 (approximate)"),
 ])  # fmt: skip

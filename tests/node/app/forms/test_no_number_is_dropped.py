@@ -493,8 +493,8 @@ def test_brackets_after_a_stated_mass_are_read_too():
 
 def test_question_about_a_drug_says_which_words_will_not_count():
     questions = []
-    read("items", "как бы героин 5 г порошок", lambda question, _options: questions.append(question) or 0)
-    assert "«как бы» will then not count, and the drug is signed as certain" in questions[0]
+    read("items", "типа героин 5 г порошок", lambda question, _options: questions.append(question) or 0)
+    assert "«типа» will then not count, and the drug is signed as certain" in questions[0]
 
 
 @pytest.mark.parametrize(("grams", "is_signed"), [("5", False), ("15", True)])
@@ -585,3 +585,17 @@ def test_word_of_doubt_qualifies_what_it_stands_beside(text, qualifiers):
 def test_import_warns_of_packages_that_only_a_remark_counts(town):
     Path("t.csv").write_text("Дата;Место;Вид;Вес;Примечание\n07.10.2026;Термез;Лирика;300 мг;4 упаковки\n")
     assert "4 упаковки: the remark" in town.ok("import t.csv --dry-run", "Karimov")
+
+
+@pytest.mark.parametrize("words", ["двацать пакетов", "в кажом", "с хвостиком", "липовый", "xarbirida", "с рюкзаком"])
+def test_no_amount_is_proposed_beside_words_that_no_list_has(words):
+    assert read_items(f"героин 5 г {words}", agree) is None
+
+
+@pytest.mark.parametrize("words", ["в носке", "в левом кармане", "под сиденьем", "yukxonada", "hidden in the boot"])
+def test_amount_is_proposed_beside_its_hiding_place(words):
+    assert read_items(f"героин 5 г {words}", agree) == [("heroin", 5, set())]
+
+
+def test_region_that_its_writer_doubts_is_asked_about():
+    assert read("region", "Навои?") is None

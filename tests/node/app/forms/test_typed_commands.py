@@ -101,3 +101,34 @@ def test_deadline_in_a_cell_lasts_to_the_end_of_its_day(town):
 )  # fmt: skip
 def test_ordinary_deadline_is_read(text, end):
     assert parse_end(text, NOW, nobody)[:16] == end
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_words_beside_a_drug_are_understood_or_get_a_filter(town):
+    seizure = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г без упаковки'", "Karimov")["ids"][0]
+    assert seizure[:7] in town.ok("find сколько опия изъято в Бухаре")
+    assert "cannot leave something out" in town.refused("find опий без Бухары")
+    for command in ("find", "stats"):
+        said = " ".join(str(town.run(f"{command} опий потяжелее")).split())
+        assert "substance:opium" in said
+        assert "nothing on record" not in said
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_script_imports_a_gross_mass_but_not_that_of_the_packaging(town):
+    table = "Дата;Область;Вид;{}\n14.03.2026;Навои;опий;5\n"
+    Path("t.csv").write_text(table.format("Вес упаковки (г)"), "utf-8")
+    assert "something else" in town.refused("import t.csv --yes", "Karimov")
+    Path("t.csv").write_text(table.format("Вес с упаковкой (г)"), "utf-8")
+    town.ok("import t.csv --yes", "Karimov")
+    assert "gross" in town.ok("find type:seizure")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_column_with_times_in_several_styles_may_have_a_range(town):
+    rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("14-16", "14-45", "9.05"))
+    Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}", "utf-8")
+    assert "with a colon" in " ".join(str(town.run("import t.csv --dry-run", "Karimov")).split())
