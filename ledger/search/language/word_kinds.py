@@ -47,7 +47,9 @@ CONSISTENCY: Final = _kind(
 )
 WET: Final = _kind(adjectives="сыр влажн невысушенн свеж", fixed="nam ho‘l xom quritilmagan wet fresh moist")
 DRY: Final = _kind(adjectives="сух высушенн сушен сушён", fixed="quruq quritilgan dry dried")
-LIKENESS: Final = _one_of("цвета цветом rangli rangidagi tusli tusidagi ko‘rinishidagi ko‘rinishli coloured colored")
+LIKENESS: Final = _one_of(
+    "цвета цветом в_виде rangli rangidagi tusli tusidagi ko‘rinishidagi ko‘rinishli coloured colored"
+)
 _SMELL: Final = _kind(
     adjectives="пахнущ пахуч",
     nouns="запах аромат",
@@ -119,7 +121,8 @@ _WRAPPING: Final = _kind(
 )
 NET: Final = f"(?:bez|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
 GROSS: Final = (
-    f"brutto|gross|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
+    "brutto|gross|v tare"
+    f"|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
     f"(?:{_WRAPPING}|{CONTAINER})"
     f"|v (?:t ch|tom chisle) {_WRAPPING}"

@@ -44,7 +44,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "divided": "(?:ras)?fasov[a-z]+",
     "one container": f"(?:1|odin|odna) {kinds.CONTAINER}",
     "pieces": "sht[a-z]*|dona|pcs",
-    "in wrapping": "v (?:upakovke|tare)|qado[qg]i?da",
+    "in wrapping": "v upakovke|qado[qg]i?da",
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
     r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
@@ -57,6 +57,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*(?= {_MASS}$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
+_DRUG_STEMS: Final = ("narko", "psixotrop", "silnodeystv")
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
 LINE_CHARS_MAX: Final = 300
 
@@ -226,6 +227,9 @@ def _is_own_smell(smell: _Phrase) -> bool:
 def _compares_with_drug(likeness: _Phrase) -> bool:
     """Return whether a substance only has a drug's looks: «цвета гашиша», "geroin rangli"."""
     previous = likeness.before[-1:]
+    if likeness.last_word == "vide":  # unlike «наркотическое средство в виде гашиша»
+        is_called_drug = concepts(likeness.before) or any(word.startswith(_DRUG_STEMS) for word in likeness.before)
+        return bool(concepts(likeness.after[:1])) and not is_called_drug
     if likeness.last_word in fold("цвета цветом").split():
         return bool(concepts(likeness.after[:1])) and not re.fullmatch(kinds.COLOUR, "".join(previous))
     return bool(concepts(previous))

@@ -15,7 +15,7 @@ from ledger.search.language.gazetteer import (
     region_name,
     region_of,
 )
-from ledger.search.language.unused_words import is_negation
+from ledger.search.language.unused_words import denies, is_negation
 
 # All patterns are for folded words.
 _JOURNEY: Final = re.compile(  # beside these, a name says where somebody lives, came from or was going
@@ -109,6 +109,8 @@ def read_place_names(place: str) -> list[PlaceName]:
     """Return the names that say where a place is. «улица Навои», «из Термеза» and «кроме Навои» have none."""
     parts = place.split(",")
     names: list[PlaceName] = []
+    if denies(parts[-1]):  # «Бухара, ошибочно»
+        return names
     for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
         words = _split_words(part)
         if any(map(_points_elsewhere, words)):

@@ -12,7 +12,7 @@ from keys.translatable import translatable
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
 from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, denies, judge, meaningful_words
-from ledger.search.language.word_kinds import PRODUCT_WORDS
+from ledger.search.language.word_kinds import COLOUR, CONTAINER, MATERIAL, PRODUCT_WORDS
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
 from node.text.i18n import _, language, translate
@@ -41,6 +41,9 @@ _LIKE_A_CHEMICAL: Final = re.compile(  # by its ending, as a code, or as an abbr
     r"[a-z]{4}(?:in|[iyoa]l|on|am|id|at|[zf]en)[ae]?\b|kislot|acid|_|\b[a-z]?[b-df-hj-np-tv-xz]{2,}\b"
 )
 _DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
+_BESIDE: Final = re.compile(rf"\b(?:so?|vo?(?! vide| forme)|in|with|ichida(?:gi)?|{CONTAINER})\b")
+_WITH_OR_IN: Final = re.compile("(?:li|ли|da|да|dagi|даги|ами)$", re.IGNORECASE)  # as written: «смолы» folds to -li
+_NO_NAME: Final = re.compile("(?:nayden|obnaruj|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*")
 _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
     ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",
@@ -55,6 +58,7 @@ _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a q
 _CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
 _SLANG_FOR_SEVERAL: Final = {  # no drug is signed for these unless a person chooses it
     r"sol(?:i|yu|ey)?|tuz(?:i|lar)?|(?:bath )?salts?|soli? dlya vann": _CATHINONES,
+    r"travk[aiu]|plana?|shish(?:ki|ek)": ("cannabis", "hashish"),
     r"skorost(?:i|yu)?": (*_CATHINONES, "amphetamine"),
     r"sintetik[aiu]|ximi(?:ya|i|yu)": ("synthetic_cathinone", "synthetic_cannabinoid", "nps"),
 }
@@ -116,20 +120,41 @@ def _product_of(word: str) -> str:
 def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
     """Read a name that has no remark. A form outside the listed name wins over one within it."""
     codes, others = _drugs_within(words)
+    if not codes and any(map(_product_of, words)):  # "nasha smolasi"
+        codes, others = [*filter(None, map(substance_of, words))], [word for word in words if not substance_of(word)]
     unused = [word for word in others if not form_of(word)]
     product_words = [word for word in others if len(codes) == 1 and (codes[0], _product_of(word)) in _PRODUCTS]
-    if product_words:
+    if product_words and _names_product(product_words[0], words, others):
         codes = [_PRODUCTS[codes[0], _product_of(product_words[0])]]
         unused = [word for word in unused if word != product_words[0]]
-    elif whole_name := _find_whole_name(words, others):
+    elif not product_words and (whole_name := _find_whole_name(words, others)):
         codes, others = [whole_name[0]], whole_name[1]
         unused = [word for word in others if not form_of(word)]
     forms = [*filter(None, map(form_of, others))] or [*filter(None, map(form_of, words))]
-    if len(codes) != 1:
+    has_leaves = any(fold(word).startswith(("list", "trav")) for word in others)  # «листья, семена конопли»
+    if len(codes) != 1 or (has_leaves and codes[0].endswith("_seeds")):
         codes, unused = [], [word for word in words if not form_of(word)]
     else:
         unused = _without_restating_words(unused, codes[0])
     return WordReading(NamedDrug(codes[0] if codes else None, tuple(dict.fromkeys(forms))), tuple(unused))
+
+
+def _names_product(product_word: str, words: Sequence[str], others: Sequence[str]) -> bool:
+    """Return False if a word may name something beside the drug: «с семенами», «в синтетическом мешке», "moyda".
+
+    `others` are the words that are no part of the drug's name.
+    """
+    index, folded = words.index(product_word), [*map(fold, words)]
+    nearest = min(
+        (at for at, word in enumerate(words) if word not in others), key=lambda at: abs(at - index), default=0
+    )
+    between = " ".join(folded[min(index, nearest) + 1 : max(index, nearest)])
+    following = "".join(folded[index + 1 : index + 2])
+    previous = "".join(folded[:index][-1:])
+    if _BESIDE.search(between) or previous in ("v", "in") or following == "bilan" or _WITH_OR_IN.search(product_word):
+        return False
+    is_adjective = product_word.endswith(("ом", "ой", "ого", "ых", "их", "ik", "ик", "ic"))
+    return not (index > nearest and is_adjective and re.fullmatch(f"{CONTAINER}|{MATERIAL}|{COLOUR}", following))
 
 
 def _without_restating_words(unused: list[str], code: str) -> list[str]:
@@ -210,8 +235,15 @@ def _drugs_meant(name: str) -> list[str]:
     ):
         return []
     codes = codes or [concept for concept in concepts(other_words) if concept in substance_codes()]
+    codes = codes or [code for word in bare_name.split() for code in _drugs_called(word)]
     stems = [match[1] for match in map(_DERIVED.fullmatch, other_words) if match]
     return list(dict.fromkeys([*codes, *filter(None, (_codes_by_words().get((_stem(stem),)) for stem in stems))]))
+
+
+def _drugs_called(word: str) -> list[str]:
+    """Return the drugs of which one folded word in a longer name is the slang or a misspelling: "nashani topildi"."""
+    slang_codes = (substance_of(spelling) for spelling in (word, word.removesuffix("ni"), _stem(word)))
+    return [code for code in (*slang_codes, *_one_letter_away(word)) if code and code != "other"]
 
 
 def own_code(name: str) -> str | None:
@@ -272,7 +304,8 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
     _refuse_several(name)
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
     likely_codes += [*_drugs_meant(name), *_one_letter_away(name)]
-    if not meaningful_words(reading.unused, "drug"):  # «белый порошок» is no name
+    own_words = meaningful_words(reading.unused, "drug")
+    if all(_NO_NAME.fullmatch(fold(word)) for word in own_words):  # «найден белый порошок» is no name
         likely_codes.append("other")
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))

@@ -599,3 +599,28 @@ def test_amount_is_proposed_beside_its_hiding_place(words):
 
 def test_region_that_its_writer_doubts_is_asked_about():
     assert read("region", "Навои?") is None
+
+
+@pytest.mark.parametrize("name", [
+    "марихуана с семенами", "марихуана (листья, семена)", "марихуана (с семенами)", "марихуана в синтетическом мешке",
+    "sintetik qopda marixuana", "marixuana sintetik qopda", "гашиш в бутылке с маслом", "urug‘li marixuana",
+    "кокаин в пасте", "мак в соломе", "nasha topildi", "mahalliy nashani", "афганский герыч", "афганский гироин",
+    "листья, семена конопли", "в масле гашиш", "гашиш масляного цвета", "травка",
+])  # fmt: skip
+def test_words_beside_a_drug_do_not_make_another_of_it(name):
+    assert read("items", f"{name} 50 г порошок") is None
+    assert read("items", [{"substance": name, "amount": "50 г", "form": "powder"}]) is None
+
+
+@pytest.mark.parametrize("place", ["Куня-Ургенч", "Ko'hna Urganch", "Бухара, ошибочно"])
+def test_place_that_only_contains_an_uzbek_name_has_no_region(place):
+    assert read("region", place) is None
+
+
+@pytest.mark.parametrize(("text", "qualifiers"), [
+    ("гашиш 5 г в таре", {"gross"}), ("вещество в виде гашиша 5 г", {"suspected"}),
+    ("наркотическое средство в виде гашиша 5 г", set()), ("каннабис в виде смолы 5 г", set()),
+    ("nasha smolasi 5 g", set()),
+])  # fmt: skip
+def test_packaging_and_looks_qualify_a_drug(text, qualifiers):
+    assert read_items(text) == [("hashish", 5, qualifiers)]
