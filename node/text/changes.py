@@ -185,6 +185,12 @@ def describe_step(step: "EntryView", record: "RecordRow") -> str:
     return with_caveat(step, step_sentence(step["type"], step["fields"]))
 
 
+def with_sealed_label(text: str, step: Mapping[str, object], record: Mapping[str, object] | None = None) -> str:
+    """Return the text of a step, with a label if it is sealed although its record is not."""
+    is_aside = step.get("sealed") and not (record and record.get("sealed"))
+    return f"[{_('sealed')}] {text}" if is_aside else text
+
+
 def with_caveat(step: "StepCaveat", text: str) -> str:
     """Return the text of a step, preceded by the reason why it must not be taken at face value, if there is one."""
     return f"[{caveat_text(caveat)}] {text}" if (caveat := step.get("caveat")) else text

@@ -36,3 +36,13 @@ def step_named_error(prefix: str, record: bytes) -> UsageError:
         record=record.hex()[:7],
         hint=translatable("if you mean the record, give its id"),
     )
+
+
+def sealed_step_error(step_id: str, record: bytes) -> UsageError:
+    """Return the error for adding anything but a comment to a sealed step whose record has other readers."""
+    return UsageError(
+        "{id} is sealed apart from its record {record}. You can comment on it; anything else goes on the record, "
+        "for all its readers",
+        id=step_id[:7],
+        record=record.hex()[:7],
+    )

@@ -19,6 +19,7 @@ from node.text.changes import (
     describe_uncertain_condition,
     join_replaced,
     with_caveat,
+    with_sealed_label,
 )
 from node.text.holder_statements import describe_differences
 from node.text.i18n import _
@@ -55,6 +56,7 @@ def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
 def history_sentences(row: HistoryRow) -> list[str]:
     """Say what one operation wrote or changed. If it does not simply apply, its state comes first."""
     first, *rest = [_describe_creation(row)] if row["step"] == "created" else _describe_changes(row)
+    first = with_sealed_label(first, row)
     return [f"[{_(row['state'])}] {first}" if row["state"] else with_caveat(row, first), *rest]
 
 

@@ -1,26 +1,18 @@
 """Withdraws one statement or file from a record, or puts it back. The record itself stays as it is."""
 
-from dataclasses import replace
-
 from keys.errors import UsageError
-from ledger.records.document import FILE, WITHDRAWN, fold_steps
-from ledger.search.operations import step_operations
-from node.api.calls.records import RecordRequest
-from node.api.request import send
-from node.app.core.input_errors import parse_id_prefix
+from ledger.records.document import FILE, WITHDRAWN
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.records.sealed_statements import find_sealed_statement
 from node.app.records.twin_statements import describe_twin_sightings, find_twin_replies
 from node.app.writing.path import write_step
 from node.app.writing.rules.steps import check_withdrawal
 from node.app.writing.target import Target, target_of
-from node.requests.views.named_step import describe_named_step
 from node.text.i18n import _
 from node.text.labels import step_label
 from node.text.notices import Notice
 from protocol.codec import Value
-from protocol.compartment import Space
-from protocol.entry import EntryId
 from protocol.schema import statement_steps
 
 
@@ -29,7 +21,7 @@ def find_retraction_target(session: Session, id_: str) -> Target:
     try:
         target = target_of(session, id_, steps={*statement_steps(), "attach"})
     except UsageError:
-        if (aside := _find_sealed_statement(session, id_)) is None:
+        if (aside := find_sealed_statement(session, id_)) is None:
             raise
         return aside
     if target.names_step and target.marked and target.mine is None:
@@ -81,29 +73,3 @@ def _withdraw_step(session: Session, target: Target, reason: str | None) -> Writ
     text = _("{step} {id} is withdrawn. Record {record} stays, and its history still shows both.")
     advice = _("To remove it from every node: {command}").format(command=f"hamkor erase {short}")
     return written.with_notices(Notice(text.format(**names), advice))
-
-
-def _find_sealed_statement(session: Session, id_: str) -> Target | None:
-    """Return a plain record, if the id names a sealed statement on it. Steps on the result get its readers."""
-    from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
-
-    with session.node() as node:
-        answer = send(node, RecordRequest(prefix=parse_id_prefix(id_)))
-        if answer is None or "record" in answer:
-            return None
-        step_id = EntryId(bytes.fromhex(answer["sealed"]))
-        decrypted = decrypt_thread(session, node, step_id)
-    records = decrypted.opened.records if decrypted is not None else None
-    if decrypted is None or records is None or records.record_of(step_id) in (step_id, *records.items):
-        return None
-    record, arrived = records.record_of(step_id), records.items[step_id]
-    ledger, index = decrypted.desk.ledger, decrypted.desk.index
-    sealed_steps = fold_steps("", step_operations(ledger, index.steps_of(record)))
-    step = describe_named_step(ledger, index, arrived.entry, sealed_steps)
-    if step["type"] not in statement_steps():
-        return None
-    readers = decrypted.sealed.held.definitions[Space(arrived.space or b"")]
-    plain = target_of(session, record.hex())
-    slot = WITHDRAWN + step_id.hex()
-    live = {slot: [value.op.hex() for value in sealed_steps.slots.get(slot, {}).values()]}
-    return replace(plain, named=step_id.hex(), step=step, live=live, mine=decrypted, readers=readers, saw=None)

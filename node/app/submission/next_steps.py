@@ -50,16 +50,21 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     """
     texts = _subject_texts(type_name, [(dossier.subject.kind, dossier.subject.text)])
     rows = [judged.event.row for judged in dossier.events if judged.lead is None]
-    alerts = [row for row in rows if row["type"] == "alert" and is_standing(row)]
-    alerts = [*filter(is_alert_in_force, alerts)] or alerts
     senders = list_senders(type_name, rows)
-    if type_name == "seizure" and alerts and all(alert.get("sealed") for alert in alerts):
+    if type_name == "seizure" and list_sealed_leads(rows):
         rows = [row for row in rows if row.get("sealed") or row["marked"]]
     is_secret = bool(rows) and all(row.get("sealed") or row["marked"] for row in rows)
     is_sealed = is_secret and any(row.get("sealed") for row in rows)
     if is_secret:
         texts |= _strictest_handling_texts(rows)
     return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
+
+
+def list_sealed_leads(rows: Iterable[EntryView]) -> list[EntryView]:
+    """Return the alerts about one subject that are in force, or else its ended ones, provided that all are sealed."""
+    alerts = [row for row in rows if row["type"] == "alert" and is_standing(row)]
+    alerts = [*filter(is_alert_in_force, alerts)] or alerts
+    return alerts if all(alert.get("sealed") for alert in alerts) else []
 
 
 def list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:

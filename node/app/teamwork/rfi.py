@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.records.sealed_statements import find_sealed_reply
 from node.app.teamwork.sending import (
     NO_FIELDS,
     Audience,
@@ -59,6 +60,7 @@ def reply_to(
     check_unchanged(target, seen)
     quote_answered(session, target)
     is_plain_question = target.mine is None
+    is_sealed = is_sealed or find_sealed_reply(session, target) is not None
     if is_plain_question and not is_sealed:
         warn_of_readers(session, (), f"reply {target.record.hex()[:7]}")
     is_secret = target.is_secret or is_sealed

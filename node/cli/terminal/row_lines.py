@@ -15,7 +15,7 @@ from node.api.calls.rows import EntryView, FieldValue, RecordRow
 from node.api.calls.search import SearchMatch
 from node.cli.terminal.output import bold, format_type, hanging_lines, red, say_lines, terminal_width
 from node.system.clock import wall_ms
-from node.text.changes import describe_step, describe_take_differences
+from node.text.changes import describe_step, describe_take_differences, with_sealed_label
 from node.text.cut_list import cut_list
 from node.text.field_lines import fields_of
 from node.text.formatting import fit, format_author_unit, when
@@ -54,7 +54,7 @@ def step_lines(step: EntryView, record: RecordRow, now_ms: int, indent: int) -> 
     """Lay out a step on a record: its time, its sender and its whole text."""
     state = "" if step["status"] == "ok" else f"[{_(str(step['status']))}] "
     start = " " * indent + bold(f"{clock_time(step['time_ms'], now_ms)} {sender_name(step)}") + " "
-    lines = hanging_lines(start, state + describe_step(step, record), indent + 2)
+    lines = hanging_lines(start, state + with_sealed_label(describe_step(step, record), step, record), indent + 2)
     return lines + warning_lines(describe_take_differences(step), indent + 2)
 
 

@@ -17,7 +17,7 @@ from node.app.records.show import displayed_fields
 from node.cli.terminal.output import bold, format_field_name, hanging_lines, red, say_lines, terminal_width, wrapped
 from node.cli.terminal.row_lines import warning_lines
 from node.cli.views.entry_page import entry_faults, entry_head, entry_ties
-from node.text.changes import describe_step
+from node.text.changes import describe_step, with_sealed_label
 from node.text.formatting import entry_note, fit, masked_text, moment, shorten_ids, who_of
 from node.text.i18n import _
 from node.text.labels import GIST, code_label, page_lines, value_text
@@ -36,7 +36,7 @@ def record_page(record: ShowAnswer, now_ms: int) -> None:
     warnings = exhibit_handover_warnings(steps)
     for step, start in zip(steps, starts(steps, now_ms), strict=True):
         state = "" if step["status"] == "ok" else f"[{_(step['status'])}] "
-        text = masked_text(step) or entry_note(step) or describe_step(step, record)
+        text = masked_text(step) or entry_note(step) or with_sealed_label(describe_step(step, record), step, record)
         say_lines(hanging_lines("  " + bold(step["short"]) + start + red(state), text, 6))
         say_lines(warning_lines(warnings.get(step["id"], ()), 6))
     entry_faults(record)

@@ -29,6 +29,7 @@ from node.app.records.correct import current_answers
 from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
+from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record
@@ -224,6 +225,8 @@ def write(call: PageCall) -> Response:
         complete_links(answers, source)
         if call.field(":origin") == "sealed":
             _confirm_if_plain(call, answers.type, answers.fields(questions), readers)
+        else:
+            readers = offer_readers_of_alerts(session, answers.type, answers.fields(questions), readers)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files).written

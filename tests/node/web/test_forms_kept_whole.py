@@ -118,6 +118,17 @@ def test_adding_found_records_to_a_case_does_not_publish_the_purpose_of_a_sealed
     assert {read["id"] for row in rows for read in row["records"]} == {sealed}
 
 
+def test_blank_form_offers_to_seal_what_only_a_sealed_alert_has_named(units, window):
+    arrive(
+        units, units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L609TB", "--yes", "Stop")
+    )
+    form = SEIZURE | {"vehicles": "75L609TB"}
+    choices = buttons(window.post("/new/seizure", form).json["dialog"])
+    assert [*choices] == ["Seal it for them", "Let every agency read it"]
+    dialog = window.post("/new/seizure", form | {":answer": choices["Seal it for them"]}).json["dialog"]
+    assert "mia/oct" in dialog
+
+
 def test_seizure_from_a_sealed_case_is_proposed_for_its_owner_too(units, window):
     case = units.write("karimov", "add", "case", "title=Burgut", "--to=imt-4", "--yes")
     address = window.request("GET", f"{arrive(units, case)}/new/seizure", Accept="application/json").json["go"]

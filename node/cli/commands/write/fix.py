@@ -8,6 +8,7 @@ from typing import Final, cast
 
 from keys.errors import UsageError
 from ledger.records.document import FIELD, FILE
+from ledger.records.field_values import names
 from ledger.records.seized_items import without_calculated_mass
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_of
@@ -40,7 +41,7 @@ from protocol.codec import Value
 from protocol.field_meanings import kind_of
 from protocol.schema import resolve, type_names, type_schema
 
-_LIST_EDIT: Final = re.compile(r"([A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
+_LIST_EDIT: Final = re.compile(r"(handling\.(?:codes|recipients)|[A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
 
 
 def declare(parser: Parser) -> None:
@@ -77,6 +78,8 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
     else:
         raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
     assigned = assigned_names([*fields, *(unset or [])])
+    if any(word.startswith("handling.codes-=") for word in fields):  # a mark is lowered only by its name
+        assigned.add("handling.codes")
     return write_changes(session, [read_correction(session, target, changed, assigned=assigned)])
 
 
@@ -156,6 +159,9 @@ def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> d
             changed |= amended_fields([word], current_fields)
             continue
         name, sign, text = match.groups()
+        if name.startswith("handling."):
+            changed["handling"] = _edit_handling(type_name, current_fields.get("handling"), name, sign, text)
+            continue
         current_value = current_fields.get(name)
         elements = list(current_value) if isinstance(current_value, list) else []
         if sign == "+" and not isinstance(current_value, list) and not _is_list(type_name, name):
@@ -170,6 +176,17 @@ def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> d
         else:
             changed[name] = _remove_from_list(type_name, name, elements, text) or None
     return changed
+
+
+def _edit_handling(type_name: str, handling: Value, name: str, sign: str, text: str) -> Value:
+    """Return a record's handling with one code or recipient more, or one less."""
+    parts, part = dict(handling) if isinstance(handling, dict) else {}, name.removeprefix("handling.")
+    elements = names(parts.pop(part, None))
+    if sign == "+":
+        parts[part] = [*dict.fromkeys([*elements, text])]
+    elif remaining := _remove_from_list(type_name, name, elements, text):
+        parts[part] = remaining
+    return parts or None
 
 
 def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text: str) -> list[Value]:

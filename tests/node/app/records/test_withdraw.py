@@ -25,7 +25,8 @@ def test_comment_is_withdrawn_alone_and_restored(town, record_seal, comment_seal
     comment = written(town, f"comment {record} Zulfiya {comment_seal}")
     town.ok(f"retract {comment} 'wrong record'", "Saidov")
     assert town.json(f"show {record}")["retracted"] is None
-    assert "[WITHDRAWN] comment: Zulfiya" in town.ok(f"history {record}")
+    label = "[sealed] " if comment_seal else ""
+    assert f"[WITHDRAWN] {label}comment: Zulfiya" in town.ok(f"history {record}")
     assert "WITHDRAWN" in town.page(record)
     assert [hit.get("only_in") for hit in town.json("find Zulfiya")["hits"]] == ["earlier"]
     assert "withdrawn already" in town.ok(f"retract {comment} again", "Karimov")

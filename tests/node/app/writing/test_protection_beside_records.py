@@ -247,9 +247,34 @@ def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(to
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town):
-    town.ok("alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Karimov")
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town, is_cancelled):
+    alert = write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop")
+    if is_cancelled:
+        town.ok(f"alert cancel {alert} Stopped --yes", "Karimov")
     with answering("yes") as questions:
         town.ok("add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB", "Karimov")
     assert "Seal the seizure for mia-hq?" in questions[0]
     assert town.json("find type:seizure 75L604TB", "Karimov")["hits"][0]["sealed"]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("line", ["comment {} Brother --to scc-hq", "reply {} Brother --sealed"])
+def test_what_follows_a_sealed_statement_on_a_plain_record_is_not_published(town, line):
+    question = town.json("rfi new --to mia-hq Whose --yes", "Tosheva")["ids"][0]
+    statement = write(town, line.format(question) + " --yes")
+    town.ok(f"comment {statement} Cousin", "Karimov")
+    for command in ("show", "history"):
+        assert "[sealed] comment: Cousin" in town.ok(f"{command} {question}", "Tosheva")
+    Path("note.txt").write_text("Cousin")
+    assert "sealed apart from its record" in town.refused(f"attach {statement} note.txt", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_handling_code_is_added_and_removed_like_any_item(town):
+    person = write(town, "add person names=Lochin handling.codes=H1")
+    for edit, mark in (("+=H2", "H1 H2"), ("-=H1", "H2")):
+        town.ok(f"fix {person} handling.codes{edit} --why 'case 7'", "Karimov")
+        assert town.json(f"show {person} --why 'case 7'", "Karimov")["marked"] == mark
