@@ -181,6 +181,9 @@ def distance_from_now(text: str) -> timedelta | None:
     words = " ".join(re.sub(_ABOUT, " ", fold(text[:_CHARS_MAX])).split())
     if words in _NOW:
         return timedelta()
+    count, _gap, rest = words.partition(" ")
+    if count in kinds.COUNT_WORDS and not any(map(str.isdigit, rest)):  # «три часа назад»
+        words = f"{kinds.COUNT_WORDS[count]} {rest}"
     match = _DISTANCE.fullmatch(words)
     if not match or match["unit"] not in _MINUTES_IN or bool(match["ahead"] or match["later"]) == bool(match["back"]):
         return None

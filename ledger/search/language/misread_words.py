@@ -31,6 +31,7 @@ _RELATIVE_DAY: Final = re.compile(
     r"(?:vcherashn|segodnyashn|ponedelnik|vtornik|chetverg|pyatni|subbot|voskresen)[a-z]+"
     r"|kechagi|bugungi|nazad|oldin|ago"
 )
+_SEIZURES: Final = re.compile(r"\b(?:izyat|musodara|olib qoy|seizure)")
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -55,6 +56,7 @@ def refuse_misread_words(query: str) -> None:
     tokens, text, words, wanted, excluded, filters = _read_names(query)
     advice = _join_filters(filters)
     is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
+    is_about_seizures = is_about_seizures or _SEIZURES.search(text) is not None
     if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
         is_about_seizures and _compares_in_words(words)
     ):
@@ -65,7 +67,7 @@ def refuse_misread_words(query: str) -> None:
         )
     has_hour = any(map(is_day_part, words)) or any(map(_CLOCK.fullmatch, tokens))
     has_hour = has_hour or _HOUR.search(text) is not None
-    if has_hour and (any(wanted.values()) or any(map(date_parts, filter(str.isalpha, words)))):
+    if has_hour and (is_about_seizures or any(map(date_parts, filter(str.isalpha, words)))):
         raise UsageError(
             "{text}: a search does not read a time of day among its words. Leave it out, or write: {filters}",
             text=query,
@@ -76,7 +78,7 @@ def refuse_misread_words(query: str) -> None:
     has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
         raise _exclusion_error(query, filters)
-    if wanted["substance"] and _has_loose_period_or_qualifier(words):
+    if is_about_seizures and _has_loose_period_or_qualifier(words):
         raise UsageError(
             "{text}: a search does not read such a period or qualifier. Search for {filters}, and give any period "
             "with since: and until:",

@@ -5,11 +5,13 @@ from collections.abc import Mapping, Sequence
 from decimal import Decimal
 from typing import Final
 
+from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import decimal
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
+from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import (
     LINE_CHARS_MAX,
@@ -20,7 +22,7 @@ from node.app.forms.amount_phrases import (
     labels_amount,
     split_amount_qualifiers,
 )
-from node.app.forms.amounts import NUMBER, has_two_listed_masses, read_amount, readings
+from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, read_amount, read_unit, readings, split_words
 from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS
@@ -39,6 +41,9 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
 _PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
+_COUNTING_FORM: Final = re.compile(  # folded. «таблетки» and «в пакете» say what was weighed; «таблеток» counts
+    r"(?:^(?:tabl?|tup|upa?k?|amp|fl|kaps|kust[ai]?)|ov|etok|ovok|ek|ul|eniy)\.?$"
+)
 _STRONGEST_TABLET_G: Final = Decimal("0.8")
 
 
@@ -77,6 +82,14 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
     if len(text) > LINE_CHARS_MAX:
         return
+    if not any(map(str.isalpha, written_amount)) and any(
+        names_other_unit(part, drug) for part in re.split("[(),]", name)
+    ):
+        raise UsageError(
+            "{text} names another unit than {unit}; give each row its unit in a column of units",
+            text=name,
+            unit=_(unit),
+        )
     is_for_each = says_each(name, written_amount)
     if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
         return
@@ -86,6 +99,19 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
         _refuse_size(text, drug, amount, has_count=has_count)
     except StrayNumberError as error:
         _confirm_whole_amount(error, text, amount, choose)
+
+
+def names_other_unit(remark: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a remark only names a unit that the item does not have: «вес в кг», «кустов», «шт.»."""
+    words = meaningful_words(split_words(remark), "amount")
+    unit, unused = read_unit(tuple(re.sub("da$", "", word) for word in words))
+    if unused or not unit.code:
+        return unit.factor != 1 and not unused
+    if unit.code in (*GRAMS, "l", "ml"):
+        return unit.code != drug.get("unit") or unit.factor != 1
+    if unit.code == PIECES:
+        return drug.get("unit") in (*GRAMS, "l", "ml") or unit.factor != 1
+    return unit.code != drug.get("unit") and _COUNTING_FORM.search(fold(words[-1])) is not None
 
 
 def says_each(remark: str, amount: str = "") -> bool:

@@ -54,7 +54,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     # «сверток 1 250 г» may be the first packet, and «120 150 г» two masses
     "two numbers": rf"(?:{kinds.CONTAINER}|{kinds.PORTION}|ob[a-z]?ekt|obrazes)(?: :)? \d{{1,3}} \d{{3}}\S*"
     r"|\d{3} \d{3} gr?(?:amm[a-z]*)?",
-    "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*(?= {_MASS}$)",
+    "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*"
+    f"(?=(?: (?:{kinds.ABOUT}))? {_MASS}(?: (?:{kinds.GROSS}|{kinds.NET}))?$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
 _DRUG_STEMS: Final = ("narko", "psixotrop", "silnodeystv")

@@ -46,6 +46,7 @@ from node.app.forms.parse_values import (
     date_written,
     day_if_midnight,
     form_written,
+    is_one_item,
     is_usually_in_tablets,
     item_of,
     notify_of_kept_words,
@@ -469,6 +470,9 @@ class _FieldPlan:
         if not self._has_unit or _NUMBER_AND_WORD.fullmatch(text):
             self._fit_amount(drug, text, factor, name)
             return
+
+        if not name and is_one_item(text):
+            raise UsageError("{text}: put the drug and its amount into two columns or fields", text=text)
 
         def read(words: str) -> dict[str, Value]:
             fitted = dict(drug)

@@ -152,6 +152,8 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
     count_text, mass_text = split_total_mass(text)
     drug = read_qualified(count_text, lambda words: _read_item(words, text, choose, earlier), choose)
     if mass_text:
+        mass_text, qualifiers, _declared = split_amount_qualifiers(mass_text)
+        add_qualifiers(drug, qualifiers)
         mass = parse_amount(mass_text, "g", choose)
         if mass is None:
             raise UsageError("{number} is not a number; write 24.35 or 1250", number=mass_text)

@@ -13,7 +13,7 @@ from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
 from ledger.search.language.unused_words import meaningful_words
-from node.app.forms.amount_doubts import may_count_doses, says_each
+from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import find_total_word, split_amount_qualifiers
 from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
@@ -95,7 +95,9 @@ def note_qualifiers_in_remark(change: RecordChange) -> Iterator[RuleFinding]:
     for clause in re.split(r"[;:\n]|,(?!\d)", remark):
         rest, qualifiers, _declared = split_amount_qualifiers(clause.strip())
         changes_item = says_each(clause, amounts) or _NOT_CONFIRMED.search(fold(clause)) is not None
-        changes_item = changes_item or any(may_count_doses(clause, drug) for drug in drugs)
+        changes_item = changes_item or any(
+            may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs
+        )
         if not changes_item and (not qualifiers or meaningful_words(read_drug(rest).unused, "drug")):
             continue
         if changes_item or not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):

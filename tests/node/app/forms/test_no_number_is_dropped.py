@@ -190,7 +190,7 @@ def test_joined_times_give_their_value_or_a_question():
         ("items", "морфин 0,01 г в 5 ампулах"), ("items", "трамадол в 3 блистерах (10 таблеток)"),
         ("seized_at", "март 25 г."), ("seized_at", "20.11 - 21.11"), ("seized_at", "20.11, 21.11"),
         ("seized_at", "20.06.2025 - 21.06"), ("items", "трамадол таблетки №20"),
-        ("seized_at", "два часа назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
+        ("seized_at", "пару часов назад"), ("seized_at", "вчера ночью"), ("seized_at", "вчера в 2 часа ночи"),
         ("seized_at", "прошлой ночью в 2:00"), ("seized_at", "в ночь с 10 на 15 марта в 2:00"),
         ("vehicles", "01 A 123 BC emas, 01 A 128 BC"), ("vehicles", "01 A 123 BC не тот"), ("vehicles", "01 A 123 BC?"),
         ("vehicles", "не Nexia 01 A 123 BC"), ("region", "Таджикистан, г. Гулистан"), ("region", "РТ, г. Гулистан"),
@@ -624,3 +624,27 @@ def test_place_that_only_contains_an_uzbek_name_has_no_region(place):
 ])  # fmt: skip
 def test_packaging_and_looks_qualify_a_drug(text, qualifiers):
     assert read_items(text) == [("hashish", 5, qualifiers)]
+
+
+@pytest.mark.parametrize(("name", "is_read"), [
+    ("трамадол (таб.)", False), ("марихуана (кг)", False), ("конопля (кустов)", False), ("nasha (tup)", False),
+    ("трамадол (шт)", False), ("трамадол, таблеток", False), ("гашиш (вес в кг)", False), ("героин (пакетов)", False),
+    ("трамадол (таблетки)", True), ("героин (в пакете)", True), ("гашиш (грамм)", True),
+])  # fmt: skip
+def test_unit_beside_a_drug_must_agree_with_that_of_its_column(name, is_read):
+    assert bool(read("items", [{"substance": name, "amount": "40", "unit": "g", "form": "unspecified"}])) == is_read
+
+
+@pytest.mark.parametrize(("mass", "qualifier"), [("около 12 кг", "approximate"), ("12 кг брутто", "gross")])
+def test_total_mass_of_plants_may_be_qualified(mass, qualifier):
+    assert read_items(f"конопля 45 кустов общим весом {mass}") == [("cannabis", 12000, {qualifier})]
+
+
+def test_hours_ago_may_be_counted_in_words():
+    assert read("seized_at", "три часа назад") == read("seized_at", "3 часа назад") is not None
+
+
+@pytest.mark.parametrize("words", ["Buxoro noyabr boshida", "изъятия позавчера и вчера", "изъятия в Бухаре осенью"])
+def test_loose_period_gets_the_filters_without_a_drug_too(words):
+    with pytest.raises(UsageError, match="since: and until:"):
+        refuse_misread_words(words)

@@ -132,3 +132,16 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("14-16", "14-45", "9.05"))
     Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}", "utf-8")
     assert "with a colon" in " ".join(str(town.run("import t.csv --dry-run", "Karimov")).split())
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize(("columns", "cells", "expected"), [
+    ("Изъято", "опий 5 г", "two columns"), ("Вид;Вес, г", "марихуана (кг);2", "another unit"),
+    ("Вид;Вес, г", "марихуана;2 кг", "2 kg"),
+    ("Вид;Количество;Ед. изм.", "конопля (кустов);45;кустов", "45 plant"),
+    ("Вид;Вес, г;Примечание", "гашиш;2;вес в кг", "вес в кг: the remark"),
+])  # fmt: skip
+def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expected):
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    assert expected in " ".join(" ".join(town.run("import t.csv --dry-run", "Karimov")[1:]).split())
