@@ -88,6 +88,14 @@ PORTION: Final = _kind(  # what is counted like a container, beside a total
     uzbek="bo‘lak bo‘lakcha plitka doza",
     english="lump piece chunk slab dose",
 )
+HIDING_PLACE: Final = _kind(  # or the occasion on which it was searched
+    nouns="карман носк обув ботинк одежд куртк брюк бель тел желудк рюкзак чемодан багаж кошельк посылк груз тайник "
+    "багажник бардачк салон сидень капот бак бензобак колес двер кабин кузов прицеп машин автомашин автомобил вагон "
+    "дом квартир двор гараж сара подвал огород чердак шкаф водител пассажир досмотр обыск осмотр задержани",
+    uzbek="cho‘ntak cho‘ntag paypoq paypog‘ poyabzal kiyim oshqozon ryukzak chamadon yuk yukxona salon o‘rindiq "
+    "o‘rindig‘ bak g‘ildirak mashina avtomobil avtomashina uy xonadon hovli tomorqa garaj haydovchi yo‘lovchi tintuv",
+    english="pocket sock shoe backpack suitcase luggage boot trunk seat tank wheel door car truck house yard",
+)
 FORMER_CONTENT: Final = _one_of("от из_под") + " " + _one_of("сигарет спичек чая кофе конфет обуви лекарств сока")
 PACKED: Final = _kind(
     adjectives="упакованн расфасованн завернут завёрнут обмотанн",
@@ -107,11 +115,12 @@ MASS_LABEL: Final = _kind(
     adjectives="общ чист суммарн совокупн",
     nouns="вес масс количеств объем объём",
     uzbek="og‘irlik og‘irlig vazn miqdor hajm massa",
-    fixed="нетто всего итого составил составила составило составляет net sof jami umumiy bo‘lgan bo‘lib "
+    fixed="общ нетто всего итого составил составила составило составляет net sof jami umumiy bo‘lgan bo‘lib "
     "weight weighing weighs mass amount quantity total totalling totaling of",
 )
 TOTAL: Final = _kind(
-    adjectives="общ суммарн совокупн", fixed="всего итого jami umumiy hammasi total totalling totaling altogether"
+    adjectives="общ суммарн совокупн",
+    fixed="общ всего итого jami umumiy hammasi total totalling totaling altogether",
 )
 PART_OF_TOTAL: Final = _one_of("из_них из_которых в_том_числе в_т_ч shundan jumladan of_which including")
 _WRAPPING: Final = _kind(
@@ -145,6 +154,7 @@ SUSPECTED: Final = (
     "|poxoje(?: na)?|vrode(?: bi)?|kajetsya|vidimo|naverno(?:ye)?|skoreye vsego|predvaritelno|po (?:zapaxu|vidu)"
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
     "|so slov|kak bi|(?:kak )?budto(?: bi)?"
+    "|pod somneniyem|(?:shub[hx]a|gumon|savol) ostida(?:gi)?|gumonda"
     "|pod voprosom|predp(?:ol(?:oj(?:it)?)?)?"
     "|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|bor|keladigan|keluvchi|kelayotgan))?"

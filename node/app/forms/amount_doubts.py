@@ -25,7 +25,7 @@ from node.app.forms.amount_phrases import (
 from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, read_amount, read_unit, readings, split_words
 from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
-from node.app.forms.substances import STRENGTHS
+from node.app.forms.substances import STRENGTHS, may_be_strength
 from node.app.forms.unknown_words import confirm_or_raise
 from node.text.i18n import _
 from node.text.labels import amount_text
@@ -38,6 +38,7 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     r"[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
     re.IGNORECASE,
 )
+_AGREEING_COUNT: Final = re.compile(r"(?<![1-])[1-4] (?:таблетк|капсул|упаковк|пачк)", re.IGNORECASE)  # «2 таблетки»
 _PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
@@ -64,7 +65,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
             is_per_package(rest),
             "+" in rest,  # «героин + пакет 50 г»
             _names_one_of_many(text),
-            _may_be_strength(text, drug),
+            _repeats_box(text, drug),
             (decimal(drug.get("amount")) or 0) >= 1000 and find_phrases("two numbers", text),
         )
         if any(doubts):
@@ -153,7 +154,7 @@ def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> b
     return False
 
 
-def _may_be_strength(text: str, drug: Mapping[str, Value]) -> bool:
+def _repeats_box(text: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a line is only what a medicine's box says, as «Лирика 300 мг» is."""
     substance = str(drug.get("substance"))
     is_medicine = counted_form(substance, "") == "tablet" and substance != "mdma"
@@ -171,8 +172,7 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
     """Raise StrayNumberError if an amount may be that of one tablet or package, or the sum of two masses."""
     unit, is_in_tablets = str(drug.get("unit")), bool(find_phrases("tablet", text))
     if unit in ("tablet", "package"):  # «трамадол-225 таблетки», "tramadol 10 talik pachka"
-        strengths = {*map("".join, _NAMED_STRENGTH.findall(text))} & STRENGTHS
-        may_be_size = drug.get("amount") in strengths or _is_adjective(text) or bool(_PACK_SIZE.search(text))
+        may_be_size = _may_count_milligrams(text, drug) or _is_adjective(text) or bool(_PACK_SIZE.search(text))
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
         may_be_size = any(find_phrases(kind, text) for kind in ("gross", "net label", "total", "container or portion"))
     elif _measures_containers(text, drug):
@@ -189,6 +189,16 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
         may_be_size = (is_dose and bool(find_phrases("container", text))) or has_count or _has_uncounted_packages(text)
     if may_be_size:
         raise _doubt_amount(text, amount)
+
+
+def _may_count_milligrams(text: str, drug: Mapping[str, Value]) -> bool:
+    """Return whether a number of tablets stands where their strength does, or has a fraction other than a half."""
+    digits = str(drug.get("amount"))
+    if (decimal(digits) or 0) * 2 % 1:
+        return True
+    if digits not in map("".join, _NAMED_STRENGTH.findall(text)) or _AGREEING_COUNT.search(text):
+        return False
+    return may_be_strength(digits, str(drug.get("substance"))) if concepts(fold(text)) else digits in STRENGTHS
 
 
 def _measures_containers(text: str, drug: Mapping[str, Value]) -> bool:

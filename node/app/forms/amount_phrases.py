@@ -344,6 +344,8 @@ def cut_phrases(text: str, phrases: Sequence[_Phrase]) -> str:
     if not phrases:
         return text
     for phrase in reversed(phrases):
-        rest = re.sub(r"^\.(?!\d)", "", text[phrase.end :])
+        is_abbreviation = phrase.last_word in ("ok", "pribl", "upak", "predp")  # «ок.25 г» is not 0.25 g
+        rest = re.sub(r"^\." if is_abbreviation else r"^\.(?!\d)", "", text[phrase.end :])
+        rest = re.sub(r"^,(?=\d)", ", ", rest)
         text = f"{text[: phrase.start]} {rest}"
     return " ".join(_EMPTY_BRACKETS.sub(" ", text).split()).strip(" ,;")

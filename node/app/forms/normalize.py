@@ -49,6 +49,7 @@ from node.app.forms.parse_values import (
     is_one_item,
     is_usually_in_tablets,
     item_of,
+    names_only_day,
     notify_of_kept_words,
     qualifiers_of_time,
     read_qualified,
@@ -231,6 +232,7 @@ class _Fitter:
             name: resolve(field_schema) for name, field_schema in properties.items() if name + AS_WRITTEN in properties
         }
         self._now_ms, self._choose = context.now_ms if context.typed else None, context.about("items")
+        self._old_texts = context.old_texts
         self._plan = _FieldPlan(replace(context, kept_paths=frozenset(self._fields_with_words)), schema, within)
 
     def fit(self, fields: Mapping[str, Value]) -> dict[str, Value]:
@@ -256,6 +258,9 @@ class _Fitter:
         if isinstance(time, str) and _WHOLE_DAY.fullmatch(time):
             fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
             fitted.setdefault(words_field, text)
+        old_qualifiers = split_tag(self._old_texts.get(words_field, ""))[1]
+        if old_qualifiers and self._now_ms is not None and names_only_day(text, self._now_ms):
+            fitted[words_field] = tagged(text, old_qualifiers)
         if time == text or not (_HAS_WORD.search(text) or _DASHED_CLOCK.search(text)):
             return
         if qualifiers := qualifiers_of_time(text, self._now_ms, str(time)):

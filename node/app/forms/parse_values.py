@@ -58,9 +58,9 @@ from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of,
 from node.app.forms.past_dates import possible_date
 from node.app.forms.stray_numbers import check_numbers
 from node.app.forms.substances import (
-    STRENGTHS,
     NamedDrug,
     judge_drug,
+    may_be_strength,
     read_drug,
     resembles_a_drug,
     substance_code,
@@ -79,6 +79,7 @@ _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml
 _PARTIAL_DATE: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
+_COUNTING_UNITS: Final = tuple(map(WrittenUnit, (*COUNTED, PIECES, "package")))
 _NUMBERS_MAX: Final = 8  # in the line of one drug
 _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, unless it stands for thousands
     r"(?<![\d.,])(?<!\d[ '])0\d+(?=[ ,]+[.,]?\d)|(?<=[^\W\d][-\u2010-\u2015])0\d+"
@@ -93,6 +94,9 @@ _NUMBERED_LOT: Final = re.compile(  # its number is no part of the amount after 
     r"\s*(?:[№#] ?\d+|(?:пакет|св[её]рток|объект|paket|bag) \d(?= \d{3}))", re.IGNORECASE
 )
 _LETTER_FOR_DIGIT: Final = re.compile(r"\b(?:[ОоOoЗзlI][.,]?\d+|\d+[.,]?[ОоOoЗз]+)\b")  # «1О г»
+_UNIT_WITHOUT_CODE: Final = re.compile(  # any answer to "in which unit?" would change the amount
+    r" (?:мкг|микро|mkg|mcg|[µμu]g|mi[ck]ro|унци|oz|фунт|lb|центн|ц\b|га\b|сот[ок]|soti)", re.IGNORECASE
+)
 _LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
@@ -320,20 +324,23 @@ def _without_name_digits(number: re.Match[str], choose: Choose) -> re.Match[str]
 
     If both readings are likely, as in "geroin-1 250 g" and "tramadol 225 200 tablets", ask which is meant.
     """
-    text, digits = number.string, re.split("[ ,]", number[0])[0]
+    text, digits = number.string, re.split("[ ,.]", number[0])[0]
     gap_index, name = number.start() + len(digits), text[: number.start()].strip(" -–—№#")
     rest = NUMBER.match(text, gap_index + 1, number.end())
     if rest is None or re.match(r"0\d", rest[0]) or not name[-1:].isalpha():
         return number
     is_joined, is_listed = _JOINED_NAME.search(text, 0, number.start()) is not None, names_a_drug(name)
     is_numbered_name = not is_listed and len(digits) > 2 and _ABBREVIATION.search(name) is not None
-    if text[gap_index] == ",":
-        is_doubtful = is_joined and is_numbered_name
+    is_counted = read_unit(split_words(text[number.end() :])).value in _COUNTING_UNITS
+    has_strength = is_counted and may_be_strength(digits, read_drug(name).value.code)
+    if text[gap_index] == ".":
+        is_doubtful = has_strength and len(rest[0]) > 1
+    elif text[gap_index] == ",":
+        is_doubtful = (is_joined and is_numbered_name) or has_strength
     elif is_joined and (len(digits) > 2 or not is_listed):
         return rest
     else:
-        is_counted = any(unit_of(word.strip(".,;:")) in COUNTED for word in text[number.end() :].split()[:1])
-        is_doubtful = is_joined or is_numbered_name or (digits in STRENGTHS and is_counted)
+        is_doubtful = is_joined or is_numbered_name or has_strength
     if not is_doubtful:
         return number
     options = Unranked(f"{text[: match.start()].strip(' ,-–—')}: {text[match.start() :]}" for match in (rest, number))
@@ -393,6 +400,9 @@ def parse_item_with_checks(text: str, choose: Choose, earlier: Sequence[Value] =
 
 def _ask_unit(amount: str, choose: Choose) -> str:
     units = ("kg", "g", "mg", "tablet", "package", "plant", "l", "ml")
+    if _UNIT_WITHOUT_CODE.search(amount):
+        names = ", ".join(map(unit_text, units))
+        raise UsageError("{text}: give the amount in one of these units: {units}", text=amount, units=names)
     return units[choose(_("{number}: in which unit?").format(number=amount), Unranked(map(unit_text, units)))]
 
 
@@ -404,7 +414,7 @@ def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = F
 
     An approximate time ends with its qualifier (`with_qualifiers`).
     """
-    earlier = split_tag(earlier)[0]
+    earlier, old_qualifiers = split_tag(earlier)
     earlier = day_if_midnight(earlier) if or_day else earlier
 
     def read(words: str) -> str | None:
@@ -416,7 +426,13 @@ def time_of(text: str, now_ms: int, choose: Choose = choose, *, or_day: bool = F
             "{text} is not a valid time; write now, 22:40, yesterday 22:40, 14.03 22:40 or 2026-03-14 22:40",
             text=repr(text),
         )
-    return tagged(possible_date("seized_at", time, text, now_ms), qualifiers_of_time(text, now_ms, time))
+    qualifiers = qualifiers_of_time(text, now_ms, time) or (old_qualifiers if names_only_day(text, now_ms) else [])
+    return tagged(possible_date("seized_at", time, text, now_ms), qualifiers)
+
+
+def names_only_day(text: str, now_ms: int) -> bool:
+    """Return whether a text has no hour. As a correction, it leaves the old hour as exact or approximate as it was."""
+    return any("T" not in time for time in typed_moments(text, now_ms))
 
 
 def read_time_among_words(

@@ -53,6 +53,7 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
 _LIKE_OR_NOT: Final = re.compile(
     r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|(?:mas|siz|dek|day|mi)\b)"
+    r"| (?:ili|libo|yoki) "
 )
 _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
 _CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
@@ -244,6 +245,13 @@ def _drugs_called(word: str) -> list[str]:
     """Return the drugs of which one folded word in a longer name is the slang or a misspelling: "nashani topildi"."""
     slang_codes = (substance_of(spelling) for spelling in (word, word.removesuffix("ni"), _stem(word)))
     return [code for code in (*slang_codes, *_one_letter_away(word)) if code and code != "other"]
+
+
+def may_be_strength(digits: str, code: str | None) -> bool:
+    """Return whether a number may be the milligrams in one tablet. Only those of the commonest drugs are known."""
+    if code in ("tramadol", "pregabalin", "mdma", *NEVER_IN_TABLETS):
+        return digits in STRENGTHS or (code, digits) == ("pregabalin", "25")
+    return len(digits) <= 3
 
 
 def own_code(name: str) -> str | None:

@@ -8,7 +8,7 @@ from keys.errors import UsageError
 from ledger.search.language.date_words import is_time_word
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import UnusedWordsError, changes_meaning, may_be_confirmed, may_be_number
-from ledger.search.language.word_kinds import CONTAINER
+from ledger.search.language.word_kinds import CONTAINER, HIDING_PLACE
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
@@ -19,13 +19,13 @@ _PLACE: Final = re.compile(  # or an occasion; folded
     r"(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
-_HIDING_PLACE: Final = re.compile(  # folded. The ending is that of one place: «в носках» may mean in each
-    r"\b(?:(?:vo?|na|pri) (?:[a-z]+(?:om|em|oy|ey) )?(?!itoge|summe|ostatke|pereschy?[eo]te|probe)[a-z]+[eiu]"
-    rf"|so? [a-z]+(?:im|oy|ey) {CONTAINER}"
-    r"|(?:pod|iz|u|in the|in a|in his|in her|under the) (?!vidom|ni[xm])[a-z]+"
-    r"|(?![hx]ar)[a-z]+ (?:ostida|tagida|ichida)n?|(?![hx]ar)[a-z]{3,}(?<!lar)(?<!lari)(?<!ta)(?:da|idan|dagi)"
+_HIDING_PLACE: Final = re.compile(  # folded
+    rf"\b(?:(?:(?:vo?|na|pri|pod|iz|u|za|in|under) (?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?{HIDING_PLACE}"
+    r"(?: (?:ostida|tagida|ichida)n?)?"
+    rf"|(?:so?|vo?) [a-z]+(?:im|om|oy|ey) {CONTAINER}"
     r"|(?:obnaruj|nayden|spryatan|sokrit|topil|yashiril)(?!ma)[a-z]*|found|hidden)\b"
 )
+_CHANGES_AMOUNT: Final = re.compile(rf"\b(?:so?|with) {HIDING_PLACE}|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
 
 
 def confirm_reading(
@@ -74,6 +74,8 @@ def _say_only_where(words: tuple[str, ...], text: str) -> bool:
 
     Any others may be a misspelt number or a denial that no list has.
     """
+    if _CHANGES_AMOUNT.search(fold(text)):
+        return False
     rest = words_of(_HIDING_PLACE.sub(" ", fold(text)))
     return all(changes_meaning(word) or {*words_of(fold(word))}.isdisjoint(rest) for word in words)
 

@@ -648,3 +648,29 @@ def test_hours_ago_may_be_counted_in_words():
 def test_loose_period_gets_the_filters_without_a_drug_too(words):
     with pytest.raises(UsageError, match="since: and until:"):
         refuse_misread_words(words)
+
+
+@pytest.mark.parametrize("text", [
+    "трамадол 225,100 таблеток", "лирика 300,14 капсул", "лирика-300,56 шт", "лирика 300.14 капсул",
+    "габапентин 400 120 капсул", "gabapentin 400 120 dona", "баклофен 25 100 таблеток", "габапентин 400 капсулы",
+    "клоназепам 2 в таблетках", "лирика 300,4 упаковки", "героин св.25 г", "героин 5 г под подозрительным",
+    "трамадол 225.100 таблеток",
+])  # fmt: skip
+def test_strength_or_stray_point_never_joins_an_amount(text):
+    assert read("items", text, agree) is None
+
+
+@pytest.mark.parametrize(("text", "amount", "qualifiers"), [
+    ("героин ок.25 г", "25", ["approximate"]), ("героин с упак.25 г", "25", ["gross"]),
+    ("geroin 5 g shubha ostida", "5", ["suspected"]), ("героин 2 пакета общ. весом 5 г", "5", None),
+    ("клоназепам 2 таблетки", "2", None), ("трамадол 1 200 таблеток", "1200", None),
+    ("героин брутто,25 г", "25", ["gross"]),
+])  # fmt: skip
+def test_abbreviations_and_plain_counts_are_read_at_once(text, amount, qualifiers):
+    [drug] = read("items", text)
+    assert (drug["amount"], drug.get("qualifiers")) == (amount, qualifiers)
+
+
+@pytest.mark.parametrize("text", ["ЛСД 200 мкг", "героин или кокаин 5 г"])
+def test_no_question_is_asked_that_has_only_wrong_answers(text):
+    assert read("items", text, lambda _question, _options: 0) is None

@@ -145,3 +145,12 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
 def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expected):
     Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
     assert expected in " ".join(" ".join(town.run("import t.csv --dry-run", "Karimov")[1:]).split())
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_hour_stays_approximate_when_only_the_day_is_corrected(town):
+    line = "add seizure region=UZ-SU items='опий 5 г' seized_at='05.10.2025 около 22:00'"
+    record = town.json(line, "Karimov")["ids"][0]
+    assert "→ 2025-10-06 22:00 (approximate)" in town.ok(f"fix {record} seized_at=06.10.2025", "Karimov")
+    assert "22:15 (approximate)" not in town.ok(f"fix {record} seized_at=22:15", "Karimov")
