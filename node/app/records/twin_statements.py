@@ -2,32 +2,14 @@
 
 from typing import Final
 
-from node.api.calls.records import ShowRequest
 from node.api.calls.rows import EntryView
-from node.api.request import send
-from node.api.row_state import points_to_sealed_reply
 from node.app.core.session import Session
-from node.app.reading.purpose import to_write
 from node.app.reading.reader import open_reading
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
 
 _ONE_COMMAND_MS: Final = 3000  # within which it signs its plain and its sealed steps
-
-
-def find_twin_replies(session: Session, target: Target) -> list[str]:
-    """A sealed reply to a plain request has a plain one that points to it. Given either, return the other's id."""
-    if target.step is None or target.step["type"] != "reply":
-        return []
-    purpose = to_write(session) if target.marked else {}
-    with open_reading(session) as node:
-        request = send(node, ShowRequest(prefix=target.record.hex(), is_unshown=True, **purpose))
-    replies = [step for step in request["steps"] if step["type"] == "reply"] if request else []
-    pairs = [
-        {plain["id"], sealed["id"]} for plain in replies for sealed in replies if points_to_sealed_reply(plain, sealed)
-    ]
-    return [id_ for pair in pairs if target.named in pair for id_ in pair - {target.named}]
 
 
 def describe_twin_sightings(session: Session, target: Target) -> list[Notice]:

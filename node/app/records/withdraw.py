@@ -5,10 +5,11 @@ from ledger.records.document import FILE, WITHDRAWN
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.records.sealed_statements import find_sealed_statement
-from node.app.records.twin_statements import describe_twin_sightings, find_twin_replies
+from node.app.records.twin_statements import describe_twin_sightings
 from node.app.writing.path import write_step
 from node.app.writing.rules.steps import check_withdrawal
 from node.app.writing.target import Target, target_of
+from node.app.writing.twin_replies import find_twin_replies
 from node.text.i18n import _
 from node.text.labels import step_label
 from node.text.notices import Notice

@@ -101,5 +101,5 @@ def _write_sealed_reply(session: Session, target: Target, fields: Mapping[str, V
     sealed = write_changes(session, [replace(read_step(session, target, "reply", fields), readers=readers)])
     pointer = _("The answer is sealed: hamkor show {id}").format(id=sealed.ids[0].hex()[:10])
     session.memory.readers_shown = pointer  # "Every agency will read it" would seem to be about the answer
-    plain = write_step(session, target, "reply", {"answer": pointer})
+    plain = write_step(session, replace(target, named=target.record.hex(), step=None), "reply", {"answer": pointer})
     return replace(sealed + plain, ids=plain.ids)

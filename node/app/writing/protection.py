@@ -24,6 +24,7 @@ from node.app.writing.change import RecordChange
 from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target
+from node.app.writing.twin_replies import refuse_sealed_reply
 from node.text.consent import consent_notice
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -89,6 +90,8 @@ class Protector:
         source_ids = list_new_source_ids(step)
         if not step.is_sealed:
             self._refuse_sealed_ids(step)
+            if target.names_step and step.step != "withdraw":
+                refuse_sealed_reply(self._session, target)
             # Its record shows these ids already, as earlier releases allowed.
             source_ids = [id_ for id_ in source_ids if self._finder.find_sealed(id_) is None]
         tied = self._finder.list_sources(source_ids)

@@ -37,6 +37,7 @@ from protocol.limits import CONSULTED_MAX
 
 _READING_CHARS_MAX: Final = 64
 _MAY_HAVE_ID: Final = re.compile("[0-9a-fA-F]{7}")
+_NO_PURPOSE: Final = "no purpose is recorded"
 _SECRET_PURPOSE: Final = "the purpose is sealed"  # noqa: S105  # it stands in for a secret
 _UNSIGNED_MAX: Final = 16  # answers awaiting a signature; older ones are taken as abandoned
 
@@ -124,6 +125,11 @@ class Disclosure:
             return answer
         if any(row.get("sealed") for row in rows):
             request = {"public_why": _SECRET_PURPOSE, **request}
+        if linked_records := _select_linked_to_secret(request, answer, read_records):
+            aside = {**request, "why": _NO_PURPOSE, "sign": False}  # the officer would sign the secret purpose
+            self.note(aside, None, self._add_to_reading(aside, linked_records))
+            if not (read_records := read_records - linked_records):
+                return answer
         return self._log_answer(request, answer, read_records, own=not plain_searched)
 
     def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
@@ -283,6 +289,14 @@ def no_room_error() -> LocalError:
         "marked records cannot be shown, because the disk has no room to log who reads them",
         hint=translatable("see hamkor status"),
     )
+
+
+def _select_linked_to_secret(request: Request, answer: Value, records: set[EntryId]) -> set[EntryId]:
+    """Return the other records in an answer about one that is sealed and may be marked. They may have other readers."""
+    if "prefix" not in request or not isinstance(answer, dict) or not records:
+        return set()
+    is_secret = answer.get("kind") == "sealed" or (answer.get("sealed") and answer.get("marked"))
+    return records - {record_id_of(answer)} if is_secret else set()
 
 
 def _records_of(lines: Sequence[JournalLine]) -> set[EntryId]:

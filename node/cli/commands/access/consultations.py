@@ -66,6 +66,8 @@ def consultations(
     print_readings(answer)
     total = answer.get("total", 0) + answer.get("pending_total", len(answer["pending"]))
     print_cut_notice(cut_by_option([*answer["pending"], *answer["rows"]], total, LIMIT_MAX))
+    if answer.get("sealed_unread") and (status or about):
+        note(_("Sealed readings may be missing: only those for whom a record was first sealed see who has read it."))
     if status:
         note(_("this node knows of no consultations"))
     return status

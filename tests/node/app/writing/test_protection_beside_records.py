@@ -268,7 +268,8 @@ def test_what_follows_a_sealed_statement_on_a_plain_record_is_not_published(town
     for command in ("show", "history"):
         assert "[sealed] comment: Cousin" in town.ok(f"{command} {question}", "Tosheva")
     Path("note.txt").write_text("Cousin")
-    assert "sealed apart from its record" in town.refused(f"attach {statement} note.txt", "Karimov")
+    for step in ("attach {} note.txt", "rfi refuse {} Cousin", "tag {} cousin", "step {} comment text=Cousin"):
+        assert "sealed apart from its record" in town.refused(step.format(statement), "Karimov")
 
 
 @pytest.mark.slow
@@ -278,3 +279,19 @@ def test_handling_code_is_added_and_removed_like_any_item(town):
     for edit, mark in (("+=H2", "H1 H2"), ("-=H1", "H2")):
         town.ok(f"fix {person} handling.codes{edit} --why 'case 7'", "Karimov")
         assert town.json(f"show {person} --why 'case 7'", "Karimov")["marked"] == mark
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("tip_readers", ["mia-hq", "Karimov"])
+@pytest.mark.parametrize("case_readers", ["scc-hq", "Tosheva"])
+def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town, tip_readers, case_readers):
+    tip = write(town, f"add person names=Lochin handling.tlp=AMBER --to {tip_readers} --yes")
+    case = write(town, f"add case title=Semurg handling.tlp=AMBER --to {case_readers} --yes")
+    town.ok(f"link {case} {tip} --relation includes", "Karimov")
+    for command in ("show", "history"):
+        town.ok(f"{command} {tip} --why 'the deputy'", "Karimov")
+    readings = town.json("consultations", "Karimov")
+    rows = [*readings["rows"], *readings["pending"]]
+    assert {read["id"] for row in rows if row["why"] == "the deputy" for read in row["records"]} == {tip}
+    assert case in {read["id"] for row in rows if row["command"] == "show" for read in row["records"]}
