@@ -36,7 +36,8 @@ PAGES = ("/", "/frame", "/board", "/custody", "/handover", "/cases", "/review", 
 _LOCAL_KEYS = {"arrival", "cursor", "now_ms", "start", "at", "not_heard", "meets", "generated_at", "matched"}
 _FIGURES = re.compile(
     r"(?:ON RECORD|On record|Pairs to check|counted once): \d+"
-    r"|[a-z]+ [\d,.]+ k?g\b(?=;|\n|$)|Seized so far.*?(?=Case history|\n\n)|open alerts: \d+, [^;]*"
+    r"|[a-z]+ [\d,.]+ k?g\b(?=;|\n(?! +powder)|$)"  # a total, unlike a row that is wrapped before its form
+    r"|Seized so far.*?(?=Case history|\n\n)|open alerts: \d+, [^;]*"
     r"|data-waiting-count=\"\d+\"|Nothing waits for your unit|nothing new|nothing on record"
 )
 _REMAINDER = re.compile(r"shown: (\d+) of (\d+)")
