@@ -70,6 +70,15 @@ def iso_region_name(code: str) -> str | None:
     return None if region is None else str(region.name)
 
 
+@cache
+def list_iso_regions(country: str) -> tuple[tuple[str, str], ...]:
+    """Return the code and the name of each region of a country."""
+    import pycountry
+
+    regions = pycountry.subdivisions.get(country_code=country) or ()  # type: ignore[no-untyped-call]
+    return tuple((region.code, region.name) for region in regions)
+
+
 def _words(name: str) -> tuple[str, ...]:
     """Return the folded words of a name in alphabetical order, so that "Korea, Republic of" is "Republic of Korea"."""
     letters = "".join(letter for letter in normalize("NFD", fold(name)) if not combining(letter))

@@ -29,6 +29,8 @@ _LINES_MAX: Final = 100  # of a seizure; its schema refuses more
 _CHARS_MAX: Final = 2000
 _WORDS_AFTER_COMMA: Final = re.compile(r",([^\d()]+)$")
 _COUNT_AFTER_COMMA: Final = re.compile(r", ((?:в|in) \d+ [^\W\d]+)$")
+_ROUNDING_SLACK: Final = Decimal("0.03")  # the share by which a total may differ from the sum of its lots
+_ESTIMATE_SLACK: Final = Decimal("0.15")  # the same beside «около»
 _DOUBLE_READINGS_MAX: Final = 6  # of amounts such as "2,410"
 
 
@@ -71,6 +73,8 @@ def find_doubtful_lots(lines: Sequence[str]) -> Iterator[str]:
         is_remark = own_lines != lines[:1] and not may_be_drug_name(drug)  # «уничтожено 2 г порошка»
         if len(lots) > 1 and (has_words_for_repeat or is_remark or any(map(_has_sum, (own_lots, lots)))):
             yield "; ".join(lot.line for lot in lots)[:200]
+        elif any(map(find_total_word, own_lines)) and _has_sum(all_lots):  # «всего анаша», and then its lots
+            yield "; ".join(lines)[:200]
 
 
 def check_shared_qualifiers(lines: Sequence[str], choose: Choose) -> None:
@@ -130,18 +134,22 @@ def _read_lot(line: str, text: str) -> _Lot:
 
 
 def _has_sum(lots: Sequence[_Lot]) -> bool:
-    """Return whether one amount is the sum of others. Two that are written alike are two parcels."""
+    """Return whether one amount is about the sum of others. Two that are written alike are two parcels."""
     for is_mass in (True, False):
         alike = [lot for lot in lots if lot.amounts and (lot.unit in GRAMS) == is_mass]
-        if len(alike) < 2 or (len(alike) == 2 and (alike[0].unit == alike[1].unit)):
+        styles = {(lot.unit, bool(find_phrases("approximate", lot.line))) for lot in alike}
+        if len(alike) < 2 or (len(alike) == 2 and len(styles) == 1):
             continue
+        slack = _ESTIMATE_SLACK if any(is_estimate for _unit, is_estimate in styles) else _ROUNDING_SLACK
         has_few_readings = sum(len(lot.amounts) > 1 for lot in alike) <= _DOUBLE_READINGS_MAX
         combinations = product(*(lot.amounts if has_few_readings else lot.amounts[:1] for lot in alike))
-        if any(2 * max(amounts) == sum(amounts) or _has_subtotal(amounts) for amounts in combinations):
+        if any(_sums_others(amounts, slack) for amounts in combinations):
             return True
     return False
 
 
-def _has_subtotal(amounts: Sequence[Decimal]) -> bool:
-    sums_before = [*accumulate(amounts)][1:-1]
-    return any(amount == sum_before for amount, sum_before in zip(amounts[2:], sums_before, strict=True))
+def _sums_others(amounts: Sequence[Decimal], slack: Decimal) -> bool:
+    """Return whether an amount is near the sum of all others, or of those before it."""
+    subtotals = zip(amounts[2:], [*accumulate(amounts)][1:-1], strict=True)
+    pairs = (max(amounts), sum(amounts) - max(amounts)), *subtotals
+    return any(abs(amount - others) <= slack * amount for amount, others in pairs)

@@ -515,7 +515,7 @@ def _list_parts(time: str, text: str) -> Iterator[object]:
 
 def _choose_time(text: str, times: Sequence[str], choose: Choose) -> str:
     def describe(time: str) -> str:
-        is_range = ":00:00" in time and has_range_of_hours(text)
+        is_range = (":00:00" in time and has_range_of_hours(text)) or _RANGE_OF_CLOCKS.search(text) is not None
         return value_text(tagged(time, ["approximate"] * is_range)) if time.endswith(f":00{ZONE_SUFFIX}") else time
 
     return times[choose(_("{text}: which do you mean?").format(text=text), Unranked(map(describe, times)))]

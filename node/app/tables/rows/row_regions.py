@@ -7,7 +7,7 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.records.qualifiers import AS_WRITTEN
 from ledger.search.language.gazetteer import UNKNOWN_REGION
-from node.app.forms.countries import country_written
+from node.app.forms.countries import country_written, list_iso_regions
 from node.app.forms.regions import find_regions, is_abroad
 from node.app.tables.column_maps import Map
 from protocol.codec import Value
@@ -33,7 +33,8 @@ class RegionFinder:
         """Set the region unless its own cell settles it, or it is left to be refused. Raises UsageError."""
         written, place = str(fields.get("region", ""))[:_PLACE_CHARS_MAX], str(fields.get("place", ""))
         if country and self._country_of(country) not in (None, COUNTRY) and not _REGION_CODE.fullmatch(written):
-            raise UsageError("it was seized in {country}; give its region as a code such as TJ-DU", country=country)
+            fields["region"] = self._read_foreign_region(written, country)
+            return
         codes = self._regions_of(written) if written else []
         if len(codes) == 1 and codes[0] != UNKNOWN_REGION:
             return
@@ -46,6 +47,13 @@ class RegionFinder:
         fields["region"] = region or written or place
         if region and written:
             fields.setdefault("region" + AS_WRITTEN, written)
+
+    def _read_foreign_region(self, written: str, country: str) -> str:
+        """Return the code for the name by which our UNODC table gives a region abroad. Raises UsageError."""
+        codes = [code for code, name in list_iso_regions(str(self._country_of(country))) if name == written]
+        if len(codes) != 1:
+            raise UsageError("it was seized in {country}; give its region as a code such as TJ-DU", country=country)
+        return codes[0]
 
     def _settle(self, written: str, codes: list[str], place: str) -> str:
         """Return the region, or "" if the row must be refused. `codes` are those that the region's cell may mean."""

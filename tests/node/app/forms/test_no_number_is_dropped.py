@@ -111,7 +111,7 @@ def test_total_or_second_mass_of_a_drug_is_never_one_more_lot(seed):
     for _ in range(40):
         name, grams = random.choice([*DRUGS]), random.sample(range(11, 400), random.choice([2, 3]))
         lots, separator = [f"{name} {mass} г" for mass in grams], random.choice(["; ", ", ", "\n"])
-        if 2 * max(grams) != sum(grams):
+        if len(grams) == 2 or abs(2 * max(grams) - sum(grams)) > max(grams) / 20:  # else it may be a rounded total
             assert [mass for _code, mass, _qualifiers in read_items(separator.join(lots))] == grams
         extra = random.choice(["{} {} г", "итого {} {} г", "jami {} {} gr", "{} общим весом {} г", "{} {} г брутто"])
         lots.insert(random.choice([0, len(lots)]), extra.format(name, sum(grams) + 7 * ("брутто" in extra)))
@@ -674,3 +674,12 @@ def test_abbreviations_and_plain_counts_are_read_at_once(text, amount, qualifier
 @pytest.mark.parametrize("text", ["ЛСД 200 мкг", "героин или кокаин 5 г"])
 def test_no_question_is_asked_that_has_only_wrong_answers(text):
     assert read("items", text, lambda _question, _options: 0) is None
+
+
+@pytest.mark.parametrize("text", [
+    "героин 1 кг 20 г; героин 985 г; героин около 2 кг", "героин 10,25 г; героин 5,13 г; героин 15,4 г",
+    "героин около 500 г; героин 470 г", "всего анаша 500 г; марихуана 200 г; марихуана 300 г",
+    "всего марихуана 500 г; гашиш 200 г; анаша 300 г",
+])  # fmt: skip
+def test_rounded_or_leading_total_is_not_one_more_lot(text):
+    assert read("items", text) is None

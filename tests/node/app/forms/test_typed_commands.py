@@ -24,12 +24,15 @@ def test_unset_removes_an_item_with_its_words(town):
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_unodc_table_keeps_its_qualifiers(town):
-    record = town.json(f"{SEIZURE} items='предположительно героин, 2 кг брутто'", "Karimov")["ids"][0]
+@pytest.mark.parametrize("region", ["UZ-SU", "TJ-SU"])
+def test_unodc_table_keeps_its_qualifiers(town, region):
+    line = f"add seizure seized_at=now region={region} items='предположительно героин, 2 кг брутто'"
+    record = town.json(line, "Karimov")["ids"][0]
     town.ok("export u.csv --format unodc")
     town.ok(f"retract {record} test", "Karimov")
     town.ok("import u.csv --yes", "Karimov")
     assert {*town.json("stats")["rows"][0]["qualified"]} == {"suspected", "gross"}
+    assert [row["key"] for row in town.json("stats --by region")["rows"]] == [region]
 
 
 @pytest.mark.slow
