@@ -4,7 +4,7 @@ A record, new or corrected, is as protected as the records that it is made from,
 `marks.py` decides the mark. What needs the keys of sealed records is in `record_readers.py`, which few commands load.
 """
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
@@ -144,6 +144,10 @@ class Protector:
     def is_secret_from_node(self, type_name: str, protection: Protection) -> bool:
         """Return whether the home's node will be unable to read a new record."""
         return protection.is_sealed and not self.planner.is_read_by_node(self._list_audiences(type_name, protection))
+
+    def list_shut_out(self, type_name: str, protection: Protection, units: Sequence[str]) -> list[str]:
+        """Return those of the units that will be unable to read a new sealed record."""
+        return self.planner.list_shut_out(self._list_audiences(type_name, protection), units)
 
     def is_hidden_record(self, target: Target) -> bool:
         """Return whether the home's node is unable to read a record, and so the steps on it."""

@@ -19,7 +19,7 @@ from node.api.calls.search import SearchMatch
 from node.app.cases.gathering import add_all_to_case
 from node.app.cases.membership import add_to_case
 from node.app.core.interaction import YesOrNo, agreed
-from node.app.core.plain_text_rules import Readers
+from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
@@ -223,10 +223,11 @@ def write(call: PageCall) -> Response:
         nonlocal record
         readers = _require_readers(call, answers)
         complete_links(answers, source)
-        if call.field(":origin") == "sealed":
-            _confirm_if_plain(call, answers.type, answers.fields(questions), readers)
+        fields = answers.fields(questions)
+        if call.field(":origin") == "sealed" and not is_sealed(fields, readers=readers):
+            _confirm_if_plain(call, answers.type, fields, readers)
         else:
-            readers = offer_readers_of_alerts(session, answers.type, answers.fields(questions), readers)
+            readers = offer_readers_of_alerts(session, answers.type, fields, readers)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files).written

@@ -295,3 +295,15 @@ def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town
     rows = [*readings["rows"], *readings["pending"]]
     assert {read["id"] for row in rows if row["why"] == "the deputy" for read in row["records"]} == {tip}
     assert case in {read["id"] for row in rows if row["command"] == "show" for read in row["records"]}
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(town):
+    write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Tosheva")
+    line = "add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB --to mia-hq"
+    with answering("yes", "yes") as questions:
+        town.ok(line, "Karimov")
+    assert "Add scc-hq to its readers?" in questions[0]
+    town.carry("mia-hq", "scc-hq")
+    assert town.json("find type:seizure 75L604TB", "Tosheva", "scc-hq")["hits"][0]["sealed"]
