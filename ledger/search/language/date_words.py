@@ -304,7 +304,8 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
         candidates = (hour, (hour + 12) % 24) if 0 < hour < 12 + bool(int(minute or 0)) else (hour,)
         hours = [each for each in candidates if each in _HOURS_OF[str(day_part.lastgroup)]][:1]
     else:
-        is_spoken = minute is None and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
+        is_in_words = minute is None or re.search(r"\d ?chas[a-z]+ \d", match[0]) is not None
+        is_spoken = is_in_words and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
         hours = [hour, hour + 12] if is_spoken else [hour]
     return [(each, int(minute or 0)) for each in hours], _without_fillers(rest), _is_range(match)
 

@@ -147,7 +147,7 @@ _ABOUT_WORDS: Final = _kind(
     fixed="около ок прибл порядка почти about around approximately approximate approx roughly nearly almost circa "
     "на_глаз где_то с_чем_то taxminan taxminiy tahminan taqriban qariyb deyarli",
 )
-ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)?)|larda"
+ABOUT: Final = f"[~≈]|{_ABOUT_WORDS}|(?:lar )?(?:atrofida(?:gi)?|chamasi(?:da)?)|larda|(?:lar)?ga yaqin"
 SUSPECTED: Final = (
     f"{_kind(adjectives='похож схож сходн')}(?: (?:na|so?))?"
     f"|{_kind(adjectives='предполагаем предположительн напоминающ')}"

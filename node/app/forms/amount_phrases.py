@@ -35,7 +35,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
     "tablet": f"{kinds.FORM_WORDS['tablet']}|tabl?",
-    "approximate": f"{kinds.ABOUT}|ga yaqin|cha|[+]",
+    "approximate": f"{kinds.ABOUT}|cha|[+]",
     "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
     "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? "
     f"(?:{kinds.CONTAINER}|{kinds.PORTION})",

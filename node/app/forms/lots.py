@@ -14,6 +14,7 @@ from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import (
     find_phrases,
     find_total_word,
+    labels_amount,
     list_outer_qualifiers,
     may_be_weighed_twice,
     may_name_total,
@@ -70,6 +71,9 @@ def find_doubtful_lots(lines: Sequence[str]) -> Iterator[str]:
         lots = all_lots if may_sum_others else own_lots
         own_lines = [lot.line for lot in own_lots]
         has_words_for_repeat = any(map(may_name_total, own_lines)) or may_be_weighed_twice(own_lines)
+        units = {lot.unit for lot in own_lots}
+        is_weighed_count = not units.isdisjoint(GRAMS) and not units.isdisjoint(("package", PIECES, *COUNTED))
+        has_words_for_repeat |= is_weighed_count and any(labels_amount("mass label", line) for line in own_lines)
         is_remark = own_lines != lines[:1] and not may_be_drug_name(drug)  # «уничтожено 2 г порошка»
         if len(lots) > 1 and (has_words_for_repeat or is_remark or any(map(_has_sum, (own_lots, lots)))):
             yield "; ".join(lot.line for lot in lots)[:200]

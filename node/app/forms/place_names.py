@@ -30,6 +30,7 @@ _NAMESAKE: Final = re.compile(  # things that are named after a town, a region o
     r"|magazin[a-z]*|dokon[a-z]*|teatr[a-z]*|stadion[a-z]*|sanatori[a-z]+|kanal[a-z]*|rek[aeiu]|daryosi[a-z]*|imeni|im"
     r"|nomidagi|nomli|(?:shoh)?kocha[a-z]*|(?:avto)?yol(?:i[a-z]*|da)?|trassa[a-z]+|bozor[a-z]*|bekat[a-z]*|mavze[a-z]*"
     r"|daha[a-z]*|maydon[a-z]*|bogi(?:da)?|xiyobon[a-z]*|ooo|mchj"
+    r"|bereg[a-z]*|poym[aei]|most[aeu]?|qirgo[gq][a-z]*|so[hx]il[a-z]*|boyi(?:da)?|kopri[gk][a-z]*"
     r"|street|st|avenue|road|highway|market|bazaar|subway|square|hotel|cafe|restaurant|theatre|stadium|canal|river"
 )
 _POST: Final = re.compile(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*")
@@ -44,6 +45,9 @@ _AT: Final = ("v", "vo", "na", "u", "in", "at", "the")
 _NEAR: Final = re.compile(r"vozle|okolo|bliz|vblizi|near|yaqinida|yonida|oldida")
 _TO_OR_FROM: Final = re.compile(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
 _HOUSE: Final = re.compile(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
+_DISTANCE_FROM: Final = re.compile(  # as written: «в 40 км от Ташкента» may lie in another region
+    r"(?:км|километр\w*|km)\.? (?:к \w+ |\w+ )?(?:от|from|of) .*|\b(?:севернее|южнее|западнее|восточнее) .*"
+)
 _REWORDED: Final = (  # into what the gazetteer and these rules know
     (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
     (re.compile(r"\br-n[aeu]?\b"), "rayon"),
@@ -112,7 +116,7 @@ def read_place_names(place: str) -> list[PlaceName]:
     if denies(parts[-1]):  # «Бухара, ошибочно»
         return names
     for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
-        words = _split_words(part)
+        words = _split_words(_DISTANCE_FROM.sub("", part))
         if any(map(_points_elsewhere, words)):
             continue
         is_street = _HOUSE.fullmatch(next_part) is not None  # «Навои, 12»

@@ -15,17 +15,17 @@ from ledger.records.lookalikes import LOOKALIKES
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_TIMES, split_tag, store_qualifiers, tagged
 from ledger.search.language.folding import fold
 from node.app.core.interaction import choose
-from node.app.forms.amounts import parse_amount
 from node.app.forms.coordinates import read_coordinates
 from node.app.forms.fields import put_field
+from node.app.forms.item_lines import item_line, parse_grams, parse_item_line
 from node.app.forms.normalize import fit
-from node.app.forms.parse_values import day_if_midnight, parse_item_with_checks, read_time, time_of
+from node.app.forms.parse_values import day_if_midnight, read_time, time_of
 from node.app.forms.plates import plate_of
 from node.app.forms.prompts import code_explained, example_of, question_for
 from node.app.forms.regions import place_of, place_text
 from node.system.clock import wall_ms
 from node.text.i18n import _, noted
-from node.text.labels import amount_text, code_label, describe_item, value_text
+from node.text.labels import amount_text, code_label, value_text
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, declared_kind
 from protocol.schema import resolve, step_schemas, type_schema
@@ -162,13 +162,12 @@ def _has_unused_words(time_text: str) -> bool:
 def questions_of(type_name: str, now_ms: int) -> list[Question]:
     """Return the questions for a record type, in the order in which they are asked."""
     if type_name == "seizure":
-        read_item: Callable[[str], Value] = partial(parse_item_with_checks, choose=choose)
         return [
             _seizure_time_question(now_ms),
             Question("place", noted("Where?"), partial(place_of, choose=choose), place_text, needed=True),
             Question("vehicles", noted("Plate?"), plate_of, many=True, about="plate"),
             Question("suspects", noted("People? (name and year of birth)"), str, many=True, about="name"),
-            Question("items", noted("What, how much?"), read_item, describe_item, many=True, needed=True),
+            Question("items", noted("What, how much?"), parse_item_line, item_line, many=True, needed=True),
             Question("narrative", noted("Description? (where hidden, who found)"), str),
             _derive_question(type_name, type_schema(type_name), "phones", "", now_ms, needed=False),
             Question("photos", noted("Photos?"), photo_of, many=True),
@@ -312,14 +311,6 @@ def _parse_unfitted(kind: str, text: str, fitted: Value) -> Value:
     if kind == "phone":
         raise UsageError("{text} is not a phone number; an example is 90 123 45 67", text=repr(text))
     return fitted
-
-
-def parse_grams(text: str) -> str:
-    """Parse a typed mass into grams. "2.410" is asked about, like "2,410". Raises UsageError."""
-    amount = parse_amount(text.strip(), "g", choose)
-    if amount is None:
-        raise UsageError("{text} is not a valid mass; write 2410.5 or 2 kg 410 g", text=repr(text))
-    return amount[0]
 
 
 def _format_value(kind: str, value: Value) -> str:

@@ -131,11 +131,11 @@ def _is_other_province(part: str) -> bool:
 
 
 def _may_be_street(last_part: str, first_parts: str) -> bool:
-    """Return whether a region's bare name follows that of another region, as in «Ташкент, Навои»."""
+    """Return whether a region's bare name follows a place in another region, as in «Чирчик, Навои»."""
     own_names = read_place_names(last_part)
     if not own_names or own_names[0].is_stated:
         return False
-    other_regions = (_regions_of(name) for name in read_place_names(first_parts) if name.is_region)
+    other_regions = map(_regions_of, read_place_names(first_parts))
     return any(codes and codes.isdisjoint(_regions_of(own_names[0])) for codes in other_regions)
 
 
@@ -174,7 +174,7 @@ def place_of(text: str, choose: Choose, earlier_region: str = "") -> dict[str, V
     last_region = region_of(parts[-1]) if parts else None
     codes = [last_region] if last_region == UNKNOWN_REGION else find_regions(", ".join(parts))
     codes = [code for code in codes if code in (*region_codes(), UNKNOWN_REGION)]
-    if earlier_region and (earlier_region in codes or not codes):
+    if earlier_region and (earlier_region in codes or not (codes or is_abroad(text))):
         codes = [earlier_region]
     region = codes[0] if len(codes) == 1 else ask_region(_("in which region?"), codes, choose)
     place = ", ".join(parts[:-1] if region == last_region else parts)

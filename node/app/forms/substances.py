@@ -43,7 +43,7 @@ _LIKE_A_CHEMICAL: Final = re.compile(  # by its ending, as a code, or as an abbr
 _DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
 _BESIDE: Final = re.compile(rf"\b(?:so?|vo?(?! vide| forme)|in|with|ichida(?:gi)?|{CONTAINER})\b")
 _WITH_OR_IN: Final = re.compile("(?:li|ли|da|да|dagi|даги|ами)$", re.IGNORECASE)  # as written: «смолы» folds to -li
-_NO_NAME: Final = re.compile("(?:nayden|obnaruj|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*")
+_NO_NAME: Final = re.compile("(?:nayden|obnaruj|nenarko|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*")
 _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
     ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",

@@ -4,11 +4,12 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
-from ledger.search.language.gazetteer import region_name
+from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
+from node.app.forms.regions import find_regions, is_abroad
 from node.text.i18n import _, language
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
@@ -32,6 +33,8 @@ class ValueDoubts:
                 sentence = self._doubt_text(kind, text)
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
+        if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
+            yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))
         for head, part in self._point_paths:
             if (value := fields.get(head)) is None:
                 continue
@@ -51,6 +54,13 @@ class ValueDoubts:
         if kind == "agency" and text != self._own_agency and text not in (self._names.agencies or [text]):
             return _("{text} is not an agency of this network")
         return ""
+
+
+def _doubt_kept_region(place: str, region: str) -> Iterator[str]:
+    codes = find_regions(place)
+    if region in region_codes() and region not in codes and (codes or is_abroad(place)):
+        text = _("{place} does not seem to lie in the stated region, {region}")
+        yield text.format(place=place, region=region_name(region, language()))
 
 
 def _doubt_point(point: Value, region: Value) -> Iterator[str]:

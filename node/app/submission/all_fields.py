@@ -16,7 +16,6 @@ from node.app.core.session import Session
 from node.app.forms.fields import put_field
 from node.app.forms.points import parse_point, point_text
 from node.app.forms.questions import Answers, Question, field_questions, questions_of
-from node.app.submission.item_lines import item_line
 from node.app.submission.link_lines import link_text, parse_link
 from node.text.labels import code_label, label
 from protocol.codec import Value
@@ -78,7 +77,7 @@ def _adapt(session: Session, question: Question) -> Question:
         return replace(question, read=partial(parse_link, session), show=link_text)
     if question.name == "names":
         return replace(question, read=partial(_parse_name, question.read), show=_name_text)
-    return replace(question, show=item_line) if question.name == "items" else question
+    return question
 
 
 def _parse_counts(text: str) -> Value:

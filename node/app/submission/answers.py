@@ -10,6 +10,7 @@ from node.app.core.interaction import choose
 from node.app.core.session import Session
 from node.app.forms.defaults import implied_answers
 from node.app.forms.fields import put_field
+from node.app.forms.item_lines import parse_item_line
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive
 from node.app.forms.person_names import check_person_name, is_seized_drug
@@ -20,7 +21,6 @@ from node.app.forms.regions import place_of
 from node.app.forms.split_answers import PEOPLE_FIELDS, split_list
 from node.app.forms.value_readers import describe_kept_words
 from node.app.ids.record_ids import resolve_plate_or_phone, whole_ids
-from node.app.submission.item_lines import parse_item_line
 from node.app.writing.addressees import ADDRESSED, check_units
 from node.text.field_problems import problem_message
 from protocol.codec import Value

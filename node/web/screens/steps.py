@@ -12,7 +12,8 @@ from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import other_units
-from node.app.forms.questions import Question, parse_grams, step_questions
+from node.app.forms.item_lines import parse_grams
+from node.app.forms.questions import Question, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.proposals import accept, settle_target
 from node.app.records.steps import check_has_no_command, comment, retract

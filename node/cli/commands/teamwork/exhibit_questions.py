@@ -11,7 +11,8 @@ from node.api.row_duties import pending_gives
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import other_units
-from node.app.forms.questions import Answers, parse_grams
+from node.app.forms.item_lines import parse_grams
+from node.app.forms.questions import Answers
 from node.app.teamwork.exhibits import can_give, list_exhibits, list_gives_to_call_off, takeable_gives
 from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.target import Target, target_of

@@ -12,9 +12,11 @@ from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.misread_words import refuse_misread_words
 from node.app.forms.coordinates import read_coordinate, read_coordinates
 from node.app.forms.fields import removed_fields
+from node.app.forms.item_lines import parse_item_line
 from node.app.forms.normalize import record_filler
+from node.app.forms.questions import questions_of
+from node.app.forms.regions import place_of
 from node.app.records.show import displayed_fields
-from node.app.submission.item_lines import parse_item_line
 from node.app.tables.propose_map import proposed
 from node.cli.commands.write.fix import changes
 from protocol.schema import record_problems
@@ -683,3 +685,27 @@ def test_no_question_is_asked_that_has_only_wrong_answers(text):
 ])  # fmt: skip
 def test_rounded_or_leading_total_is_not_one_more_lot(text):
     assert read("items", text) is None
+
+
+def test_terminal_shows_a_total_mass_and_reads_it_back():
+    [question] = [question for question in questions_of("seizure", 0) if question.name == "items"]
+    drug = question.read("конопля 12 кустов общим весом 4 кг")
+    assert question.read(question.show(drug).replace("12", "13")) == drug | {"amount": "13", "mass_g": "4000"}
+
+
+@pytest.mark.parametrize(("field", "text"), [
+    ("region", "г. Чирчик, Навои"), ("region", "Бекабад, Сырдарья"), ("region", "в 40 км от г. Ташкента"),
+    ("region", "Amudaryo qirg'og'i"), ("seized_at", "вчера в 3 часа 20 минут"),
+    ("items", "героин 3 пакета, вес героина 150 г"),
+])  # fmt: skip
+def test_text_with_two_ordinary_meanings_is_asked_about(field, text):
+    assert read(field, text) is None
+
+
+def test_place_that_is_corrected_to_one_abroad_does_not_keep_its_region():
+    with pytest.raises(UsageError):
+        place_of("Таджикистан, Пенджикент", nobody, "UZ-BU")
+
+
+def test_hour_is_approximate_in_uzbek_too():
+    assert read("seized_at", "kecha soat 22 ga yaqin") == read("seized_at", "вчера около 22:00") is not None

@@ -157,3 +157,11 @@ def test_hour_stays_approximate_when_only_the_day_is_corrected(town):
     record = town.json(line, "Karimov")["ids"][0]
     assert "→ 2025-10-06 22:00 (approximate)" in town.ok(f"fix {record} seized_at=06.10.2025", "Karimov")
     assert "22:15 (approximate)" not in town.ok(f"fix {record} seized_at=22:15", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_correction_warns_of_a_place_outside_the_region(town):
+    record = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г'", "Karimov")["ids"][0]
+    assert "does not seem to lie" not in town.ok(f"fix {record} place=Гиждуван", "Karimov")
+    assert "does not seem to lie" in town.ok(f"fix {record} place='Таджикистан, Пенджикент'", "Karimov")

@@ -4,13 +4,14 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.records.qualifiers import add_qualifiers
 from ledger.search.language.unused_words import WordReading, accept_reading
 from node.app.core.interaction import choose
 from node.app.forms.amount_doubts import says_each
 from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amounts import parse_amount
 from node.app.forms.parse_values import parse_item_with_checks
-from node.app.forms.questions import parse_grams
 from node.text.labels import amount_text, describe_item, stated_mass_text
 from protocol.codec import Value
 
@@ -48,3 +49,11 @@ def item_line(drug: Value) -> str:
         return describe_item(drug)
     purity = f" {amount_text(str(drug['purity_pct']))}%" if "purity_pct" in drug else ""
     return describe_item(drug) + stated_mass_text(drug) + purity
+
+
+def parse_grams(text: str) -> str:
+    """Parse a typed mass into grams. "2.410" is asked about, like "2,410". Raises UsageError."""
+    amount = parse_amount(text.strip(), "g", choose)
+    if amount is None:
+        raise UsageError("{text} is not a valid mass; write 2410.5 or 2 kg 410 g", text=repr(text))
+    return amount[0]
