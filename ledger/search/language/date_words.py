@@ -75,6 +75,9 @@ _DISTANCE: Final = re.compile(
     r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
 )
+_HOURS_AND_MINUTES: Final = re.compile(
+    r"([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?) ([0-5]?[0-9]) ?(?:min[a-z]*|daqiqa)(?= (?:nazad|oldin|ago))"
+)
 _FILLERS: Final = re.compile(
     rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
     r'|[,«»"“”()|]|(?<= )/(?= )'
@@ -95,7 +98,8 @@ _NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
 )
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
 _UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
-    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda)"
+    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda"
+    r"|tushdan keyin)"
     r" (?=\d\d? ?(?:lar)?da\b)"
 )
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
@@ -184,6 +188,8 @@ def distance_from_now(text: str) -> timedelta | None:
     count, _gap, rest = words.partition(" ")
     if count in kinds.COUNT_WORDS and not any(map(str.isdigit, rest)):  # «три часа назад»
         words = f"{kinds.COUNT_WORDS[count]} {rest}"
+    if both := _HOURS_AND_MINUTES.match(words):
+        words = f"{int(both[1]) * 60 + int(both[2])} min{words[both.end() :]}"
     match = _DISTANCE.fullmatch(words)
     if not match or match["unit"] not in _MINUTES_IN or bool(match["ahead"] or match["later"]) == bool(match["back"]):
         return None
@@ -254,9 +260,11 @@ def date_parts(text: str) -> list[DateParts]:
     readings = [
         parts._replace(clock=clock) for parts in _read_day(rest, years_ahead, has_clock=True) for clock in clocks
     ]
+    early = [parts for parts in readings if parts.month is None and (parts.clock or (0, 0))[0] < 6]
     if is_last_night(text):
-        early = [parts for parts in readings if parts.month is None and (parts.clock or (0, 0))[0] < 6]
         readings += [parts._replace(days_ahead=(parts.days_ahead or 0) + 1) for parts in early]
+    elif says_night(text):  # «в четверг ночью в 2:00» may be on Friday
+        readings += [parts._replace(weekday=(parts.weekday + 1) % 7) for parts in early if parts.weekday is not None]
     if is_range:
         readings += [parts._replace(clock=(parts.clock[0], 0), is_range=True) for parts in readings if parts.clock]
     return readings

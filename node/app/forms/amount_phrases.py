@@ -59,6 +59,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "adjective ending": "lik",  # "980 grammlik"
 }
 _DRUG_STEMS: Final = ("narko", "psixotrop", "silnodeystv")
+_WEIGHT_STEMS: Final = ("ves", "mass", "ogirl", "vazn", "weigh", "netto")
+_DOSE_UNITS: Final = frozenset(("mg", "ml", "tablet", PIECES))
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
 LINE_CHARS_MAX: Final = 300
 
@@ -269,7 +271,10 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     """Return whether the words say that the amount beside a number of packages is that in them all."""
     if "+" in text:  # «5 г + 1 пакет»
         return False
-    if labels_amount("total", text):
+    # In «всего 10 мл 50 флаконов» and «4 упаковки 300 мг всего», the word may sum up the packages.
+    is_total_between = any(_list_units(label.after) for label in find_phrases("total", text[packages.end :]))
+    may_be_dose = not _DOSE_UNITS.isdisjoint(units) or re.search(r"\b0[.,]", text) is not None
+    if labels_amount("total", text) and (is_total_between or not may_be_dose):
         return True
     count = text[packages.start : packages.end].split()[0]
     is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
@@ -286,6 +291,9 @@ def labels_amount(kind: str, text: str) -> bool:
     """Return whether a word of this kind belongs to the amount. In «всего 4 упаковки» it belongs to the packages."""
     for label in find_phrases(kind, text):
         following = [index for index, word in enumerate(label.after) if word[0].isdigit() or word in kinds.COUNT_WORDS]
+        lead = [label.last_word, *label.after[: following[0]]] if following else []
+        if concepts(lead) and not any(word.startswith(_WEIGHT_STEMS) for word in lead):  # «всего Лирика 300 мг»
+            continue
         if following and _unit_of_amount(label.after[following[0] :]) and not _counts_packages(text, label):
             return True
         if not following and _list_units(label.before[max(0, len(label.before) - _LABEL_DISTANCE) :]):  # "5 g in total"

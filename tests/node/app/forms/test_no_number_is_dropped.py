@@ -2,6 +2,7 @@
 
 import re
 from decimal import Decimal
+from itertools import permutations
 from pathlib import Path
 from random import Random
 
@@ -709,3 +710,24 @@ def test_place_that_is_corrected_to_one_abroad_does_not_keep_its_region():
 
 def test_hour_is_approximate_in_uzbek_too():
     assert read("seized_at", "kecha soat 22 ga yaqin") == read("seized_at", "вчера около 22:00") is not None
+
+
+@pytest.mark.parametrize("label", ["всего", "итого:", "jami", "всего изъято", "в количестве"])
+@pytest.mark.parametrize(
+    "parts",
+    [("Лирика", "300 мг", "4 упаковки"), ("тропикамид", "10 мл", "50 флаконов"), ("Лирика", "0,3 г", "4 пачки")],
+)
+def test_word_for_a_total_drops_the_packs_only_if_it_stands_between_them_and_the_amount(label, parts):
+    _name, dose, packs = parts
+    for order in permutations([label, *parts]):
+        text = " ".join(order)
+        if not (f"{label} {dose}" in text and order.index(packs) < order.index(label)):
+            assert read("items", text) is None, text
+
+
+def test_night_of_a_weekday_has_two_dates():
+    assert read("seized_at", "в четверг ночью в 2:00") is None
+
+
+def test_time_ago_may_have_hours_and_minutes():
+    assert read("seized_at", "1 soat 20 daqiqa oldin") == read("seized_at", "80 минут назад") is not None
