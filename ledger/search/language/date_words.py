@@ -121,6 +121,7 @@ _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»
 _HOUR_AFTER_DAY_PART: Final = rf"{_AT}(?P<hour>\d{{1,2}})$"  # «вчера вечером в 8»
 _NOT_ONE_DAY: Final = re.compile(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
     r"^\D+ \d\d ?(?:g|god[au]?|y|-?yil)\b"
+    r"|\d.* (?:v|at|soat) \d{4}$"  # «30 декабря в 2015» may be at 20:15
     r"|(?:\d\.\d\d(?:\.\d+)? ?[-–—]|^\d\d?\.\d\d,) ?\d\d?\.(?:0[1-9]|1[0-2])$"
 )
 _LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself

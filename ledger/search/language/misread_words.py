@@ -100,7 +100,8 @@ def propose_filters(query: str) -> str:
     name_indexes = {index for start, end, _concepts in named(names.words) for index in range(start, end)}
     other_words = (word for index, word in enumerate(names.words) if index not in name_indexes)
     has_drug = any(token.startswith("substance:") for token in names.filters)
-    return _join_filters(names.filters) if has_drug and meaningful_words(other_words, "names") else ""
+    is_list = any(len(codes) > 1 for codes in names.wanted.values())  # «героин Бухара Навои»
+    return _join_filters(names.filters) if has_drug and (is_list or meaningful_words(other_words, "names")) else ""
 
 
 def _read_names(query: str) -> _NamesInQuery:

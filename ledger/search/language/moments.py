@@ -124,10 +124,20 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
         is_later_today = parts.days_ahead == 0 and (parts.clock or (0, 0)) > (max(now.hour, 17), 59)
         if tense == "past" and is_later_today and says_night(text):  # «сегодня ночью в 23:30», said in the morning
             readings += filter(None, [_complete_parts(full_parts._replace(days_ahead=-1), now, tense)])
-        readings += filter(None, [_complete_parts(full_parts, now, tense)])
+        readings += filter(None, [moment := _complete_parts(full_parts, now, tense)])
+        if moment and tense != "past" and _may_end_its_day(parts, text):
+            readings.append((parse_iso(moment) + timedelta(days=1)).isoformat())
     if old is not None and len(earlier) > _DAY_CHARS:
         return [reading if "T" in reading else f"{reading}T{old.timetz().isoformat()}" for reading in readings]
     return readings
+
+
+def _may_end_its_day(parts: DateParts, text: str) -> bool:
+    """Return whether a coming time may be on the date after its day: «завтра до 00:00», «сегодня ночью в 2»."""
+    is_coming_day = parts.days_ahead is not None and parts.days_ahead >= 0
+    if says_night(text):
+        return is_coming_day and parts.clock is not None and parts.clock[0] < 6
+    return parts.clock == (0, 0) and (is_coming_day or parts.weekday is not None)
 
 
 def _parse_earlier(earlier: str) -> datetime | None:

@@ -39,6 +39,7 @@ _NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
     re.IGNORECASE,
 )
 _AGREEING_COUNT: Final = re.compile(r"(?<![1-])[1-4] (?:таблетк|капсул|упаковк|пачк)", re.IGNORECASE)  # «2 таблетки»
+_GRAMS_AND_STRENGTH: Final = re.compile(r"\d ?g[a-z]*\W+\d+ ?mg")  # folded: «прегабалин 42 г 300 мг»
 _PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
 _COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
 _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
@@ -173,8 +174,11 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
     unit, is_in_tablets = str(drug.get("unit")), bool(find_phrases("tablet", text))
     if unit in ("tablet", "package"):  # «трамадол-225 таблетки», "tramadol 10 talik pachka"
         may_be_size = _may_count_milligrams(text, drug) or _is_adjective(text) or bool(_PACK_SIZE.search(text))
+    elif counted_form(str(drug.get("substance")), "") == "tablet" and _GRAMS_AND_STRENGTH.search(fold(text)):
+        may_be_size = True
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
-        may_be_size = any(find_phrases(kind, text) for kind in ("gross", "net label", "total", "container or portion"))
+        labels = ("gross", "net label", "total", "approximate", "container or portion")
+        may_be_size = any(find_phrases(kind, text) for kind in labels)
     elif _measures_containers(text, drug):
         may_be_size = True
     elif labels_amount("total", text) or labels_amount("quantity", text):

@@ -21,6 +21,7 @@ from ledger.search.language.date_words import (
     says_about,
     says_night_before,
 )
+from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_codes, substance_name, unit_of
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.unused_words import (
@@ -97,6 +98,7 @@ _LETTER_FOR_DIGIT: Final = re.compile(r"\b(?:[ОоOoЗзlI][.,]?\d+|\d+[.,]?[О�
 _UNIT_WITHOUT_CODE: Final = re.compile(  # any answer to "in which unit?" would change the amount
     r" (?:мкг|микро|mkg|mcg|[µμu]g|mi[ck]ro|унци|oz|фунт|lb|центн|ц\b|га\b|сот[ок]|soti)", re.IGNORECASE
 )
+_PART_OF_PIECE: Final = re.compile(r"\b(?:list|trav|chast|fragment|kus[ok]|bolak|izmelch|maydalan|leaves|herb)")
 _LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
@@ -279,6 +281,8 @@ def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_
 
 def _find_counted_unit(drug: NamedDrug, name: str) -> str:
     """Return what «шт.» counts by the forms in a drug's name, or else by its only usual form; "" if that is unclear."""
+    if _PART_OF_PIECE.search(fold(name)):
+        return ""
     if not drug.forms or may_count_packages(name):
         return counted_form(drug.code or "", name)
     counted = [form for form in COUNTED if form in drug.forms]

@@ -54,6 +54,7 @@ _OF_THE_EVENT: Final = re.compile(  # folded words that only say "of the seizure
     r"|(?:izyat|viyavlenn|obnarujenn|predpolagay?em)(?:[oi]ye|oe|iy|ogo)|suspected|seizure|detection|incident) "
     r"| (?:viyavleniya|obnarujeniya|izyatiya|zaderjaniya|of (?:seizure|detection)|seized|detected|found)$"
 )
+_KEPT_QUALIFIERS: Final = {AMOUNT: ("gross", "approximate"), SUBSTANCE: ("suspected",)}  # each cell gets its header's
 _EVENT_FIELDS: Final = ("seized_at", "region", "place")
 _MARKINGS: Final = {  # every type has these fields
     "handling.tlp": ("tlp", "гриф", "гриф секретности", "секретность", "maxfiylik", "maxfiylik darajasi", "махфийлик"),
@@ -88,8 +89,9 @@ class NameMatch(NamedTuple):
     @property
     def verdict(self) -> WordVerdict:
         """What follows from the unused words. Those of an amount's name stand beside its unit, so none is just kept."""
-        if self.field == AMOUNT and (gross := find_phrases("gross", self.rest)):  # each amount gets that qualifier
-            return self._replace(rest=cut_phrases(self.rest, gross)).verdict
+        for qualifier in _KEPT_QUALIFIERS.get(self.field, ()):
+            if phrases := find_phrases(qualifier, self.rest):
+                return self._replace(rest=cut_phrases(self.rest, phrases)).verdict
         if self.names_something_else():
             return "ask"
         if self.field != AMOUNT:

@@ -14,6 +14,7 @@ from ledger.records.handling import strictest
 from ledger.search.language.folding import fold
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
+from node.app.forms.amount_phrases import find_phrases
 from node.app.forms.ledger_names import find_agencies
 from node.app.forms.parse_values import UNITS
 from node.app.forms.regions import ask_region, region_question
@@ -81,6 +82,8 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
 
     def needs_decision(index: int) -> bool:
         name = table.names[index].strip()
+        if not is_users_map and _counts_doses(name, amount_name):
+            return True
         return not name or bool(amount_name and is_same_mass_in_other_unit(amount_name, name))
 
     indexes = [
@@ -92,9 +95,15 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
         may_be_weight = bool(name) or index - 1 == amount_index
         if example and (may_be_weight or not is_users_map):
             column_map = _ask_about_numbers(column_map, index, name, example, may_be_weight=may_be_weight)
-        else:
+        elif not name:
             notify(Notice(_("column {column} has no name, and is left out").format(column=f"#{index + 1}")))
     return column_map
+
+
+def _counts_doses(name: str, amount_name: str) -> bool:
+    """Return whether a column is like «Флаконов» beside «Объем, мл», which may be the size of each."""
+    is_count = any(find_phrases(kind, name) for kind in ("container or portion", "tablet", "pieces", "quantity"))
+    return is_count and split_unit(amount_name)[1] in ("mg", "ml")
 
 
 def _visible_unread_columns(table: Table) -> list[int]:

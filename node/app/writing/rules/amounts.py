@@ -26,7 +26,8 @@ from protocol.codec import Value
 
 _SUSPECT_FACTOR: Final = 100
 _NOT_CONFIRMED: Final = re.compile(  # folded
-    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative)"
+    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
+    r"|ne (?:yavlya|otnos|soderj)|emas|not a (?:drug|narcotic))"
 )
 _REMARK_CHARS_MAX: Final = 80  # a longer description tells a story
 

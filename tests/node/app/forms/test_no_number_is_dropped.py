@@ -1,6 +1,7 @@
 """Phrases are made of parts whose meaning is known. Each gives its right value or a question, and no number is idle."""
 
 import re
+from datetime import datetime, timedelta
 from decimal import Decimal
 from itertools import permutations
 from pathlib import Path
@@ -12,6 +13,7 @@ from keys.errors import UsageError
 from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.misread_words import refuse_misread_words
 from node.app.forms.coordinates import read_coordinate, read_coordinates
+from node.app.forms.end_times import parse_end
 from node.app.forms.fields import removed_fields
 from node.app.forms.item_lines import parse_item_line
 from node.app.forms.normalize import record_filler
@@ -697,7 +699,9 @@ def test_terminal_shows_a_total_mass_and_reads_it_back():
 @pytest.mark.parametrize(("field", "text"), [
     ("region", "г. Чирчик, Навои"), ("region", "Бекабад, Сырдарья"), ("region", "в 40 км от г. Ташкента"),
     ("region", "Amudaryo qirg'og'i"), ("seized_at", "вчера в 3 часа 20 минут"),
-    ("items", "героин 3 пакета, вес героина 150 г"),
+    ("items", "героин 3 пакета, вес героина 150 г"), ("items", "листья конопли 20 шт"),
+    ("items", "части растения конопли 12 шт"), ("items", "героин около 1 кг, 980 г"),
+    ("items", "прегабалин 42 г 300 мг"), ("seized_at", "10 декабря в 2015"),
 ])  # fmt: skip
 def test_text_with_two_ordinary_meanings_is_asked_about(field, text):
     assert read(field, text) is None
@@ -731,3 +735,9 @@ def test_night_of_a_weekday_has_two_dates():
 
 def test_time_ago_may_have_hours_and_minutes():
     assert read("seized_at", "1 soat 20 daqiqa oldin") == read("seized_at", "80 минут назад") is not None
+
+
+@pytest.mark.parametrize("text", ["завтра до 00:00", "завтра ночью в 2", "сегодня до 00:00", "сегодня ночью в 02:00"])
+def test_end_at_night_may_be_on_the_next_date(text):
+    first, second = (parse_end(text, 1_797_600_000_000, lambda _question, _options, at=at: at) for at in (0, 1))
+    assert datetime.fromisoformat(second) - datetime.fromisoformat(first) == timedelta(days=1)

@@ -144,6 +144,8 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
     ("Вид;Вес, г", "марихуана;2 кг", "2 kg"),
     ("Вид;Количество;Ед. изм.", "конопля (кустов);45;кустов", "45 plant"),
     ("Вид;Вес, г;Примечание", "гашиш;2;вес в кг", "вес в кг: the remark"),
+    ("Вид;Вес, г;Примечание", "гашиш;2;наркотиком не является", "является: the remark"),
+    ("Вид;Количество флаконов;Объем, мл", "тропикамид;30;10", "would not be read"),
 ])  # fmt: skip
 def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expected):
     Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
@@ -165,3 +167,15 @@ def test_correction_warns_of_a_place_outside_the_region(town):
     record = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г'", "Karimov")["ids"][0]
     assert "does not seem to lie" not in town.ok(f"fix {record} place=Гиждуван", "Karimov")
     assert "does not seem to lie" in town.ok(f"fix {record} place='Таджикистан, Пенджикент'", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    ("columns", "qualifier"),
+    [("Вид;Примерный вес, г", "approximate"), ("Вещество (предположительно);Вес, г", "suspected")],
+)
+def test_script_imports_the_qualifier_in_a_header(town, columns, qualifier):
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;опий;5\n", "utf-8")
+    town.ok("import t.csv --yes", "Karimov")
+    assert {*town.json("stats")["rows"][0]["qualified"]} == {qualifier}
