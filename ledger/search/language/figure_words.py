@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final, TypeAlias
 
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.gazetteer import named, region_codes, region_of, substance_codes, substance_of
+from ledger.search.language.gazetteer import SHORT_REGION, named, region_codes, region_of, substance_codes, substance_of
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, split_tokens
 from ledger.search.language.unused_words import SIGNS
 
@@ -52,6 +52,18 @@ def with_name_filters(text: str, find_other: Callable[[str], Filter | None], *, 
             rest.append(words)
             follows_filter = False
     return " ".join([*filters, *rest]) if filters else text
+
+
+def with_short_regions(text: str) -> str:
+    """Rewrite «Таш. обл.» as a filter. As text, it would find only the records that abbreviate it so."""
+    if '"' in text or "region:" in text:
+        return text
+
+    def to_filter(short: re.Match[str]) -> str:
+        code = region_of(short[0]) if SHORT_REGION.fullmatch(fold(short[0])) else None
+        return f"region:{code}" if code else short[0]
+
+    return re.sub(r"(?<!\S)[^\W\d]{3,7}\. ?[^\W\d]+\.?(?!\S)", to_filter, text)
 
 
 def _split_at_commas(token: str) -> list[str]:

@@ -103,6 +103,21 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
         _confirm_whole_amount(error, text, amount, choose)
 
 
+def check_stated_mass(text: str, drug: Mapping[str, Value], choose: Choose) -> None:
+    """Do the same for the mass after "=", which may be that of one piece, or contradict the amount before it."""
+    unit, mass = str(drug["unit"]), str(drug["mass_g"])
+    grams, number = decimal(mass) or 0, decimal(drug["amount"]) or 0
+    if unit in GRAMS:
+        is_doubtful = grams != number * GRAMS[unit] and "mass_from" not in drug
+    else:
+        written_mass, _bracket, source = text.rpartition("=")[2].partition("(")
+        is_repeated = not {*NUMBER.findall(written_mass)}.isdisjoint(NUMBER.findall(source))  # «= 5 г (по 5 г)»
+        is_doubtful = number > 1 and (is_repeated or grams <= _STRONGEST_TABLET_G)
+    if is_doubtful:
+        amount = amount_text(mass, "g")
+        _confirm_whole_amount(_doubt_amount(text, amount), text, amount, choose)
+
+
 def names_other_unit(remark: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a remark only names a unit that the item does not have: «вес в кг», «кустов», «шт.»."""
     words = meaningful_words(split_words(remark), "amount")

@@ -12,6 +12,9 @@ from ledger.search.language.gazetteer import country_of
 from protocol.country import TRANSLATIONS
 
 _NAME_CHARS_MAX: Final = 120
+_PART_OF_NAME: Final = re.compile(  # any other bracket may doubt or deny the country, and its field keeps no words
+    r"\((?:[A-Z]{2,3}|England and Wales|Scotland|Northern Ireland|[\w ]*(?:Republic|States?|Kingdom) of(?: the)?)\)"
+)
 _SMALL_WORDS: Final = frozenset({"of", "the", "and", "i", "va"})
 _STATE_WORDS: Final = frozenset(  # a name is also tried without these
     fold("republic respublika respublikasi islamic исламская islom kingdom королевство state штаты").split()
@@ -36,13 +39,13 @@ def country_written(text: str) -> str | None:
     >>> [country_written(name) for name in ("Кыргызская Республика", "UZB", "Iran, Islamic Republic of", "Litva")]
     ['KG', 'UZ', 'IR', 'LT']
     """
-    if len(text) > _NAME_CHARS_MAX:
+    if len(text) > _NAME_CHARS_MAX or "?" in text:
         return None
     if code := country_of(text):  # the neighbours need no further data
         return code
     if re.fullmatch("[A-Za-z]{2}", text):
         return "GB" if text.upper() == "UK" else text.upper()
-    for name in (text, text.partition("(")[0]):  # "United Kingdom (England and Wales)"
+    for name in (text, _PART_OF_NAME.sub("", text)):
         words = _words(name)
         if codes := _codes_by_name().get(words):
             return next(iter(codes)) if len(codes) == 1 else None

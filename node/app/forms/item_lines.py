@@ -6,12 +6,13 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.qualifiers import add_qualifiers
-from ledger.search.language.unused_words import WordReading, accept_reading
+from ledger.search.language.unused_words import WordReading, accept_reading, denies
 from node.app.core.interaction import choose
-from node.app.forms.amount_doubts import says_each
+from node.app.forms.amount_doubts import check_stated_mass, says_each
 from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.amounts import parse_amount
 from node.app.forms.parse_values import parse_item_with_checks
+from node.app.forms.substances import read_drug
 from node.text.labels import amount_text, describe_item, stated_mass_text
 from protocol.codec import Value
 
@@ -28,19 +29,26 @@ def parse_item_line(text: str, earlier: Sequence[Value] = ()) -> Value:
     if purity := _PURITY.search(text):
         text, rare_parts["purity_pct"] = text[: purity.start()], purity[1].replace(",", ".")
     if mass := _STATED_MASS.search(text):
+        if not any(map(str.isalpha, mass[1])):
+            raise UsageError("{text}: give the amount in one of these units: {units}", text=mass[0], units="kg, g, mg")
         text, rare_parts["mass_g"] = text[: mass.start()], parse_grams(mass[1])
         rare_parts |= {"mass_from": mass[2]} if mass[2] else {}
     qualifiers = _read_source_of_mass(str(rare_parts.get("mass_from", "")), earlier)
-    return add_qualifiers(parse_item_with_checks(text.strip(), choose, earlier), qualifiers) | rare_parts
+    drug = add_qualifiers(parse_item_with_checks(text.strip(), choose, earlier), qualifiers) | rare_parts
+    if mass and not any(isinstance(old, dict) and stated_mass_text(old) == stated_mass_text(drug) for old in earlier):
+        check_stated_mass(text + mass[0], drug, choose)
+    return drug
 
 
 def _read_source_of_mass(source: str, earlier: Sequence[Value]) -> Sequence[str]:
-    """Return the qualifiers in the brackets after a mass. Raises UsageError if it may be that of one package."""
+    """Return the qualifiers in the brackets after a mass. Raises UsageError if they may change the item."""
     if not source or any(isinstance(drug, dict) and drug.get("mass_from") == source for drug in earlier):
         return ()
-    if says_each(source) and not any(map(str.isdigit, source)):  # "0.24 g each" says how the total was found
+    is_for_each = says_each(source) and not any(map(str.isdigit, source))  # "0.24 g each" says how the total was found
+    rest, qualifiers, _declared = split_amount_qualifiers(source)
+    if is_for_each or any(map(denies, rest.split())) or read_drug(rest).value.code:
         accept_reading(WordReading(source, (source,)), "item", source)
-    return split_amount_qualifiers(source).qualifiers
+    return qualifiers
 
 
 def item_line(drug: Value) -> str:

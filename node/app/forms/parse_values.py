@@ -367,6 +367,7 @@ def names_a_drug(text: str) -> bool:
 
 def is_one_item(text: str) -> bool:
     """Return whether a text has a drug, one amount and its unit."""
+    text = split_total_mass(text.strip())[0]
     amounts = _amounts_in(merge_two_units(split_amount_qualifiers(text).text)[0])
     after = [number.string[number.end() :] for number in amounts]
     return len(after) == 1 and any(map(_is_unit, split_words(after[0]))) and names_a_drug(text)

@@ -741,3 +741,27 @@ def test_time_ago_may_have_hours_and_minutes():
 def test_end_at_night_may_be_on_the_next_date(text):
     first, second = (parse_end(text, 1_797_600_000_000, lambda _question, _options, at=at: at) for at in (0, 1))
     assert datetime.fromisoformat(second) - datetime.fromisoformat(first) == timedelta(days=1)
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["Россия (не подтвердилось)", "Таджикистан (или Афганистан)", "Афганистан (предположительно)", "Афганистан?"],
+)
+def test_country_that_its_writer_doubts_is_not_signed(text):
+    assert read("destination_country", "Россия") == "RU"
+    assert read("destination_country", text) is None
+
+
+@pytest.mark.parametrize("tail", [
+    "3 пакета = 5 г (каждый по 5 г)", "14 капсул = 300 мг", "3 пакета = 1,5", "2 пакета = 15 г (и опий 3 г)",
+    "3 пакета = 5 г (не трамадол)", "5 г = 50 г",
+])  # fmt: skip
+def test_mass_after_an_equals_sign_is_checked_like_any_other(tail):
+    assert parse_item_line("трамадол 3 пакета = 15 г (каждый по 5 г)")["mass_g"] == "15"
+    with pytest.raises(UsageError):
+        parse_item_line(f"трамадол {tail}")
+
+
+def test_count_with_its_total_mass_may_stand_in_a_list():
+    expected = [("tramadol", 8, set()), ("hashish", 3, set())]
+    assert read_items("трамадол 20 таблеток общим весом 8 г, гашиш 3 г") == expected

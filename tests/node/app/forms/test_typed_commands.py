@@ -179,3 +179,11 @@ def test_script_imports_the_qualifier_in_a_header(town, columns, qualifier):
     Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;опий;5\n", "utf-8")
     town.ok("import t.csv --yes", "Karimov")
     assert {*town.json("stats")["rows"][0]["qualified"]} == {qualifier}
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_search_reads_an_abbreviated_region(town):
+    record = town.json("add seizure seized_at=now region=UZ-TO items='опий 5 г'", "Karimov")["ids"][0]
+    for words in ("Таш. обл.", "Таш. обл. опий"):
+        assert record[:7] in town.ok(f"find {words}")
