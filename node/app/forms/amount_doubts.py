@@ -93,7 +93,7 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
             unit=_(unit),
         )
     is_for_each = says_each(name, written_amount)
-    if not (is_for_each or unit in ("mg", "ml") or _is_as_light_as_tablet(drug)):
+    if not (is_for_each or may_be_dose(drug)):
         return
     has_count = is_for_each or (unit in ("mg", "ml") and _COUNT_IN_NAME.search(name) is not None)
     amount = amount_text(str(drug.get("amount")), unit)
@@ -143,9 +143,13 @@ def says_each(remark: str, amount: str = "") -> bool:
 
 def may_count_doses(remark: str, drug: Mapping[str, Value]) -> bool:
     """Return whether a remark such as «4 упаковки» stands beside what may be the size of one dose or vial."""
-    is_size = drug.get("unit") in ("mg", "ml") or _is_as_light_as_tablet(drug)
     has_count = _COUNT_IN_NAME.search(remark) and (find_phrases("tablet", remark) or find_phrases("pieces", remark))
-    return is_size and bool(has_count or find_phrases("packages", remark))
+    return may_be_dose(drug) and bool(has_count or find_phrases("packages", remark))
+
+
+def may_be_dose(drug: Mapping[str, Value]) -> bool:
+    """Return whether an item's amount may be the size of one tablet or vial."""
+    return drug.get("unit") in ("mg", "ml") or _is_as_light_as_tablet(drug)
 
 
 def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:

@@ -14,7 +14,6 @@ from ledger.records.handling import strictest
 from ledger.search.language.folding import fold
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
-from node.app.forms.amount_phrases import find_phrases
 from node.app.forms.ledger_names import find_agencies
 from node.app.forms.parse_values import UNITS
 from node.app.forms.regions import ask_region, region_question
@@ -22,6 +21,7 @@ from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
+from node.app.tables.importing.dose_counts import find_counts_of_doses
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.rows.row_sorter import SortedRow
@@ -82,8 +82,6 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
 
     def needs_decision(index: int) -> bool:
         name = table.names[index].strip()
-        if not is_users_map and _counts_doses(name, amount_name):
-            return True
         return not name or bool(amount_name and is_same_mass_in_other_unit(amount_name, name))
 
     indexes = [
@@ -97,13 +95,10 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
             column_map = _ask_about_numbers(column_map, index, name, example, may_be_weight=may_be_weight)
         elif not name:
             notify(Notice(_("column {column} has no name, and is left out").format(column=f"#{index + 1}")))
+    other_indexes = [] if is_users_map else [index for index in _visible_unread_columns(table) if index not in numbers]
+    for index, example in find_counts_of_doses(table, other_indexes).items():
+        column_map = _ask_about_numbers(column_map, index, table.names[index].strip(), example, may_be_weight=False)
     return column_map
-
-
-def _counts_doses(name: str, amount_name: str) -> bool:
-    """Return whether a column is like «Флаконов» beside «Объем, мл», which may be the size of each."""
-    is_count = any(find_phrases(kind, name) for kind in ("container or portion", "tablet", "pieces", "quantity"))
-    return is_count and split_unit(amount_name)[1] in ("mg", "ml")
 
 
 def _visible_unread_columns(table: Table) -> list[int]:

@@ -146,6 +146,10 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
     ("Вид;Вес, г;Примечание", "гашиш;2;вес в кг", "вес в кг: the remark"),
     ("Вид;Вес, г;Примечание", "гашиш;2;наркотиком не является", "является: the remark"),
     ("Вид;Количество флаконов;Объем, мл", "тропикамид;30;10", "would not be read"),
+    ("Вид;Упаковка;Объем, мл", "тропикамид;40 флаконов;10", "would not be read"),
+    ("Вид;Упаковок;Масса, г", "Лирика;6;0,3", "would not be read"),
+    ("Вид;Упаковок;Масса", "Лирика;6;300 мг", "would not be read"),
+    ("Вид;Упаковок;Масса, г", "героин;6;0,3", "1 would be written"),
 ])  # fmt: skip
 def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expected):
     Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
