@@ -314,7 +314,7 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
         hours = [each for each in candidates if each in _HOURS_OF[str(day_part.lastgroup)]][:1]
     else:
         # «в 10 часов 5 минут» is how a protocol says 10:05, but «в 3 часа 20 минут» is as likely in the afternoon.
-        is_in_words = minute is None or re.match(r"[1-7] ?chas[a-z]+ \d", match[0]) is not None
+        is_in_words = minute is None or re.match(r"[1-7] ?chas[a-z]* \d|soat \d+ ?dan", match[0]) is not None
         is_spoken = is_in_words and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
         hours = [hour, hour + 12] if is_spoken else [hour]
     return [(each, int(minute or 0)) for each in hours], _without_fillers(rest), _is_range(match)

@@ -182,6 +182,9 @@ class _Proposer:
         ranked = [index for index in ranked if fit[index] is not False] or ranked
         exact = [index for index in ranked if not matches[index].rest]
         rivals = self._rivals(field, exact, matches) if exact else ranked
+        if field == AMOUNT and exact and not self._is_mass(rivals[0]):  # «Кол-во упаковок» beside «Вес нетто, г»
+            partial_matches = (index for index in ranked if index not in exact and matches[index].verdict == "ignore")
+            rivals += filter(self._is_mass, partial_matches)
         self._take(field, rivals[0])
         match, columns = matches[rivals[0]], tuple(map(self._column, rivals))
         if len(rivals) > 1:
@@ -189,6 +192,9 @@ class _Proposer:
         elif match.rest:
             is_other = match.verdict == "ask" or fit[rivals[0]] is False
             self.guesses.append(Guess(field, columns, "other_meaning" if is_other else "partial"))
+
+    def _is_mass(self, index: int) -> bool:
+        return (unit_named(self._names[index]) or split_unit(self._names[index])[1]) in GRAMS
 
     def _rivals(self, field: str, exact: list[int], matches: dict[int, NameMatch]) -> list[int]:
         """Return the best of the columns whose names fit a field exactly, followed by those that are as good."""
@@ -257,7 +263,9 @@ class _Proposer:
                 continue  # it is read with the kilograms
             item, grams = f"items[{number}]", columns.get((drug, "g")) if unit == "kg" else None
             self._take_item(item, drug, unit, index, grams)
-            if index in unlisted or judge_drug_column(self._names[index]) == "ask":
+            is_weighed_too = unit == "package" and any((drug, mass_unit) in columns for mass_unit in GRAMS)
+            may_repeat = is_weighed_too or self._names[index] in self._names[:index]
+            if index in unlisted or may_repeat or judge_drug_column(self._names[index]) == "ask":
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
             number += 1
         for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):

@@ -265,7 +265,8 @@ def split_unit(column: str) -> tuple[str, str]:
     name = _without_factor(column)
     for pattern in (_LAST_PHRASE, _LAST_PART, _LAST_WORD) if len(name) <= _NAME_CHARS_MAX else ():
         if (last := pattern.search(name)) and (unit := unit_named(last[1])):
-            return name[: last.start()], unit
+            is_strength = re.search(r"\d ?$", name[: last.start(1)]) is not None  # «Лирика 300 мг»
+            return name[: last.start()], "" if is_strength else unit
     return name, ""
 
 

@@ -702,6 +702,7 @@ def test_terminal_shows_a_total_mass_and_reads_it_back():
     ("items", "героин 3 пакета, вес героина 150 г"), ("items", "листья конопли 20 шт"),
     ("items", "части растения конопли 12 шт"), ("items", "героин около 1 кг, 980 г"),
     ("items", "прегабалин 42 г 300 мг"), ("seized_at", "10 декабря в 2015"),
+    ("seized_at", "kecha soat 3 dan 20 daqiqa o'tganda"), ("seized_at", "вчера в 1 час 20 минут"),
 ])  # fmt: skip
 def test_text_with_two_ordinary_meanings_is_asked_about(field, text):
     assert read(field, text) is None

@@ -191,3 +191,16 @@ def test_search_reads_an_abbreviated_region(town):
     record = town.json("add seizure seized_at=now region=UZ-TO items='опий 5 г'", "Karimov")["ids"][0]
     for words in ("Таш. обл.", "Таш. обл. опий"):
         assert record[:7] in town.ok(f"find {words}")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize(("columns", "cells"), [
+    ("Лирика 300 мг", "56"), ("Лирика (300 мг)", "56"), ("Лирика 300мг", "56"), ("Опий, г;Лирика 300 мг", "5;56"),
+    ("Вид;Кол-во упаковок;Вес нетто, г", "героин;4;146"), ("Героин, г;Героин, пакетов", "41;3"),
+    ("Героин, г;Героин, г", "42;42"),
+])  # fmt: skip
+def test_script_signs_nothing_under_a_header_that_leaves_the_amount_unclear(town, columns, cells):
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    said = town.run("import t.csv --yes", "Karimov")
+    assert not town.json("find type:seizure")["hits"], said
