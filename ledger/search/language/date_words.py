@@ -78,6 +78,19 @@ _DISTANCE: Final = re.compile(
 _HOURS_AND_MINUTES: Final = re.compile(
     r"([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?) ([0-5]?[0-9]) ?(?:min[a-z]*|daqiqa)(?= (?:nazad|oldin|ago))"
 )
+_PARTS_OF_HOUR: Final = {  # in minutes
+    "poltora chasa|bir yarim soat|1[.,]5 (?:chasa|soat|hours)|an hour and a half": 90,
+    "pol ?chasa|yarim soat|half an hour": 30,
+}
+_UNIT_FIRST: Final = re.compile(r"^(minuti?|chasa|chasov|dnya|dney) (\S+)(?= nazad$)")  # «минут 20 назад» is about 20
+_DAYS_AGO: Final = re.compile(r"(\d\d?|[a-z]+) (?:den|dnya|dney|kun|days?) (?:nazad|oldin|avval|ago)(?=,? \S)")
+_ONE_O_CLOCK: Final = re.compile(r"\b(v|at|okolo) chas[au]?(?= (?:nochi|dnya))")
+_CLOCK_OR_HOUR: Final = r"\d\d?(?:[:.]\d\d)?"
+_SPAN_OF_HOURS: Final = re.compile(
+    rf"(?<![\d:t])\d\d?:\d\d ?[-–—] ?\d\d?:\d\d|\b(?:s|mejdu|from|between) {_CLOCK_OR_HOUR} (?:do|i|to|and) \d"
+    rf"|\d ?dan {_CLOCK_OR_HOUR} ?gacha"
+)
+END_OF_DAY: Final = (24, 0)  # as a time of day
 _FILLERS: Final = re.compile(
     rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
     r'|[,«»"“”()|]|(?<= )/(?= )'
@@ -113,6 +126,7 @@ _CLOCKS: Final = (  # the first that matches counts. Few commands read a time in
     rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",
     rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # alone, «2 часа» is a length of time
     r"(?<!\S)soat (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",
+    r"(?<=\S )v (?P<hour>\d{1,2})$",  # «вчера в 9»
 )
 _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
     rf"(?:{_AT}|(?<!\S)(?!\d+ dnya))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
@@ -186,6 +200,9 @@ def distance_from_now(text: str) -> timedelta | None:
     words = " ".join(re.sub(_ABOUT, " ", fold(text[:_CHARS_MAX])).split())
     if words in _NOW:
         return timedelta()
+    words = _UNIT_FIRST.sub(r"\2 \1", words)
+    for pattern, minutes in _PARTS_OF_HOUR.items():
+        words = re.sub(f"^(cherez |in |)(?:{pattern})", rf"\g<1>{minutes} min", words)
     count, _gap, rest = words.partition(" ")
     if count in kinds.COUNT_WORDS and not any(map(str.isdigit, rest)):  # «три часа назад»
         words = f"{kinds.COUNT_WORDS[count]} {rest}"
@@ -199,7 +216,20 @@ def distance_from_now(text: str) -> timedelta | None:
 
 def says_about(text: str) -> bool:
     """Return whether the text of a time says that it is approximate, as «около 23:30» and "23:30 larda" do."""
-    return re.search(_ABOUT, fold(text)) is not None
+    return bool(re.search(_ABOUT, fold(text)) or _UNIT_FIRST.match(fold(text)))
+
+
+def says_from_and_to(text: str) -> bool:
+    """Return whether a text plainly has both ends of a span, as «с 22 до 23» and "22:00-23:00" do."""
+    return _SPAN_OF_HOURS.search(fold(text[:_CHARS_MAX])) is not None
+
+
+def count_days_ago(text: str) -> int:
+    """Return the 2 in «2 дня назад в 15:00», and 0 for a text that does not begin so."""
+    match = _DAYS_AGO.match(fold(text))
+    if match is None:
+        return 0
+    return int(match[1]) if match[1].isdecimal() else kinds.COUNT_WORDS.get(match[1], 0)
 
 
 def is_day_part(text: str) -> bool:
@@ -247,8 +277,11 @@ def date_parts(text: str) -> list[DateParts]:
     """
     if len(text) > _CHARS_MAX or not _may_be_date(fold(text)) or _NOT_ONE_DAY.search(fold(text)):
         return []
+    if days_ago := count_days_ago(text):
+        as_yesterday = date_parts(_DAYS_AGO.sub("kecha", fold(text), 1))
+        return [parts._replace(days_ahead=(parts.days_ahead or 0) + 1 - days_ago) for parts in as_yesterday]
     words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
-    words, is_about = re.subn(_ABOUT, " at ", words)
+    words, is_about = re.subn(_ABOUT, " at ", _ONE_O_CLOCK.sub(r"\1 1", words))
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)
@@ -273,7 +306,7 @@ def date_parts(text: str) -> list[DateParts]:
 
 def _may_be_date(words: str) -> bool:
     """Return whether folded words have a digit, a month, a day or noon. Most parts of a query have none."""
-    if any(map(str.isdigit, words)) or _NOON.search(words):
+    if any(map(str.isdigit, words)) or _NOON.search(words) or _ONE_O_CLOCK.search(words):
         return True
     return any(word in _MONTH_OF or word in _DAYS_AHEAD or word in _WEEKDAY_OF for word in words_of(words))
 
@@ -309,8 +342,9 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
         hours = [hour % 12 + 12 * (groups["half"] == "p")]
     elif day_part := re.search(_DAY_PART, rest):
         rest = _without(day_part)
-        # «12:30 ночи» is 00:30, but «12 ночи» may begin or end its day.
-        candidates = (hour, (hour + 12) % 24) if 0 < hour < 12 + bool(int(minute or 0)) else (hour,)
+        if (hour, int(minute or 0), day_part.lastgroup) == (12, 0, "night"):  # it may begin or end its day
+            return [(0, 0), END_OF_DAY], _without_fillers(rest), False
+        candidates = (hour, (hour + 12) % 24) if 0 < hour <= 12 else (hour,)
         hours = [each for each in candidates if each in _HOURS_OF[str(day_part.lastgroup)]][:1]
     else:
         # «в 10 часов 5 минут» is how a protocol says 10:05, but «в 3 часа 20 минут» is as likely in the afternoon.

@@ -11,7 +11,14 @@ from datetime import date, datetime, timedelta
 from typing import Final, Literal, TypeAlias
 
 from keys.errors import UsageError
-from ledger.search.language.date_words import DateParts, date_parts, distance_from_now, month_number, says_night
+from ledger.search.language.date_words import (
+    END_OF_DAY,
+    DateParts,
+    date_parts,
+    distance_from_now,
+    month_number,
+    says_night,
+)
 from protocol.zone import ZONE, ZONE_SUFFIX, local, parse_iso
 
 _MOMENT: Final = re.compile(
@@ -127,6 +134,7 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
         readings += filter(None, [moment := _complete_parts(full_parts, now, tense)])
         if moment and tense != "past" and _may_end_its_day(parts, text):
             readings.append((parse_iso(moment) + timedelta(days=1)).isoformat())
+    readings = [*dict.fromkeys(readings)]
     if old is not None and len(earlier) > _DAY_CHARS:
         return [reading if "T" in reading else f"{reading}T{old.timetz().isoformat()}" for reading in readings]
     return readings
@@ -173,6 +181,11 @@ def _complete_parts(parts: DateParts, now: datetime, tense: Tense) -> str:
 
     Return an RFC 3339 time, or only the day if no hour was given, or "" if there is no such time.
     """
+    if parts.clock == END_OF_DAY:
+        last_minute = _complete_parts(parts._replace(clock=(23, 59)), now, tense)
+        with suppress(ValueError, OverflowError):
+            return (parse_iso(last_minute) + timedelta(minutes=1)).isoformat()
+        return ""
     now = now.replace(second=0) if parts.clock else now.replace(hour=0, minute=0, second=0)
     times = _list_candidate_times(parts, now, tense)
     if parts.year is None and parts.days_ahead is None and tense != "nearest":
@@ -221,7 +234,7 @@ def moments(text: str) -> list[str]:
             date.fromisoformat(written := f"{usual[3]}-{usual[2]}-{usual[1]}")
             return [f"{written}T{usual[4]}:00{ZONE_SUFFIX}" if usual[4] else written]
     match = _MOMENT.fullmatch(" ".join(text.split()))
-    if match is None:
+    if match is None or match["hour"] == "24":
         dated_parts = [parts for parts in date_parts(text) if parts.year]
         return [moment for parts in dated_parts if (moment := _complete_parts(parts, local(0), "past"))]
     days, zones = _list_possible_days(match), [match["zone"] or ""]

@@ -18,10 +18,14 @@ _ANGLE: Final = (
     rf"|-?{_NUMBER} ?°?"
 )
 _GAP: Final = r"(?: ?[,;/] ?| )"
+_LATITUDE: Final = "широта|шир|kenglik|кенглик|latitude|lat"
+_LONGITUDE: Final = "долгота|долг|uzunlik|узунлик|longitude|long?|lng"
 _PAIRS: Final = (  # without a hemisphere, only their signs can tell minutes from the next degrees
     rf"(?P<a>-?{_NUMBER} ?°?){_GAP}(?P<b>-?{_NUMBER} ?°?)",
     rf"(?P<a_side>{_SIDE}):? ?(?P<a>{_ANGLE}){_GAP}?(?P<b_side>{_SIDE}):? ?(?P<b>{_ANGLE})",
     rf"(?P<a>{_ANGLE}) ?(?P<a_side>{_SIDE}){_GAP}?(?P<b>{_ANGLE}) ?(?P<b_side>{_SIDE})?",
+    rf"(?:{_LATITUDE})[.:= ]+(?P<a>{_ANGLE}){_GAP}(?:{_LONGITUDE})[.:= ]+(?P<b>{_ANGLE})",
+    rf"(?:{_LONGITUDE})[.:= ]+(?P<b>{_ANGLE}){_GAP}(?:{_LATITUDE})[.:= ]+(?P<a>{_ANGLE})",
     rf"(?=.*°.*°)(?P<a>{_ANGLE}){_GAP}(?P<b>(?=-?[0-9]+ ?°)(?:{_ANGLE}))",
 )
 _SIGNS: Final = str.maketrans(

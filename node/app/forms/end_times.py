@@ -29,7 +29,9 @@ _UNITS: Final = {
 }
 _LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
 _UNTIL_HOUR: Final = re.compile(r"do (\d\d? chas[a-z]*)")  # «до 18 часов» is no length of time
-_UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?(?::\d\d| chas))")  # «завтра до 17:00»
+_UNTIL_CLOCK: Final = re.compile(
+    r" (?:do|k|by|until) (?=\d\d?(?::\d\d| chas| (?:utra|dnya|vechera|nochi)))"
+)  # «завтра до 17:00»
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")

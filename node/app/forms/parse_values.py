@@ -13,12 +13,15 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
 from ledger.search.language.date_words import (
+    END_OF_DAY,
+    count_days_ago,
     date_parts,
     distance_from_now,
     has_range_of_hours,
     is_day_part,
     is_last_night,
     says_about,
+    says_from_and_to,
     says_night_before,
 )
 from ledger.search.language.folding import fold
@@ -254,6 +257,11 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
         code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
     elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value) and not may_count_packages(name):
         code = "tablet"
+    elif not unit.code and drug.value.forms == ("blotter",):
+        raise UsageError(
+            "{text}: blotters have no unit of their own; give their mass, or count them so: LSD blotter 5 tablets",
+            text=line,
+        )
     else:
         code = unit.code or _ask_unit(f"{digits} {unknown_unit}".strip(), choose)
     return unit._replace(code=code), name
@@ -446,9 +454,14 @@ def read_time_among_words(
     """Return what `read` makes of a time's known words, for a field that keeps its text as written; None if nothing.
 
     A part of the day beside a day needs no question. For other words the person is asked, unless `choose` is None.
-    Raises UnusedWordsError.
+    Raises UsageError.
     """
     reading = read_time(text, now_ms)
+    if not reading.value and says_from_and_to(text):
+        raise UsageError(
+            "{text} is a span of time; give one time, such as: about 22:30. The span belongs in the description",
+            text=text,
+        )
     if is_day_part(" ".join(reading.unused)):
         day = read(without_words(text, reading.unused))
         if day is not None and "T" not in day:
@@ -516,6 +529,11 @@ def _list_parts(time: str, text: str) -> Iterator[object]:
     yield from (time.removesuffix(ZONE_SUFFIX), moment.year % 100, moment.hour % 12 or 12)
     if says_night_before(text):
         yield (moment - timedelta(days=1)).day
+    if any(parts.clock == END_OF_DAY for parts in date_parts(text)) and moment.date() > date.min:
+        day = moment.date() - timedelta(days=1)
+        yield from (day, day.year % 100, *END_OF_DAY)
+    if days_ago := count_days_ago(text):
+        yield days_ago
 
 
 def _choose_time(text: str, times: Sequence[str], choose: Choose) -> str:

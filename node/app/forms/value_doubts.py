@@ -4,13 +4,17 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
+from ledger.records.field_values import decimal
+from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
+from node.app.forms.item_remarks import find_changing_clauses
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
 from node.text.i18n import _, language
+from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
 
@@ -33,6 +37,9 @@ class ValueDoubts:
                 sentence = self._doubt_text(kind, text)
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
+        for drug in _list_drugs(fields):
+            if decimal(drug.get("amount")) == 0 and drug not in _list_drugs(before or {}):
+                yield _("{text}: the amount is zero").format(text=describe_item(drug))
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
             yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))
         for head, part in self._point_paths:
@@ -54,6 +61,20 @@ class ValueDoubts:
         if kind == "agency" and text != self._own_agency and text not in (self._names.agencies or [text]):
             return _("{text} is not an agency of this network")
         return ""
+
+
+def doubt_remark(fields: Mapping[str, Value]) -> Iterator[str]:
+    """Yield a sentence if only an imported row's remark says something of its drug, as «вес с упаковкой» does."""
+    remark = fields.get("narrative")
+    if isinstance(remark, str):
+        for clause in find_changing_clauses(remark, _list_drugs(with_qualifiers(fields))):
+            text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
+            yield f"{text}; {_('put it into the cell of the drug or amount')}"
+
+
+def _list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:
+    items = fields.get("items")
+    return [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
 
 
 def _doubt_kept_region(place: str, region: str) -> Iterator[str]:

@@ -31,7 +31,7 @@ from node.app.tables.import_rows import (
     sign_plan,
 )
 from node.app.tables.importing.change_map import ask_for_change
-from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_numbers
+from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_columns
 from node.app.tables.importing.guards import import_turn, wide_change_error
 from node.app.tables.importing.header_rows import find_header, with_one_header
 from node.app.tables.importing.json_rows import as_sheet, is_json, object_rows
@@ -108,7 +108,7 @@ def import_with_map(session: Session, path: Path, file_name: str, options: Impor
         with _scripts_turn(session, options):
             sheet = open_sheet(path, file_name, column_map, options.sheet, may_ask=False)
             table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
-            table = table.with_map(decide_unread_numbers(table, is_users_map=True))
+            table = table.with_map(decide_unread_columns(table, is_users_map=True))
             return import_source(session, _rows_of(table), options)
     finally:
         forget_workbook()
@@ -275,7 +275,8 @@ def _needs_another_look(table: Table, choice: MapChoice, preview: ImportPreview)
         source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
     )
     is_changed = replace(table.map, sources=tuple(kept_sources)) != choice.map
-    return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences)
+    has_doubtful_values = preview.doubts or preview.differences or any(field.outlier_factor for field in preview.fields)
+    return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or has_doubtful_values)
 
 
 def _remember_proposed_map(

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from textwrap import wrap
 from typing import Final
 
+from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.prompts import row_label
 from node.app.forms.questions import Answers, Question, first_questions
 from node.cli.terminal.output import bold, note, terminal_width
@@ -38,7 +39,8 @@ def show_summary(
         if (question, index) in answered
     ]
     given_names = [name for name in answers.given if with_given and not is_bookkeeping(name)]
-    rows += [("", row_label(name), code_label(name, answers.given[name])) for name in given_names]
+    given = with_qualifiers(answers.given)
+    rows += [("", row_label(name), code_label(name, given[name])) for name in given_names]
     width = min(max((len(name) for _number, name, _text in rows), default=0), _LABEL_CHARS_MAX)
     note("-" * min(terminal_width(), 62))
     for number, name, text in rows:

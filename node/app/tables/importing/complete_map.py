@@ -21,7 +21,7 @@ from node.app.reading.reader import agency_titles
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
-from node.app.tables.importing.dose_counts import find_counts_of_doses
+from node.app.tables.importing.unread_columns import find_telling_cells
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.rows.row_sorter import SortedRow
@@ -48,7 +48,7 @@ def complete_map(
     """
     while can_ask() and (unclear_rows := table.sorter.listed(are_unclear=True)):  # an answer changes the sums
         table = table.with_map(_ask_about_rows(table.map, unclear_rows))
-    table = table.with_map(decide_unread_numbers(table, is_users_map=is_users_map))
+    table = table.with_map(decide_unread_columns(table, is_users_map=is_users_map))
     table = table.with_map(_add_unit(table, last_unit)) if asks_unit else table
     return table if is_users_map else table.with_map(_add_agencies(session, table))
 
@@ -70,8 +70,8 @@ def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:
     return column_map.with_options(**lines)
 
 
-def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
-    """Return the map with a decision on each unread column of numbers that has no name or is part of the weight.
+def decide_unread_columns(table: Table, *, is_users_map: bool) -> Map:
+    """Return the map with a decision on each unread column that has unnamed numbers, or may change an item.
 
     If the person wrote the map, only a column that may belong to the weight needs a decision.
     Raises UsageError if nobody can be asked.
@@ -92,12 +92,12 @@ def decide_unread_numbers(table: Table, *, is_users_map: bool) -> Map:
         name, example = table.names[index].strip(), numbers.get(index, "")
         may_be_weight = bool(name) or index - 1 == amount_index
         if example and (may_be_weight or not is_users_map):
-            column_map = _ask_about_numbers(column_map, index, name, example, may_be_weight=may_be_weight)
+            column_map = _ask_about_column(column_map, index, name, example, may_be_weight=may_be_weight)
         elif not name:
             notify(Notice(_("column {column} has no name, and is left out").format(column=f"#{index + 1}")))
     other_indexes = [] if is_users_map else [index for index in _visible_unread_columns(table) if index not in numbers]
-    for index, example in find_counts_of_doses(table, other_indexes).items():
-        column_map = _ask_about_numbers(column_map, index, table.names[index].strip(), example, may_be_weight=False)
+    for index, example in find_telling_cells(table, other_indexes).items():
+        column_map = _ask_about_column(column_map, index, table.names[index].strip(), example, may_be_weight=False)
     return column_map
 
 
@@ -160,14 +160,18 @@ def _first_numbers(table: Table, indexes: Sequence[int]) -> dict[int, str]:
     return numbers
 
 
-def _ask_about_numbers(column_map: Map, index: int, name: str, example: str, *, may_be_weight: bool) -> Map:
-    """Ask whether a column of numbers holds grams or is to be ignored, and return the map that says so."""
+def _ask_about_column(column_map: Map, index: int, name: str, example: str, *, may_be_weight: bool) -> Map:
+    """Ask whether an unread column holds grams or is to be ignored, and return the map that says so."""
     position = f"#{index + 1}"
-    problem = translatable(
-        "Column {column} has numbers, such as {example}, and would not be read.",
-        column=f"{position} {name}".strip(),
-        example=example,
-    )
+    values = {"column": f"{position} {name}".strip(), "example": example}
+    if _NUMBER.fullmatch(example):
+        problem = translatable("Column {column} has numbers, such as {example}, and would not be read.", **values)
+    else:
+        problem = translatable(
+            "Column {column} would not be read, but «{example}» in it may change what was seized. Give each drug "
+            "its own row, and put what qualifies it into the cell of the drug or amount.",
+            **values,
+        )
     if not can_ask():
         raise UsageError(problem, hint=_ignoring_hint(position))
     sources = {source.field: source for source in column_map.sources}

@@ -11,7 +11,7 @@ from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.forms.substances import known_substance, own_code
-from node.app.forms.value_doubts import ValueDoubts
+from node.app.forms.value_doubts import ValueDoubts, doubt_remark
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
@@ -141,6 +141,7 @@ class PreviewBuilder:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
         self._doubts += [(row.line, text) for text in self._value_doubts.describe(row.fields)]
+        self._doubts += [(row.line, text) for text in doubt_remark(row.fields)]
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)
         for value in row.fields.values():

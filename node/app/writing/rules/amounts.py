@@ -1,22 +1,17 @@
 """Notices doubtful amounts: a total among its lots, a hundredfold change, and words that do not reach the figures."""
 
-import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
-from ledger.records.field_values import decimal, names
+from ledger.records.field_values import decimal
 from ledger.records.merged_field import ITEM_WORDS
-from ledger.records.qualifiers import split_tag, with_qualifiers
+from ledger.records.qualifiers import split_tag
 from ledger.records.seized_items import GRAMS
-from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
-from ledger.search.language.unused_words import meaningful_words
-from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
-from node.app.forms.amount_phrases import find_total_word, split_amount_qualifiers
+from node.app.forms.amount_phrases import find_total_word
 from node.app.forms.lots import find_doubtful_lots
-from node.app.forms.substances import read_drug
 from node.app.writing.change import RecordChange
 from node.app.writing.rules.common import RuleFinding
 from node.text.i18n import _, language
@@ -25,11 +20,6 @@ from node.text.notices import Notice
 from protocol.codec import Value
 
 _SUSPECT_FACTOR: Final = 100
-_NOT_CONFIRMED: Final = re.compile(  # folded
-    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
-    r"|ne (?:yavlya|otnos|soderj)|emas|not a (?:drug|narcotic))"
-)
-_REMARK_CHARS_MAX: Final = 80  # a longer description tells a story
 
 
 def doubt_large_changes(change: RecordChange) -> Iterator[RuleFinding]:
@@ -83,27 +73,6 @@ def doubt_repeated_lots(change: RecordChange) -> Iterator[RuleFinding]:
             yield RuleFinding(notice, question=_("Is that what you mean?"))
     except UsageError as error:
         yield RuleFinding.fault(error)
-
-
-def note_qualifiers_in_remark(change: RecordChange) -> Iterator[RuleFinding]:
-    """Yield a notice if only a row's remark qualifies, denies or multiplies its drug, as «вес с упаковкой» does."""
-    remark = change.fields.get("narrative")
-    if not change.is_imported or not isinstance(remark, str) or len(remark) > _REMARK_CHARS_MAX:
-        return
-    items = with_qualifiers(change.after).get("items")
-    drugs = [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
-    amounts = "; ".join(str(drug.get("amount")) for drug in drugs)
-    for clause in re.split(r"[;:\n]|,(?!\d)", remark):
-        rest, qualifiers, _declared = split_amount_qualifiers(clause.strip())
-        changes_item = says_each(clause, amounts) or _NOT_CONFIRMED.search(fold(clause)) is not None
-        changes_item = changes_item or any(
-            may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs
-        )
-        if not changes_item and (not qualifiers or meaningful_words(read_drug(rest).unused, "drug")):
-            continue
-        if changes_item or not any({*qualifiers} <= {*names(drug.get("qualifiers"))} for drug in drugs):
-            text = _("{text}: the remark is kept as written, and does not count in figures")
-            yield RuleFinding(Notice(text.format(text=clause.strip()), _("put it into the cell of the drug or amount")))
 
 
 def _list_amounts(fields: Mapping[str, Value]) -> Iterator[tuple[tuple[str, str], Decimal, str]]:

@@ -11,12 +11,7 @@ from ledger.records.handling import handling_level, is_weaker
 from ledger.records.seized_items import FIGURE_FIELDS
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
-from node.app.writing.rules.amounts import (
-    doubt_large_changes,
-    doubt_repeated_lots,
-    note_qualifiers_in_remark,
-    note_stated_masses,
-)
+from node.app.writing.rules.amounts import doubt_large_changes, doubt_repeated_lots, note_stated_masses
 from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
 from node.text.i18n import _
@@ -38,7 +33,6 @@ class SeizureRules(Rules):
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
         yield from self._doubt_future_time(change)
-        yield from note_qualifiers_in_remark(change)
         if change.target is None or self.session.purpose() or not change.target.marked:
             yield from doubt_repeated_lots(change)
         is_retraction = change.step == "retract" and "undo" not in change.fields

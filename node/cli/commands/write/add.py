@@ -48,7 +48,7 @@ def declare(parser: Parser) -> None:
     )
     add_readers(parser)
     add_hit(parser)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
     parser.add_argument("--again", metavar="ID", help=_("write a void record again, with its type and fields"))
@@ -93,7 +93,9 @@ def add(
     changes = read_records(session, type_, given_fields(empty=False, fields=fields, file=file), readers)
     if len(changes) == 1 and session.is_answering:
         from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
+        from node.cli.views.read_back import confirm_read_phrases
 
+        confirm_read_phrases(session, changes[0].fields)
         changes = [replace(changes[0], readers=offer_readers_of_alerts(session, type_, changes[0].fields, readers))]
     return write_changes(session, changes)
 

@@ -38,6 +38,7 @@ from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.form_summary import show_summary
 from node.cli.views.questionnaire import fill_in, review
+from node.cli.views.read_back import confirm_read_phrases
 from node.cli.views.written import print_written
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids, when
@@ -102,13 +103,14 @@ def choose_type(type_name: str | None, fields: list[str]) -> tuple[str, list[str
 def new(
     session: TerminalSession, *, fields: list[str], photo: list[Path], type_: str | None, readers: Readers = None
 ) -> int | WriteResult:
-    """Write a record through its form, for `new` and `seizure`. If the command line is complete, nothing is asked."""
+    """Write a record through its form, for `new` and `seizure`. A complete command line needs no form."""
     owner, now_ms = session.officer, wall_ms()
     type_, fields = choose_type(type_, fields)
     typed_fields = LedgerNames(session).read(type_, parse_fields(settle_amounts(fields)))
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
+        confirm_read_phrases(session, filled)
         readers = offer_readers_of_alerts(session, type_, filled, readers)
         return _to_outcome(session, attach_files(session, write_record(session, type_, filled, readers=readers), files))
     answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)

@@ -766,3 +766,30 @@ def test_mass_after_an_equals_sign_is_checked_like_any_other(tail):
 def test_count_with_its_total_mass_may_stand_in_a_list():
     expected = [("tramadol", 8, set()), ("hashish", 3, set())]
     assert read_items("трамадол 20 таблеток общим весом 8 г, гашиш 3 г") == expected
+
+
+@pytest.mark.parametrize(("text", "expected"), [
+    ("2 дня назад в 15:00", "12-16T15:00"), ("uch kun oldin soat 15 da", "12-15T15:00"), ("вчера в 21", "12-17T21:00"),
+    ("полтора часа назад", "12-18T16:50"), ("yarim soat oldin", "12-18T17:50"), ("вчера в 24:00", "12-18T00:00"),
+    ("30.11.2026 24:00", "12-01T00:00"), ("30 ноября в 24:00", "12-01T00:00"), ("в час дня", "12-18T13:00"),
+])  # fmt: skip
+def test_spoken_time_is_read_at_once(text, expected):
+    assert read("seized_at", text) == f"2026-{expected}:00+05:00"
+
+
+def test_unit_before_its_number_makes_a_time_approximate():
+    assert read("seized_at", "минут 20 назад") == read("seized_at", "около 18:00") != read("seized_at", "18:00")
+
+
+@pytest.mark.parametrize(("text", "expected"), [
+    ("вчера в 12 ночи", ["17T00", "18T00"]), ("вчера в час ночи", ["17T01", "18T01"]),
+    ("2 дня назад в 2 ночи", ["16T02", "17T02"]), ("14.12.26 в 9", ["14T09", "14T21"]),
+])  # fmt: skip
+def test_spoken_time_with_two_meanings_offers_both(text, expected):
+    assert read("seized_at", text) is None
+    assert [read("seized_at", text, lambda *_, at=index: at)[8:13] for index in (0, 1)] == expected
+
+
+@pytest.mark.parametrize("text", ["Широта 38.41, долгота 67.96", "lon: 67.96 lat: 38.41"])
+def test_coordinates_follow_their_labels(text):
+    assert read_coordinates(text) == ("38.41", "67.96")

@@ -1,0 +1,63 @@
+"""Finds the words in a table's other cells that say more of a seized item than its own cells do."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
+from typing import Final
+
+from ledger.records.field_values import names
+from ledger.search.language.findings import confirms, read_finding
+from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import concepts, substance_codes
+from ledger.search.language.unused_words import denies, meaningful_words
+from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
+from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amounts import NUMBER, split_words
+from node.app.forms.substances import read_drug
+from protocol.codec import Value
+
+_NOT_CONFIRMED: Final = re.compile(  # folded
+    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
+    r"|ne (?:yavlya|otnos|soderj)|emas|not a (?:drug|narcotic))"
+)
+_REMARK_CHARS_MAX: Final = 160  # a longer description tells a story
+_HAS_WORD: Final = re.compile(r"[^\W\d_]")
+
+
+def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> Iterator[str]:
+    """Yield each part of a short remark that qualifies, denies, replaces or multiplies one of a row's drugs."""
+    if len(remark) > _REMARK_CHARS_MAX or not drugs or not _HAS_WORD.search(remark):
+        return
+    amounts = "; ".join(str(drug.get("amount")) for drug in drugs)
+    for clause in map(str.strip, re.split(r"[;:\n]|,(?!\d)", remark)):
+        qualifiers, named_drug = _list_bare_qualifiers(clause), _name_drug(clause)
+        if (
+            _denies_drug(clause)
+            or says_each(clause, amounts)
+            or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
+            or not any(qualifiers.issubset(names(drug.get("qualifiers"))) for drug in drugs)
+            or (named_drug and not any(confirms(named_drug, str(drug.get("substance"))) for drug in drugs))
+        ):
+            yield clause
+
+
+@lru_cache(1 << 10)
+def _list_bare_qualifiers(clause: str) -> frozenset[str]:
+    """Return the qualifiers in a clause that speaks of nothing else. «около рынка» has none."""
+    rest, qualifiers, _declared = split_amount_qualifiers(clause)
+    return frozenset(qualifiers if qualifiers and not meaningful_words(read_drug(rest).unused, "drug") else ())
+
+
+@lru_cache(1 << 10)
+def _name_drug(clause: str) -> str:
+    code = read_drug(NUMBER.sub(" ", clause)).value.code if concepts(fold(clause)) else None
+    return code if code and code != "other" and code in substance_codes() else ""
+
+
+@lru_cache(1 << 10)
+def _denies_drug(clause: str) -> bool:
+    """A lone «нет» may answer any question, such as whether somebody was detained."""
+    words = split_words(clause)
+    if _NOT_CONFIRMED.search(fold(clause)) or (len(words) > 1 and read_finding(clause) == "none"):
+        return True
+    return bool(_name_drug(clause)) and any(map(denies, words))

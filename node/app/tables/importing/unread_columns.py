@@ -1,0 +1,113 @@
+"""Finds the unread columns that may change what was seized: a count of doses, a second drug, a unit or a denial."""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ledger.search.language.folding import fold
+from ledger.search.language.unused_words import denies
+from node.app.forms.amount_doubts import may_be_dose
+from node.app.forms.amount_phrases import LINE_CHARS_MAX, find_phrases, split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amounts import read_amount, readings, split_words
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS
+from node.app.forms.item_remarks import find_changing_clauses
+from node.app.forms.substances import known_substance
+from node.app.tables.column_formats import is_empty
+from node.app.tables.column_maps import SUBSTANCE
+from node.app.tables.headers.header_names import drug_named, has_other_meaning, list_words, unit_named
+from node.app.tables.rows.row_fields import FieldPlan, cell_at
+from node.app.tables.table_rows import Table
+from protocol.codec import Value
+
+_COUNTED_KINDS: Final = ("container or portion", "tablet", "pieces", "quantity")
+_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next two
+_RESULT_NAME: Final = re.compile(r"ekspert|podtver|tasdiq|confirm|\blab|test|analiz|tahlil|xulosa|zaklyuch")
+_UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
+_SEVERAL: Final = re.compile(r"[2-9]|\d\d")
+_HAS_WORD: Final = re.compile(r"(?<![\w/-])[^\W\d_]{2}")
+
+
+class _ColumnName(NamedTuple):
+    """What the name of an unread column says of its cells."""
+
+    may_count: bool  # packs or vials
+    is_result: bool  # of a test, so that a lone «нет» denies the drug
+    changes_item: bool  # whatever its cell says: «Гашиш, г», «Предположительно»
+    is_about_other: bool  # such as the packaging, or a class of drugs
+
+
+def find_telling_cells(table: Table, indexes: Sequence[int]) -> dict[int, str]:
+    """Return the first cell that may change its row's items, for each of these columns that has one."""
+    examples: dict[int, str] = {}
+    names = {
+        index: _read_name(table.names[index][:LINE_CHARS_MAX], table.first_values.get(index, ""))
+        for index in (indexes if table.columns.items else ())
+        if not _numbers_rows(table, index)
+    }
+    for cells in table.visible_rows() if names else ():
+        drugs = None
+        for index in sorted(names.keys() - examples.keys()):
+            text, name = cell_at(cells, index), names[index]
+            if text and (name.may_count or name.changes_item or _HAS_WORD.search(text)):
+                drugs = drugs or [_read_item(plans, cells) for plans in table.columns.items]
+                if _is_telling(text, name, drugs):
+                    examples[index] = text
+    return examples
+
+
+def _numbers_rows(table: Table, index: int) -> bool:
+    """Return whether a column has the rows' numbers. Many tables then need no further pass."""
+    return index == 0 and table.first_values.get(index) in ("1", "1.") and not _may_count(table.names[index])
+
+
+def _read_name(name: str, first_cell: str) -> _ColumnName:
+    rest, qualifiers, _declared = split_amount_qualifiers(name.rstrip("? "))
+    is_bare_qualifier = bool(qualifiers) and not rest and not any(map(str.isdigit, first_cell))
+    drug = drug_named(name)
+    return _ColumnName(
+        may_count=_may_count(f"{name} {first_cell}"),
+        is_result=_RESULT_NAME.search(fold(name)) is not None,
+        changes_item=is_bare_qualifier or bool(drug and drug[0] != "other" and drug[1]),
+        is_about_other=has_other_meaning(SUBSTANCE, list_words(name)) and not _UNIT_NAME.search(fold(name)),
+    )
+
+
+def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value]]) -> bool:
+    if name.may_count and _SEVERAL.search(text) and any(map(_is_dose, drugs)):  # «40 флаконов» beside 10 ml
+        return True
+    if name.is_result and any(map(denies, split_words(text[:LINE_CHARS_MAX]))):
+        return True
+    if is_empty(text) or text == "0" or (name.is_about_other and not name.is_result):
+        return False
+    return name.changes_item or any(find_changing_clauses(text, drugs))
+
+
+def _may_count(words: str) -> bool:
+    if len(words) > LINE_CHARS_MAX:
+        return False
+    return any(find_phrases(kind, words) for kind in _COUNTED_KINDS) or _SHORT_NAME.search(fold(words)) is not None
+
+
+def _read_item(plans: Sequence[FieldPlan], cells: Sequence[str]) -> dict[str, Value]:
+    """Return an item as far as its cells can be read without a question. Of two readings, it has the smaller."""
+    amount, substance, unit = plans
+    name = split_name_qualifiers(_read_cell(substance, cells))
+    written = split_amount_qualifiers(_read_cell(amount, cells))
+    reading = read_amount(written.text)
+    return {
+        "substance": known_substance(name.text) or "",
+        "amount": next(iter(readings(reading.value.digits)), "") if reading else "",
+        "unit": (reading.value.unit.code or unit_named(_read_cell(unit, cells))) if reading else "",
+        "qualifiers": [*name.qualifiers, *written.qualifiers, *substance.qualifiers, *amount.qualifiers],
+    }
+
+
+def _read_cell(plan: FieldPlan, cells: Sequence[str]) -> str:
+    return cell_at(cells, plan.indexes[0])[:LINE_CHARS_MAX] if plan.indexes else plan.source.value
+
+
+def _is_dose(drug: Mapping[str, Value]) -> bool:
+    """Half a gram of heroin in three packets is an ordinary total, so a drug that comes loose has no doses."""
+    code = str(drug["substance"])
+    is_loose = code in NEVER_IN_TABLETS or USUAL_FORMS.get(code, "tablet") != "tablet"
+    return not is_loose and may_be_dose(drug)

@@ -1,0 +1,55 @@
+"""What the rest of a row says of its drug, and what a phrase was read as, reach the officer before the signature."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.support.sealed_town import answering
+from tests.support.sealed_town import town as town
+
+pytestmark = [pytest.mark.slow, pytest.mark.ci]
+
+
+def write_table(columns, cells):
+    Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;{columns}\n14.03.2026;Навои;героин;50;{cells}\n", "utf-8")
+
+
+def test_script_stops_at_an_unread_column_that_changes_the_item(town):
+    for columns, cells in [
+        ("Результат экспертизы", "не подтвердилось"), ("Подтверждено", "нет"), ("Экспертиза", "кокаин"),
+        ("Вид 2;Вес 2", "опий;7"), ("Также изъято", "гашиш 5 г"), ("Гашиш, г", "5"), ("Взвешено", "с упаковкой"),
+        ("Статус", "предположительно"), ("Предположительно", "да"), ("Мера", "кг"),
+    ]:  # fmt: skip
+        write_table(columns, cells)
+        assert "would not be read" in " ".join(town.refused("import t.csv --yes", "Karimov").split()), columns
+
+
+def test_other_unread_columns_need_no_decision(town):
+    write_table("Экспертиза;Судимость;Ориентир;Тара;Смена", "героин;нет;около рынка;пакет;Каримов Г.")
+    town.ok("import t.csv --yes", "Karimov")
+    assert len(town.json("find type:seizure")["hits"]) == 1
+
+
+def test_remark_is_quoted_before_anything_is_signed(town):
+    write_table("Примечание", "также опий 7 г")
+    assert "line 2: также опий 7 г: the remark" in town.refused("import t.csv", "Karimov")
+
+
+@pytest.mark.parametrize("command", ["add seizure", "seizure"])
+def test_person_sees_what_a_phrase_was_read_as(town, command):
+    line = f"{command} seized_at='14.03.2026 в 9 вечера' region=Навои items='героин? 2 кг порошок'"
+    with answering("no"):
+        output = town.refused(line, "Karimov")
+    assert "2026-03-14 21:00" in output
+    assert "heroin 2 kg" in output
+    assert not town.json("find type:seizure")["hits"]
+    with answering("yes"):
+        town.ok(line, "Karimov")
+    assert len(town.json("find type:seizure")["hits"]) == 1
+
+
+def test_messages_name_a_zero_a_span_and_blotters(town):
+    line = "add seizure region=Навои seized_at='{}' items='{}'"
+    assert "is zero" in town.ok(line.format("now", "опий 0 г"), "Karimov")
+    assert "span of time" in town.refused(line.format("вчера 22:00-23:00", "опий 5 г"), "Karimov")
+    assert "blotters have no unit" in town.refused(line.format("now", "ЛСД 5 марок"), "Karimov")
