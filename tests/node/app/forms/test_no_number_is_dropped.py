@@ -566,7 +566,7 @@ def test_drug_stays_suspected_beside_a_conflict_about_another(town):
 
 def test_total_that_is_given_as_an_item_of_its_own_is_asked_about(town):
     items = "items[0]='опий 7 г порошок' items[1]='опий 8 г порошок' items[2]='итого опий 16 г порошок'"
-    with answering("no"):
+    with answering("yes", "no"):
         assert "may repeat the others" in town.refused(f"add seizure seized_at=now region=UZ-SU {items}", "Karimov")
 
 
