@@ -66,6 +66,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
             is_per_package(rest),
             "+" in rest,  # «героин + пакет 50 г»
             _names_one_of_many(text),
+            _weighs_container(text),
             _repeats_box(text, drug),
             (decimal(drug.get("amount")) or 0) >= 1000 and find_phrases("two numbers", text),
         )
@@ -162,6 +163,12 @@ def _names_one_of_many(text: str) -> bool:
     containers = find_phrases("container or portion", cut_phrases(text, find_phrases("gross or net", text)))
     stems = [phrase.last_word[:3] for phrase in containers]
     return len(set(stems)) < len(stems) or bool(find_phrases("divided", text) and find_phrases("one container", text))
+
+
+def _weighs_container(text: str) -> bool:
+    """Return whether a text is like «сумка 5 кг с героином»."""
+    phrases = [] if find_phrases("gross", text) else find_phrases("weighed with its content", text)
+    return any(concepts(phrase.after) for phrase in phrases)
 
 
 def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:

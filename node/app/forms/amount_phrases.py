@@ -15,7 +15,7 @@ from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
-_MASS: Final = r"(?:\d+ kg )?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
+_MASS: Final = r"(?:\d+ kg |\d{1,3} (?=\d{3}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
@@ -30,6 +30,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?! so? )"
     rf"|(?:ves|mass)[a-z]* (?:odn[a-z]+|1) (?:{kinds.CONTAINER}|{kinds.PORTION})"
     rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
+    "weighed with its content": f"{kinds.CONTAINER}(?: {kinds.MASS_LABEL})* {_MASS} (?:so?|with)",
     "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
@@ -49,8 +50,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
-    "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)* {_MASS}",
-    "mass, then gross": f"{_MASS} (?:{kinds.GROSS})",
+    "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
+    "mass, then gross": f"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS})",
     # «сверток 1 250 г» may be the first packet, and «120 150 г» two masses
     "two numbers": rf"(?:{kinds.CONTAINER}|{kinds.PORTION}|ob[a-z]?ekt|obrazes)(?: :)? \d{{1,3}} \d{{3}}\S*"
     r"|\d{3} \d{3} gr?(?:amm[a-z]*)?",
@@ -148,7 +149,11 @@ def list_outer_qualifiers(first: str, last: str) -> set[str]:
         is_opening = any(not has_value(phrase.before) for phrase in find_phrases(kind, first))
         return is_opening or any(not has_value(phrase.after) for phrase in closing)
 
-    return {*filter(is_outer, ("suspected", "gross"))} if max(len(first), len(last)) <= LINE_CHARS_MAX else set()
+    if max(len(first), len(last)) > LINE_CHARS_MAX:
+        return set()
+    has_heading = any(phrase.after[:1] == [":"] for phrase in find_phrases("approximate", first))  # «примерно: …»
+    has_footnote = any(not {",", "("}.isdisjoint(phrase.before[-2:]) for phrase in find_phrases("approximate", last))
+    return {*filter(is_outer, ["suspected", "gross", *["approximate"] * (has_heading or has_footnote)])}
 
 
 def may_name_total(text: str) -> bool:

@@ -22,6 +22,7 @@ from node.app.forms.amount_phrases import (
     split_total_mass,
 )
 from node.app.forms.amounts import COUNTED, NUMBER, PIECES, read_amount, read_unit, readings, split_words
+from node.app.forms.drug_forms import USUAL_FORMS
 from node.app.forms.substances import may_be_drug_name, read_drug
 from node.app.forms.unknown_words import confirm_or_raise
 from node.text.i18n import _
@@ -109,8 +110,17 @@ def check_words_between(lines: Sequence[str]) -> None:
             raise _unclear_words_error(lines, count[1])  # «опий 5 г, в 3 пакетах, в пакете героин 2 г»
         if tail is None or read_drug(tail[1]).value.code:
             continue
-        if split_amount_qualifiers(tail[1]).qualifiers or list_outer_qualifiers(next_line, ""):
+        is_qualifying = split_amount_qualifiers(tail[1]).qualifiers or list_outer_qualifiers(next_line, "")
+        if is_qualifying or _may_be_form_of_next(tail[1], line, next_line):
             raise _unclear_words_error(lines, tail[1].strip())
+
+
+def _may_be_form_of_next(words: str, line: str, next_line: str) -> bool:
+    """Return whether words are like those in «гашиш 7 г, белый порошок, героин 3 г»."""
+    forms = read_drug(words).value.forms
+    if not forms or read_drug(next_line).value.forms:
+        return False
+    return USUAL_FORMS.get(_name_drug(split_amount_qualifiers(line).text)) not in forms
 
 
 def _unclear_words_error(lines: Sequence[str], words: str) -> UsageError:

@@ -463,6 +463,10 @@ class _FieldPlan:
                 drug["form"] = forms[0]
         if not isinstance(unit, str) or unit in GRAMS or len(unit) > _PARSED_CHARS_MAX:
             return 1
+        qualified = split_amount_qualifiers(unit)
+        if qualified.qualifiers and not any(map(str.isdigit, unit)):  # «г (брутто)»
+            unit = qualified.text
+            add_qualifiers(drug, qualified.qualifiers)
         if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):
             drug["unit"] = "kg"
             return kilograms

@@ -249,6 +249,8 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     needs_words_after = bool(drug.value.code) and not name_before.value.code
     strays = _find_stray_words(drug.unused, other_words, is_named_before=is_named_before and not needs_words_after)
     strays += [word for word in name.split() if word in drug.unused and _counts_or_denies(word) and word not in strays]
+    if name_before.value.code and drug.value.code not in (None, name_before.value.code) and "," in after:
+        strays += meaningful_words(other_words, "drug")  # «марихуана 51 г, семена» may be two things
     if drug.value.code:
         strays += [word for word in name.split() if _JOINED_COUNT.fullmatch(word) and word not in strays]
         strays += [word for word in before.split() if unit.code and unit_of(word) == "kg"]  # «кило 200 г»

@@ -5,10 +5,15 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.search.language.date_words import date_parts
+from node.app.core.interaction import notify
+from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.zone import local
 
 _FIRST_YEARS: Final = {"date_of_birth": 1900, "issued": 1900, "seized_at": 1970, "seen_at": 1970}  # by field
 _SLACK_MS: Final = 24 * 3_600_000  # for a clock that is behind, or a time zone that is ahead
+_ALMOST_A_YEAR_MS: Final = 330 * 24 * 3_600_000  # such a day and month are about to come again, and may be a slip
 _YEAR: Final = re.compile(r"\d{4}(?:-|$)", re.ASCII)
 
 
@@ -22,7 +27,8 @@ def possible_date(field: str, date: str, written: str, now_ms: int) -> str:
     if first_year is None or not _YEAR.match(date):
         return date
     last_day = _last_day(now_ms)
-    if date[:10] > last_day and date[:4] not in written and re.search(rf"\.{date[2:4]}(?!\d)", written):
+    may_be_last_century = date[:10] > last_day and date[:4] not in written and int(date[:4]) - 100 >= first_year
+    if may_be_last_century and re.search(rf"\.{date[2:4]}(?!\d)", written):
         date = f"{int(date[:4]) - 100}{date[4:]}"
     if date[:10] > last_day:
         today = local(now_ms).date().isoformat()
@@ -31,9 +37,15 @@ def possible_date(field: str, date: str, written: str, now_ms: int) -> str:
         )
     if int(date[:4]) < first_year:
         raise UsageError("{text} is before {year}; check the year", text=written, year=first_year)
+    if date[:4] not in written and date[:10] < _last_day(now_ms - _ALMOST_A_YEAR_MS) and _lacks_year(written):
+        notify(Notice(_("{text} has no year, and is read as {date}").format(text=written, date=date[:10])))
     return date
 
 
-@lru_cache(1)
+def _lacks_year(text: str) -> bool:
+    return any(parts.month and parts.year is None and parts.is_plain for parts in date_parts(text))
+
+
+@lru_cache(2)
 def _last_day(now_ms: int) -> str:
     return local(now_ms + _SLACK_MS).date().isoformat()

@@ -1,6 +1,6 @@
 """Finds values that can be signed, but are probably mistakes. A person is asked about them, and a script is warned."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
@@ -63,10 +63,11 @@ class ValueDoubts:
         return ""
 
 
-def doubt_remark(fields: Mapping[str, Value]) -> Iterator[str]:
+def doubt_remark(fields: Mapping[str, Value], is_other_value: Callable[[str], bool]) -> Iterator[str]:
     """Yield a sentence if only an imported row's remark says something of its drug, as «вес с упаковкой» does."""
     remark = fields.get("narrative")
     if isinstance(remark, str):
+        remark = "\n".join(line for line in remark.splitlines() if not is_other_value(line))
         for clause in find_changing_clauses(remark, _list_drugs(with_qualifiers(fields))):
             text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
             yield f"{text}; {_('put it into the cell of the drug or amount')}"

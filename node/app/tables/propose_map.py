@@ -1,12 +1,14 @@
 """Proposes a record type and a column map from a table's header, and says which parts of that are guesses."""
 
 import re
+from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Final, Literal
 
 from ledger.records.seized_items import GRAMS
+from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.substances import own_code
 from node.app.tables.column_formats import is_total_label
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map, name_in_map
@@ -256,7 +258,8 @@ class _Proposer:
         if self._exact(SUBSTANCE) or not has_date or all(drug == "other" for drug, _unit in drugs.values()):
             return
         unlisted = self._find_unlisted_drugs(drugs)
-        columns = {drug: index for index, drug in reversed(drugs.items())}
+        weighed_twice = self._find_second_weighings(drugs)
+        columns = {drug: index for index, drug in reversed(drugs.items()) if index not in weighed_twice}
         number = 0
         for index, (drug, unit) in sorted((drugs | unlisted).items())[:_ITEMS_MAX]:
             if unit == "g" and (drug, "kg") in columns:
@@ -264,12 +267,18 @@ class _Proposer:
             item, grams = f"items[{number}]", columns.get((drug, "g")) if unit == "kg" else None
             self._take_item(item, drug, unit, index, grams)
             is_weighed_too = unit == "package" and any((drug, mass_unit) in columns for mass_unit in GRAMS)
-            may_repeat = is_weighed_too or self._names[index] in self._names[:index]
+            may_repeat = is_weighed_too or self._names[index] in self._names[:index] or index in weighed_twice
             if index in unlisted or may_repeat or judge_drug_column(self._names[index]) == "ask":
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
             number += 1
         for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
             self._candidates.pop(field, None)
+
+    def _find_second_weighings(self, drugs: dict[int, tuple[str, str]]) -> set[int]:
+        """Return the columns of each drug that has them with different qualifiers, such as gross and net."""
+        variants = {(drug, split_amount_qualifiers(self._names[i]).qualifiers) for i, (drug, _unit) in drugs.items()}
+        counts = Counter(drug for drug, _qualifiers in variants)
+        return {index for index, (drug, _unit) in drugs.items() if counts[drug] > 1}
 
     def _find_unlisted_drugs(self, drug_columns: Collection[int]) -> dict[int, tuple[str, str]]:
         """Return the name and unit of each other column that may be a drug's: it has a unit, and fits no field."""

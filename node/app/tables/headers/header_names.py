@@ -12,7 +12,7 @@ from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import unit_of
 from ledger.search.language.unused_words import SIGNS, WordVerdict, changes_meaning, judge, multiplier_of
-from node.app.forms.amount_phrases import cut_phrases, find_phrases
+from node.app.forms.amount_phrases import cut_phrases, find_phrases, split_amount_qualifiers
 from node.app.forms.amounts import is_piece_word, kilograms_in
 from node.app.forms.substances import known_substance, read_drug
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
@@ -227,14 +227,21 @@ def drug_named(column: str) -> tuple[str, str] | None:
     """Return (drug, unit) for a column of one drug's amounts, such as «Героин, г». The unit is "" if it has none."""
     if not normalize(column):
         return None
-    parts = [split_unit(part) for part in column.split(" / ")]
+    parts = _split_drug_column(column)
     drugs = [drug for name, _unit in parts if (drug := known_substance(name.strip()))]
     return (drugs[-1], next((unit for _name, unit in reversed(parts) if unit), "")) if drugs else None
 
 
+def _split_drug_column(column: str) -> list[tuple[str, str]]:
+    """Return (name, unit) for each row of a column's name, without the qualifiers that its cells will get."""
+    qualified = split_amount_qualifiers(column)
+    is_only_qualified = qualified.qualifiers and not any(map(str.isdigit, column))
+    return [split_unit(part) for part in (qualified.text if is_only_qualified else column).split(" / ")]
+
+
 def judge_drug_column(column: str) -> WordVerdict:
     """Return what follows from the words beside the drug and the unit in a name that `drug_named` has read."""
-    names = [split_unit(part)[0].strip() for part in column.split(" / ")]
+    names = [name.strip() for name, _unit in _split_drug_column(column)]
     if any(unused_in_group(name, AMOUNT) for name in names if not known_substance(name)):
         return "ask"
     remarks = [word for name in names if known_substance(name) for word in read_drug(name).unused]

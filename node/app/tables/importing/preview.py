@@ -16,6 +16,7 @@ from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.guards import wide_change_error
+from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
@@ -141,7 +142,7 @@ class PreviewBuilder:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
         self._doubts += [(row.line, text) for text in self._value_doubts.describe(row.fields)]
-        self._doubts += [(row.line, text) for text in doubt_remark(row.fields)]
+        self._doubts += [(row.line, text) for text in doubt_remark(row.fields, is_kept_line)]
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)
         for value in row.fields.values():

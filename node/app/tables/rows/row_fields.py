@@ -36,6 +36,7 @@ _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes 
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
 )
+_FOOTNOTE_MARKS: Final = ("*", "*)", "¹", "²", "³")
 _NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая", "прочие", "boshqa")))
 NO_MARKING: Final = re.compile(r"(?i)(?:tlp\W?)?(?:green|clear|white)|не ?секретно|открыто|ochiq|unclassified|no|0")
 _TLP: Final = re.compile(r"^TLP[ :_-]*(?=\w)", re.IGNORECASE)
@@ -323,6 +324,8 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     if plan.kind == "substance":  # for a drug, "unknown" is a real value
         if is_total_label(text):
             raise UsageError("the row is a total of other rows")
+        if text.endswith(_FOOTNOTE_MARKS):
+            raise UsageError("{text} refers to a footnote; put what that says into the cell", text=text[:60])
         if text in ("-", "—", "–", "?", "#N/A", "#Н/Д"):
             return ""
     elif is_empty(text) or (plan.kind == "country" and fold(text) in _NO_COUNTRY):

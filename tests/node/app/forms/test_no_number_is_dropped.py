@@ -793,3 +793,16 @@ def test_spoken_time_with_two_meanings_offers_both(text, expected):
 @pytest.mark.parametrize("text", ["Широта 38.41, долгота 67.96", "lon: 67.96 lat: 38.41"])
 def test_coordinates_follow_their_labels(text):
     assert read_coordinates(text) == ("38.41", "67.96")
+
+
+@pytest.mark.parametrize("text", [
+    "гашиш 7 г, белый порошок, героин 3 г", "nasha 50 g, oq kukun, geroin 3 g", "примерно: героин 3 кг; опий 1 кг",
+    "марихуана 51 г, семена", "сумка 5 кг с героином", "героин 5 г, гашиш 3 г (вес примерный)",
+])  # fmt: skip
+def test_words_that_may_belong_to_another_thing_are_not_signed(text):
+    assert read("items", text) is None
+
+
+@pytest.mark.parametrize("gross", ["около 1 кг брутто", "брутто около 1 кг", "1 200 г брутто"])
+def test_gross_mass_leaves_nothing_on_the_net_one(gross):
+    assert read_items(f"героин {gross}, нетто 951 г") == [("heroin", 951, set())]

@@ -4,8 +4,11 @@ from pathlib import Path
 
 import pytest
 
+from keys.errors import UsageError
+from node.app.forms.parse_values import time_of
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
+from tests.support.typed_seizure import NOW
 
 pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
@@ -53,3 +56,22 @@ def test_messages_name_a_zero_a_span_and_blotters(town):
     assert "is zero" in town.ok(line.format("now", "опий 0 г"), "Karimov")
     assert "span of time" in town.refused(line.format("вчера 22:00-23:00", "опий 5 г"), "Karimov")
     assert "blotters have no unit" in town.refused(line.format("now", "ЛСД 5 марок"), "Karimov")
+
+
+@pytest.mark.parametrize(("columns", "cells", "expected"), [
+    ("Героин (предположительно), г;Гашиш брутто, г", "63;64", {"heroin": ["suspected"], "hashish": ["gross"]}),
+    ("Вид;Количество;Ед. изм.", "героин;58;г (брутто)", {"heroin": ["gross"]}),
+    ("Героин брутто, г;Героин нетто, г", "64;60", {}), ("Героин брутто, кг;Героин, г", "1;950", {}),
+    ("Вид;Вес, г", "героин*;58", {}),
+])  # fmt: skip
+def test_qualifier_anywhere_in_a_table_is_kept_or_stops_the_row(town, columns, cells, expected):
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    said = town.run("import t.csv --yes", "Karimov")
+    assert {row["key"]: [*row["qualified"]] for row in town.json("stats")["rows"]} == expected, said
+
+
+def test_coming_day_is_not_moved_into_the_past_in_silence(capsys):
+    assert time_of("20.12 10:00", NOW).startswith("2025-12-20")
+    assert "has no year" in capsys.readouterr().err
+    with pytest.raises(UsageError, match="in the future"):
+        time_of("25.12.26 10:00", NOW)
