@@ -4,6 +4,7 @@ A day without an hour lasts to its last minute. A length of time counts from now
 """
 
 import re
+from collections.abc import Sequence
 from datetime import timedelta
 from typing import Final
 
@@ -28,10 +29,12 @@ _UNITS: Final = {
     for word in words.split()
 }
 _LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
-_UNTIL_HOUR: Final = re.compile(r"do (\d\d? chas[a-z]*)")  # «до 18 часов» is no length of time
-_UNTIL_CLOCK: Final = re.compile(
-    r" (?:do|k|by|until) (?=\d\d?(?::\d\d| chas| (?:utra|dnya|vechera|nochi)))"
-)  # «завтра до 17:00»
+_UNTIL_HOUR: Final = re.compile(  # «до 18 ч», «к шести часам» and «до 3 дня» are no lengths of time
+    rf"\b(?:do|ko?|po|by|until|till) (?:(?P<hour>[01]?\d|2[0-4]|{'|'.join(COUNT_WORDS)}) ?|(?=chas[au]\b))"
+    r"(?:(?:ch|chas[a-z]*|h|hours?)\b\.?|(?=utra|dnya|vechera|nochi))"
+)
+_UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
+_ORDINAL_OR_LENGTH: Final = re.compile(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
@@ -52,16 +55,26 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
 
     `earlier` is the end that the text corrects. It supplies the day or the year, but a day still lasts to its end.
     """
+    if _ORDINAL_OR_LENGTH.fullmatch(fold(text)):
+        return None
     old_ms = time_ms(earlier)
     old_day = "" if old_ms is None else written(old_ms)[:10]
-    words = _ENDINGS.sub("", _LEADING_WORDS.sub("", " ".join(fold(text).split())))
+    words = " ".join(_UNTIL_HOUR.sub(_as_time_of_day, " ".join(fold(text).split())).split())
+    words = _ENDINGS.sub("", _LEADING_WORDS.sub("", words))
+    plain_text = " ".join(_PLAIN_FORMS.get(word, word) for word in _UNTIL_CLOCK.sub(" at ", words).split())
+
+    def choose_as_typed(question: str, options: Sequence[str]) -> int:
+        return choose(question.replace(plain_text, text), options)
+
     end = time_written(text, choose, now_ms, "future", old_day)
-    if end is None and (hour := _UNTIL_HOUR.fullmatch(fold(text))):
-        end = time_written(f"at {hour[1]}", choose, now_ms, "future", old_day)
-    plain_words = (_PLAIN_FORMS.get(word, word) for word in _UNTIL_CLOCK.sub(" at ", words).split())
     end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
-    end = end or time_written(" ".join(plain_words), choose, now_ms, "future", old_day)
+    end = end or time_written(plain_text, choose_as_typed, now_ms, "future", old_day)
     return end if end is None or "T" in end else end_of_day(end)
+
+
+def _as_time_of_day(match: re.Match[str]) -> str:
+    hour = match["hour"] or "1"
+    return f"at {COUNT_WORDS.get(hour, hour)} chas "
 
 
 def end_of_day(day: str) -> str:

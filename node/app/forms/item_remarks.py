@@ -32,7 +32,7 @@ def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> 
     for clause in map(str.strip, re.split(r"[;:\n]|,(?!\d)", remark)):
         qualifiers, named_drug = _list_bare_qualifiers(clause), _name_drug(clause)
         if (
-            _denies_drug(clause)
+            denies_drug(clause)
             or says_each(clause, amounts)
             or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
             or not any(qualifiers.issubset(names(drug.get("qualifiers"))) for drug in drugs)
@@ -55,7 +55,7 @@ def _name_drug(clause: str) -> str:
 
 
 @lru_cache(1 << 10)
-def _denies_drug(clause: str) -> bool:
+def denies_drug(clause: str) -> bool:
     """A lone «нет» may answer any question, such as whether somebody was detained."""
     words = split_words(clause)
     if _NOT_CONFIRMED.search(fold(clause)) or (len(words) > 1 and read_finding(clause) == "none"):

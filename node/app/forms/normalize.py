@@ -465,6 +465,7 @@ class _FieldPlan:
             return 1
         qualified = split_amount_qualifiers(unit)
         if qualified.qualifiers and not any(map(str.isdigit, unit)):  # «г (брутто)»
+            self._context.keep(unit)
             unit = qualified.text
             add_qualifiers(drug, qualified.qualifiers)
         if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):

@@ -90,7 +90,7 @@ _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, 
 )
 _JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
-_JOINED_COUNT: Final = re.compile(r"\W?\d+[^\W\d]{2,}\W*")  # such as «30фл.»
+_JOINED_COUNT: Final = re.compile(r"\W?\d+[,;]?[^\W\d]{2,}\W*")  # such as «30фл.»
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _RANGE_OF_CLOCKS: Final = re.compile(r" \d\d?:\d\d ?-\d\d:\d\d$")  # unless it is read as a time with its zone
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
@@ -199,6 +199,8 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
     """Do `item_of` for a text without qualifiers. `original` is the line as it was typed."""
     text, had_two_units = merge_two_units(text)
     numbers = _amounts_in(text)
+    if not numbers and any(map(may_be_number, filter(str.isalpha, split_words(text)))):
+        raise UsageError("{text}: write the amount in digits, such as 1.5 kg", text=original)
     if len(numbers) != 1:
         raise UsageError(
             "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder",

@@ -320,8 +320,14 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
 
 
 def _refuse_several(name: str) -> None:
-    if len({known_substance(part.strip()) for part in _CONJUNCTION.split(name)} - {None}) > 1:
+    parts = [part.strip() for part in _CONJUNCTION.split(name)]
+    if len({known_substance(part) or _name_one_drug(part) for part in parts} - {None}) > 1:
         raise UsageError("{text} names several drugs; give each its own amount", text=repr(name))
+
+
+def _name_one_drug(text: str) -> str | None:
+    """Return the drug with which a text such as «опий по» begins. A longer chemical name begins otherwise."""
+    return known_substance(text.partition(" ")[0])
 
 
 def may_be_drug_name(name: str) -> bool:

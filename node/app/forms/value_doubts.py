@@ -9,7 +9,8 @@ from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
-from node.app.forms.item_remarks import find_changing_clauses
+from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.item_remarks import denies_drug, find_changing_clauses
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
@@ -71,6 +72,13 @@ def doubt_remark(fields: Mapping[str, Value], is_other_value: Callable[[str], bo
         for clause in find_changing_clauses(remark, _list_drugs(with_qualifiers(fields))):
             text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
             yield f"{text}; {_('put it into the cell of the drug or amount')}"
+
+
+def doubt_heading(heading: str) -> Iterator[str]:
+    """Yield a sentence if a title or a note qualifies a table's drugs, as «Изъятия (вес брутто)» does."""
+    if split_amount_qualifiers(heading).qualifiers or denies_drug(heading):
+        text = _("{text}: this is not applied to any row").format(text=heading)
+        yield f"{text}; {_('put it into the cell of the drug or amount')}"
 
 
 def _list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:

@@ -1,5 +1,6 @@
-"""Shows what was read from a seizure's phrases on a command line, which has no form's summary to show it."""
+"""Shows what was read from the phrases on a command line, which has no form's summary to show it."""
 
+import re
 from collections.abc import Mapping
 from typing import Final
 
@@ -16,18 +17,24 @@ from node.text.i18n import _
 from node.text.labels import code_label
 from protocol.codec import Value
 
-_SHOWN_FIELDS: Final = ("seized_at", "region")  # beside the items
+_STORED_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT")
+_TIME_IN_WORDS: Final = re.compile(r"[^\W\d].* \S|\S .*[^\W\d]")  # one word, such as "now", leaves no doubt
 
 
-def confirm_read_phrases(session: TerminalSession, fields: Mapping[str, Value]) -> None:
-    """Show a person the values of a new seizure whose drugs were phrases. Raises UsageError unless they agree."""
-    words, shown_fields = fields.get(ITEM_WORDS), with_qualifiers(fields)
-    items = shown_fields.get("items")
-    has_phrases = isinstance(words, list) and any(map(_is_phrase, words))
-    if not (session.is_answering and has_phrases and isinstance(items, list)):
+def confirm_read_phrases(session: TerminalSession, typed: Mapping[str, Value], fields: Mapping[str, Value]) -> None:
+    """Show a person a new record's times and drugs, if one was `typed` as a phrase.
+
+    Raises UsageError unless they agree.
+    """
+    time_names = [name for name in typed if _STORED_TIME.match(str(fields.get(name))) and typed[name] != fields[name]]
+    has_phrase = any(_TIME_IN_WORDS.search(str(typed[name])) for name in time_names)
+    has_phrase = has_phrase or any(map(_is_phrase, _list_elements(fields.get(ITEM_WORDS))))
+    if not (session.is_answering and has_phrase):
         return
-    rows = [(name, code_label(name, shown_fields[name])) for name in _SHOWN_FIELDS if name in fields]
-    for name, text in [*rows, *(("items", item_line(drug)) for drug in items)]:
+    shown_fields = with_qualifiers(fields)
+    rows = [(name, code_label(name, shown_fields[name])) for name in (*time_names, "region") if name in fields]
+    rows += [("items", item_line(drug)) for drug in _list_elements(shown_fields.get("items"))]
+    for name, text in rows:
         note(f"  {row_label(name)}: {safe(text)}")
     if not agreed(_("Is this right?")):
         raise DeclinedError("nothing was changed; nothing was written")
@@ -35,3 +42,7 @@ def confirm_read_phrases(session: TerminalSession, fields: Mapping[str, Value]) 
 
 def _is_phrase(item_words: Value) -> bool:
     return isinstance(item_words, dict) and ("text" in item_words or "amount" in item_words)
+
+
+def _list_elements(value: Value) -> list[Value]:
+    return value if isinstance(value, list) else []

@@ -11,7 +11,7 @@ from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.forms.substances import known_substance, own_code
-from node.app.forms.value_doubts import ValueDoubts, doubt_remark
+from node.app.forms.value_doubts import ValueDoubts, doubt_heading, doubt_remark
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
@@ -191,6 +191,9 @@ class PreviewBuilder:
     def _with_table(self, preview: ImportPreview, table: Table) -> ImportPreview:
         kinds, hidden = Counter(table.sorter.kinds.values()), sorted(table.columns.read & table.layout.hidden_columns)
         first_rows = islice(table.shown_data(), _FIRST_ROWS_MAX) if self._ranges else ()
+        left_out = table.sorter.listed(are_unclear=False)
+        headings = [row for row in left_out if row.kind in ("title", "heading", "note") and table.columns.items]
+        heading_doubts = [(row.line, text) for row in headings for text in doubt_heading(row.text)]
         left_out_counts = [(kind, kinds[kind]) for kind in get_args(RowKind) if kinds[kind] and kind != "unclear"]
         fields = [self._ranges.get(source.field, _Range("", "")).preview(source) for source in table.map.sources]
         hidden_names = [cell_at(table.names, index) or f"#{index + 1}" for index in hidden]
@@ -202,7 +205,8 @@ class PreviewBuilder:
             map=table.map,
             header=tuple(table.names),
             first_rows=tuple((line, [*map(str, cells)]) for line, cells in first_rows),
-            left_out=table.sorter.listed(are_unclear=False),
+            left_out=left_out,
+            doubts=(*heading_doubts, *preview.doubts),
             left_out_counts=tuple(left_out_counts),
             differences=tuple(table.sorter.differences),
             fields=tuple(fields),

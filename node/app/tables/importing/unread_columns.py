@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import denies
 from node.app.forms.amount_doubts import may_be_dose
@@ -14,14 +15,19 @@ from node.app.forms.item_remarks import find_changing_clauses
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import SUBSTANCE
-from node.app.tables.headers.header_names import drug_named, has_other_meaning, list_words, unit_named
+from node.app.tables.headers.header_names import drug_named, has_other_meaning, list_words, split_unit, unit_named
 from node.app.tables.rows.row_fields import FieldPlan, cell_at
 from node.app.tables.table_rows import Table
 from protocol.codec import Value
 
 _COUNTED_KINDS: Final = ("container or portion", "tablet", "pieces", "quantity")
-_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next two
+_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next four
 _RESULT_NAME: Final = re.compile(r"ekspert|podtver|tasdiq|confirm|\blab|test|analiz|tahlil|xulosa|zaklyuch")
+_FINDING_NAME: Final = re.compile(r"rezultat|result|natija|xulosa|zaklyucheni|^(?:po )?ekspertiz[ae]$")
+_CONFIRMED_OR_PENDING: Final = re.compile(
+    r"\b(?:podtver|polojit|sootvet|tasdiq|ijobiy|confirm|positive|naznach|ojida|napravl|proved|rabote|tayinlan|kutil"
+    r"|jarayon|pending|(?:da|[hx]a|yes|yest|bor)\b)|\d"
+)
 _UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
 _SEVERAL: Final = re.compile(r"[2-9]|\d\d")
 _HAS_WORD: Final = re.compile(r"(?<![\w/-])[^\W\d_]{2}")
@@ -32,6 +38,7 @@ class _ColumnName(NamedTuple):
 
     may_count: bool  # packs or vials
     is_result: bool  # of a test, so that a lone «нет» denies the drug
+    names_finding: bool  # so that «сода» denies it too
     changes_item: bool  # whatever its cell says: «Гашиш, г», «Предположительно»
     is_about_other: bool  # such as the packaging, or a class of drugs
 
@@ -64,10 +71,13 @@ def _read_name(name: str, first_cell: str) -> _ColumnName:
     rest, qualifiers, _declared = split_amount_qualifiers(name.rstrip("? "))
     is_bare_qualifier = bool(qualifiers) and not rest and not any(map(str.isdigit, first_cell))
     drug = drug_named(name)
+    is_result = _RESULT_NAME.search(fold(name)) is not None
+    is_second_weighing = is_result and split_unit(name)[1] in GRAMS  # «Вес по экспертизе, г»
     return _ColumnName(
         may_count=_may_count(f"{name} {first_cell}"),
-        is_result=_RESULT_NAME.search(fold(name)) is not None,
-        changes_item=is_bare_qualifier or bool(drug and drug[0] != "other" and drug[1]),
+        is_result=is_result,
+        names_finding=is_result and _FINDING_NAME.search(fold(name)) is not None,
+        changes_item=is_bare_qualifier or is_second_weighing or bool(drug and drug[0] != "other" and drug[1]),
         is_about_other=has_other_meaning(SUBSTANCE, list_words(name)) and not _UNIT_NAME.search(fold(name)),
     )
 
@@ -79,6 +89,8 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if is_empty(text) or text == "0" or (name.is_about_other and not name.is_result):
         return False
+    if name.names_finding and not (_CONFIRMED_OR_PENDING.search(fold(text)) or known_substance(text)):
+        return True
     return name.changes_item or any(find_changing_clauses(text, drugs))
 
 

@@ -90,12 +90,13 @@ def add(
         refuse_editor(sealed=Protector(session).plan(type_, template, readers).is_sealed)
         with typed(session, type_) as text:
             return write_record(session, type_, _edit_until_valid(session, type_, template, text), readers=readers)
-    changes = read_records(session, type_, given_fields(empty=False, fields=fields, file=file), readers)
+    records = given_fields(empty=False, fields=fields, file=file)
+    changes = read_records(session, type_, records, readers)
     if len(changes) == 1 and session.is_answering:
         from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
         from node.cli.views.read_back import confirm_read_phrases
 
-        confirm_read_phrases(session, changes[0].fields)
+        confirm_read_phrases(session, records[0][1], changes[0].fields)
         changes = [replace(changes[0], readers=offer_readers_of_alerts(session, type_, changes[0].fields, readers))]
     return write_changes(session, changes)
 

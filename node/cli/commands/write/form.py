@@ -110,7 +110,7 @@ def new(
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
-        confirm_read_phrases(session, filled)
+        confirm_read_phrases(session, typed_fields, filled)
         readers = offer_readers_of_alerts(session, type_, filled, readers)
         return _to_outcome(session, attach_files(session, write_record(session, type_, filled, readers=readers), files))
     answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)

@@ -806,3 +806,23 @@ def test_words_that_may_belong_to_another_thing_are_not_signed(text):
 @pytest.mark.parametrize("gross", ["около 1 кг брутто", "брутто около 1 кг", "1 200 г брутто"])
 def test_gross_mass_leaves_nothing_on_the_net_one(gross):
     assert read_items(f"героин {gross}, нетто 951 г") == [("heroin", 951, set())]
+
+
+@pytest.mark.parametrize(("text", "hours"), [
+    ("до 18 ч", {18}), ("до 18ч", {18}), ("до 18 час.", {18}), ("к 18 часам", {18}), ("к 9 ч", {9, 21}),
+    ("до шести часов", {6, 18}), ("до 3 дня", {15}), ("до часу дня", {13}), ("завтра до 5 ч утра", {5}),
+    ("until 18h", {18}), ("до часа", {1, 13}),
+])  # fmt: skip
+def test_hour_of_a_deadline_is_no_length_of_time(text, hours):
+    ends = [parse_end(text, NOW, lambda *_, at=index: at) for index in (0, 1)]
+    assert {end[11:16] for end in ends} == {f"{hour:02}:00" for hour in hours}
+
+
+@pytest.mark.parametrize("text", ["гашиш 5,опий 7 г", "героин и опий по 3 кг", "гашиш 5,прочее 7 г"])
+def test_no_answer_drops_a_second_drug(text):
+    assert read("items", text, lambda *_: 0) is None
+
+
+@pytest.mark.parametrize("text", ["до 27 года", "до 5 месяца"])
+def test_number_of_a_year_or_month_is_no_length_of_time(text):
+    assert parse_end(text, NOW, nobody) is None

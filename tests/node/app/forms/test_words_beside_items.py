@@ -22,6 +22,7 @@ def test_script_stops_at_an_unread_column_that_changes_the_item(town):
         ("Результат экспертизы", "не подтвердилось"), ("Подтверждено", "нет"), ("Экспертиза", "кокаин"),
         ("Вид 2;Вес 2", "опий;7"), ("Также изъято", "гашиш 5 г"), ("Гашиш, г", "5"), ("Взвешено", "с упаковкой"),
         ("Статус", "предположительно"), ("Предположительно", "да"), ("Мера", "кг"),
+        ("Результат экспертизы", "сода"), ("Вес по экспертизе, г", "41"),
     ]:  # fmt: skip
         write_table(columns, cells)
         assert "would not be read" in " ".join(town.refused("import t.csv --yes", "Karimov").split()), columns
@@ -75,3 +76,14 @@ def test_coming_day_is_not_moved_into_the_past_in_silence(capsys):
     assert "has no year" in capsys.readouterr().err
     with pytest.raises(UsageError, match="in the future"):
         time_of("25.12.26 10:00", NOW)
+
+
+def test_title_that_qualifies_the_rows_is_warned_of(town):
+    title = "Изъятия за январь (вес брутто)"
+    Path("t.csv").write_text(f"{title}\nДата;Область;Вид;Вес, г\n14.01.2026;Навои;героин;50\n", "utf-8")
+    assert f"{title}: this is not applied" in town.refused("import t.csv", "Karimov")
+
+
+def test_person_sees_what_a_deadline_was_read_as(town):
+    with answering("no"):
+        assert " 18:00" in town.refused("add rfi to=imt-4 question=Kim urgency=normal due_at='до 18 ч.'", "Karimov")
