@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
-from ledger.search.language.gazetteer import concepts
+from ledger.search.language.gazetteer import concepts, substance_of
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 
@@ -240,7 +240,7 @@ def _compares_with_drug(likeness: _Phrase) -> bool:
         return bool(concepts(likeness.after[:1])) and not is_called_drug
     if likeness.last_word in fold("цвета цветом").split():
         return bool(concepts(likeness.after[:1])) and not re.fullmatch(kinds.COLOUR, "".join(previous))
-    return bool(concepts(previous))
+    return bool(concepts(previous) or substance_of("".join(previous)))
 
 
 def _list_meanings(qualifier: str, phrase: _Phrase) -> list[str]:

@@ -205,7 +205,10 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
         raise UsageError(
             "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder",
             text=repr(original),
-            hint=translatable("give the total in digits, and put a strength or the packages into the description"),
+            hint=translatable(
+                "give the total in digits, and put a strength or the packages into the description. For a count "
+                "with its mass: cannabis 45 plants, total weight 12 kg"
+            ),
         )
     number = _without_name_digits(numbers[0], choose)
     before = text[: number.start()].strip(" ,;:-–—")

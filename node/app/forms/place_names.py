@@ -28,12 +28,18 @@ _NAMESAKE: Final = re.compile(  # things that are named after a town, a region o
     r"|metro[a-z]*|massiv[a-z]*|mkr|mikrorayon[aeu]?|kvartal[a-z]*|ma[hx]all[a-z]+|mfy|msg|ssg|qfy|park[aeu]?"
     r"|skver[aeu]?|kafe|restoran[a-z]*|chay[hx]an[aeiu]|choy[hx]ona[a-z]*|gostinis[aeiu]|otel[a-z]*|me[hx]mon[hx]ona[a-z]*"
     r"|magazin[a-z]*|dokon[a-z]*|teatr[a-z]*|stadion[a-z]*|sanatori[a-z]+|kanal[a-z]*|rek[aeiu]|daryosi[a-z]*|imeni|im"
+    r"|sel[oae]|kishlak[aeu]?|qishlo[qg][a-z]*|aul[aeu]?|ovul[a-z]*|village"
     r"|nomidagi|nomli|(?:shoh)?kocha[a-z]*|(?:avto)?yol(?:i[a-z]*|da)?|trassa[a-z]+|bozor[a-z]*|bekat[a-z]*|mavze[a-z]*"
     r"|daha[a-z]*|maydon[a-z]*|bogi(?:da)?|xiyobon[a-z]*|ooo|mchj"
     r"|bereg[a-z]*|poym[aei]|most[aeu]?|qirgo[gq][a-z]*|so[hx]il[a-z]*|boyi(?:da)?|kopri[gk][a-z]*"
     r"|street|st|avenue|road|highway|market|bazaar|subway|square|hotel|cafe|restaurant|theatre|stadium|canal|river"
 )
-_POST: Final = re.compile(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*")
+_POST: Final = re.compile(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*|p?tp|chbp")
+_INLAND: Final = re.compile(  # such a post may be in the town whose name a border post bears: «пост ГАИ Навои»
+    r"gai|dps|gsbdd|y[ph]?[hx]+b?|ppx|pps|iib|ovd|ved|tif|jd|railway|police|traffic|airport"
+    r"|(?:aero|avia|vokzal|jelezn|milis|milits|polis|polits|patrul|blok)[a-z]*"
+)
+_ALSO_ELSEWHERE: Final = ("/yangiobod", "/boz", "/dostlik")  # districts with a town or post of that name far away
 _OF_A_TOWN: Final = re.compile(  # they leave a region's bare name the name of its capital: «в аэропорту Самарканда»
     r"vo?|na|u|po|pri|i|va|gor|bliz|vblizi|vozle|okolo|sentr[aeu]?|okrain[aeu]|territori[a-z]+|prigorod[aeu]?|star[a-z]+"
     r"|mejdunarodn[a-z]+|aeroport[a-z]*|(?:avto)?vokzal[a-z]*|(?:avto)?stansi[a-z]+|jeleznodorojn[a-z]+|jd|j|d|port[a-z]*"
@@ -50,6 +56,9 @@ _DISTANCE_FROM: Final = re.compile(  # as written: «в 40 км от Ташке�
 )
 _REWORDED: Final = (  # into what the gazetteer and these rules know
     (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
+    (re.compile(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
+    (re.compile(r"^ ?s\. ?"), "selo "),
+    (re.compile(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)"), "reka "),
     (re.compile(r"\br-n[aeu]?\b"), "rayon"),
     (re.compile(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
 )
@@ -121,7 +130,7 @@ def read_place_names(place: str) -> list[PlaceName]:
             continue
         is_street = _HOUSE.fullmatch(next_part) is not None  # «Навои, 12»
         names += (name for name in _read_part(words) if not (is_street and name.is_bare_region))
-    return names
+    return [name for name in names if name.is_stated or not name.concepts[0].endswith(_ALSO_ELSEWHERE)]
 
 
 def _points_elsewhere(word: str) -> bool:
@@ -154,7 +163,8 @@ def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:
         else:
             bare_names.append(PlaceName(name_concepts, is_stated=False))
     if posts := _find_posts(free_words):
-        yield PlaceName(posts, is_stated=True)
+        towns = [concept for name in bare_names for concept in name.concepts if any(map(_INLAND.fullmatch, words))]
+        yield PlaceName([*posts, *towns], is_stated=True)
     elif not any(map(_NAMESAKE.fullmatch, other_words)):
         own_words = [word for word in other_words if word and not _is_kind_in_any_case(word)]
         has_unknown_word = not all(_OF_A_TOWN.fullmatch(word) or _POST.fullmatch(word) for word in own_words)
@@ -187,7 +197,7 @@ def _find_posts(words: Sequence[str]) -> list[str]:
     """Return the border posts that are named. Beside a word for a post, a district of that name is not meant."""
     if not any(map(_POST.fullmatch, words)):
         return []
-    names = (name for word in words if word for name in concepts(["post", word]))
+    names = (name for word in words if word for name in concepts(["post", word]) + concepts([word, "post"]))
     return [name for name in names if name.endswith("posti")]
 
 

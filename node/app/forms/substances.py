@@ -30,6 +30,7 @@ _BRACKETED: Final = re.compile(r"([^()]+)\(([^()]+)\)")
 _WORD: Final = re.compile(rf"[{SIGNS}]|(?i:не указано|non[- ]specified)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*")
 STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
 _CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
+_UZBEK_CASE: Final = re.compile("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
 _ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
@@ -178,7 +179,7 @@ def _find_whole_name(words: Sequence[str], others: Sequence[str]) -> tuple[str, 
     empty_words = [word for word in others if judge([word], "drug") == "ignore"]
     for left_out in ([], forms, [*forms, *empty_words]):
         own_words = [word for word in words if word not in left_out]
-        code = substance_of(" ".join(own_words))
+        code = substance_of(" ".join(own_words)) or substance_of(_UZBEK_CASE.sub("", " ".join(own_words)))
         if not code and len(others) < len(words):
             code = _codes_by_sorted_words().get(_sort_stems(map(fold, own_words)))
         if code:

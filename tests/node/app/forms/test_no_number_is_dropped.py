@@ -1,8 +1,10 @@
 """Phrases are made of parts whose meaning is known. Each gives its right value or a question, and no number is idle."""
 
+import json
 import re
 from datetime import datetime, timedelta
 from decimal import Decimal
+from importlib.resources import files
 from itertools import permutations
 from pathlib import Path
 from random import Random
@@ -826,3 +828,32 @@ def test_no_answer_drops_a_second_drug(text):
 @pytest.mark.parametrize("text", ["до 27 года", "до 5 месяца"])
 def test_number_of_a_year_or_month_is_no_length_of_time(text):
     assert parse_end(text, NOW, nobody) is None
+
+
+@pytest.mark.parametrize("style", [
+    "{} bojxona posti", "{} chegara bojxona postida", "{} CHBP", "т/п {}", "ТП «{}»", "пункт пропуска {}", "КПП {}",
+    "{} nazorat-o‘tkazish punkti",
+])  # fmt: skip
+def test_every_post_lies_in_its_own_region_however_it_is_called(style):
+    places = json.loads(files("ledger.search.language").joinpath("gazetteer.json").read_text("utf-8"))["places"]
+    posts = {code: names for code, names in places.items() if code.startswith("UZ") and code.endswith("posti")}
+    assert len(posts) > 10
+    for code, names in posts.items():
+        for name in (names["uz"].removesuffix(" posti"), names["ru"].removeprefix("пост ")):
+            assert read("region", style.format(name)) in (code[:5], None), name
+    assert read("region", style.format("Do‘stlik")) == "UZ-AN"
+
+
+@pytest.mark.parametrize("text", [
+    "село Гулистан", "с. Гулистан", "Guliston qishlog‘i", "Янгиабад", "Бустон", "Do‘stlik", "на Сырдарье",
+    "пост ГАИ Навои", "Navoiy YPX posti", "Navoiy aeroporti bojxona posti",
+])  # fmt: skip
+def test_place_does_not_take_the_region_of_its_namesake(text):
+    assert read("region", text) is None
+
+
+@pytest.mark.parametrize(
+    "text", ["nashaga o‘xshash modda 35 gr", "нашага ўхшаш модда 35 гр", "nasha rangli modda 35 g"]
+)
+def test_slang_is_qualified_like_any_name(text):
+    assert read_items(text) == [("cannabis", 35, {"suspected"})]

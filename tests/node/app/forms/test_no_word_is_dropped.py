@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from keys.errors import UsageError
+from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.figure_words import with_name_filters
 from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, split_query, with_period, without_question_words
@@ -49,7 +50,7 @@ def signed(fields: dict[str, Any], type_name: str = "seizure", *, typed: bool = 
     filled = record_filler(type_name, OWNER, NOW, nobody, typed=typed, keep=refuse_to_keep)(fields)
     if problems := record_problems(type_name, filled):
         raise UsageError(str(problems))
-    return {name: value for name, value in filled.items() if not name.endswith("_as_written")}
+    return {name: value for name, value in with_qualifiers(filled).items() if not name.endswith("_as_written")}
 
 
 def typed_line(line: str) -> dict[str, Any]:
