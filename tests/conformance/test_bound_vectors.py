@@ -217,6 +217,8 @@ CASES = [
 ]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("case", CASES)
 def test_what_happens_at_a_bound(case: Case, tmp_path: Path) -> None:
     CHECKS[case["is"]](case, tmp_path)

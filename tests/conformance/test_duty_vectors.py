@@ -151,6 +151,8 @@ async def play(case: Case, node: Node, patch: pytest.MonkeyPatch) -> None:
     await node.check_log()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("case", CASES)
 def test_what_a_node_writes_by_itself(case: Case, tmp_path: Path) -> None:
     charter = bytes.fromhex(case["charter"]) if "charter" in case else CHARTER_FILE

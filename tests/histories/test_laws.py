@@ -86,6 +86,8 @@ def test_the_fault_quotes_a_line_that_exists(fault):
     assert right in (ROOT / file).read_text()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_a_short_history_keeps_the_laws():
     play_laws(0, steps=8)
 

@@ -55,6 +55,8 @@ def runs(draw: st.DrawFn) -> list[bytes]:
     return rows
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @given(
     runs(),
     st.sampled_from([0, 1, 126, 255, 2**32 - 2, SEQ_MAX - 1, SEQ_MAX]),

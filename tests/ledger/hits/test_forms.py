@@ -140,6 +140,8 @@ def test_a_target_that_an_earlier_version_kept_still_matches_its_text(text: str,
     assert (list_compared(Selector(text, (form,))) is not None) == is_right
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @given(st.text("KarimovОлимuly ‘-.:+()0189O№/", max_size=40) | st.text(max_size=40))
 def test_any_text_is_refused_or_has_the_forms_of_its_own_text(text: str) -> None:
     for typed in (text, f"Karimov {text} 1985"):

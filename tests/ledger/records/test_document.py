@@ -154,6 +154,8 @@ def histories(draw: st.DrawFn, most: int = 14) -> list[Operation]:
 # -- laws ---------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @given(histories(), st.randoms(use_true_random=False))
 def test_any_order_any_repetition_gives_the_same_bytes(made: list[Operation], rng: Random) -> None:
     document = fold(RECORD, made)
@@ -212,6 +214,8 @@ def test_correction_of_what_a_thief_wrote_stays_where_that_never_came() -> None:
         assert document.live([FIELD + "amount"]) == [correction.id]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_long_chain_is_folded_in_one_go() -> None:
     chain: list[Operation] = []
     for number in range(20_000):

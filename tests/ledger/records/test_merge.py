@@ -206,6 +206,8 @@ ANY_VALUE = st.recursive(
 )
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @seed(3)
 @settings(max_examples=100, deadline=None)
 @given(st.lists(st.tuples(ANY_VALUE, ANY_VALUE, st.integers(0, 63)), min_size=3, max_size=6))

@@ -1,10 +1,14 @@
 """An agency has one word on whether two records are of one person (SPEC.md 10.2.1)."""
 
+import pytest
+
 from tests.support.persons import town
 
 __all__ = ["town"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_agency_takes_back_its_denial_or_its_tie_with_one_command(town):
     ours, theirs = (town.person(name) for name in town.names(2))
 

@@ -103,6 +103,8 @@ COMMANDS = [
 ]  # fmt: skip
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("words", COMMANDS, ids=" ".join)
 def test_no_row_is_wider_than_the_terminal(look, code, words):

@@ -60,6 +60,8 @@ def test_what_is_written_on_one_of_six_nodes_is_found_on_all(tmp_path: Path) -> 
         cluster.stop()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_both_sides_hold_everything_after_they_were_apart(four: Cluster) -> None:
     apart = four.nodes[3]
     apart.ask("links", up=False)

@@ -358,6 +358,8 @@ trio.run(main)
 """
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.crash
 async def test_a_killed_peer_is_down_at_once() -> None:
     child = await trio.lowlevel.open_process([sys.executable, "-c", _CHILD, LARGE.hex()], stdout=subprocess.PIPE)
@@ -484,6 +486,8 @@ async def test_dialling_a_peer_that_is_up_does_nothing() -> None:
         await silence(b)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("head_start", range(12))
 async def test_simultaneous_dials_end_in_one_link(head_start: int) -> None:
     async with node(SMALL) as a, node(LARGE) as b:

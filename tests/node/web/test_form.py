@@ -98,6 +98,8 @@ def test_operation_is_checked_and_told_which_other_it_overlaps(units: Units, win
     assert re.search(f'overlaps <a href="/r/{other_id[:7]}"[^<]*«<bdi>operation: [^<]*</bdi>»</a> of oct', screen)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_unit_that_does_not_exist_is_refused_at_its_line(window: Window) -> None:
     refusal = window.post("/new/rfi", {"to": "otc", "question": "Who?", "urgency": "normal"}).json
     assert refusal["line"] == ["to", 0]

@@ -32,6 +32,8 @@ def arrive(units: Units, record: str) -> str:
     return f"/r/{record}"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_one_form_in_two_windows_is_one_record_unless_the_officer_wants_a_second(window):
     form = SEIZURE | {":began": 21}
     first = window.send("/new/seizure", form | {":once": "one window"})
@@ -145,6 +147,8 @@ def test_form_that_began_with_a_sealed_seizure_is_not_published_unasked(units, w
     assert [*buttons(window.post("/new/evidence", unsealed).json["dialog"])] == ["Let every agency read it"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("is_cancelled", [False, True])
 def test_seizure_from_a_sealed_alert_reaches_its_sender(units, window, is_cancelled):
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--sealed", "--target=75L604TB", "--yes", "Stop")
@@ -192,6 +196,8 @@ def test_draft_that_a_terminal_has_signed_is_not_signed_again_unasked(units, win
     assert [*buttons(window.post("/new/seizure", form).json["dialog"])] == ["Sign it here"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_guest_sees_their_own_step_at_once(units):
     case = units.write("karimov", "add", "case", "title=Lochin", "--to=oct", "--yes")
     units.run("karimov", "tell", case, "--to=imt-4", "--yes")

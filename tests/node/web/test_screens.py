@@ -150,6 +150,8 @@ def test_form_that_comes_twice_is_signed_once(window: Window) -> None:
     assert first == again != other
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_draft_is_offered_again_until_it_is_sent_or_secret(units: Units, window: Window) -> None:
     form, drafts = SEIZURE | {":began": 7, "seized_at": "now"}, units.key("tosheva").with_suffix(".key.drafts")
     window.post("/new/seizure/draft", form | {"items": "geroin 24,"})

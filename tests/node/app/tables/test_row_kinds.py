@@ -139,6 +139,8 @@ def test_listed_drug_with_more_words_is_that_drug_or_a_question(name: str, code:
         assert substance_written(name, choose, typed=False) == code
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("name", ["героин", "кокаин", "гашиш", "кодеин", "марихуана"])
 def test_a_slip_of_one_russian_letter_is_never_signed_as_a_new_drug(name: str) -> None:
     """Some of these letters become two Latin ones: «героен» is geroyen."""
@@ -181,6 +183,8 @@ def test_number_in_a_column_of_times(tmp_path: Path, numbers: tuple[float, ...],
     ]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("write", [write_xlsx, write_ods])
 @pytest.mark.parametrize("offset", [4, 10, 14, 22])
 def test_workbook_whose_zip_headers_disagree_is_read(tmp_path: Path, write: Callable[..., None], offset: int) -> None:

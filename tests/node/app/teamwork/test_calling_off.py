@@ -48,6 +48,8 @@ def read_lines(town: Town, exhibit: str) -> str:
     return " ".join(" ".join(lines[:end]).split())
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("options", PROTECTIONS)
 def test_an_offer_that_was_called_off_stays_in_the_chain_and_is_not_counted(town: Town, options: str) -> None:
     exhibit = register(town, options)

@@ -321,6 +321,8 @@ def test_updates_are_kept_as_long_as_their_alert_was(town, later, readers):
     assert list_wanted(town) == [PLATE]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("end", "undo"),
     [

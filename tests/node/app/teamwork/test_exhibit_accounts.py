@@ -70,6 +70,8 @@ def test_result_after_the_handover_or_by_an_outsider_explains_nothing(in_laborat
     assert "in all" not in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("what", ["weighed", "resealed"])
 def test_weighing_or_resealing_explains_no_loss(bag, what):
     assert "accounts for a loss" in bag.refuse("Karimov", "record", f"--what {what} --seal A1 --mass 700 --used 300")
@@ -78,6 +80,8 @@ def test_weighing_or_resealing_explains_no_loss(bag, what):
     assert [alarm[:22] for alarm in bag.proof_alarms()] == ["THE MASS IS 300 g LESS"]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_withdrawn_sample_accounts_for_nothing(bag):
     sample = bag.do("Karimov", "record", "--what sampled --seal A1 --mass 700 --used 300")
     bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
@@ -97,6 +101,8 @@ def test_remark_and_refusal_are_quoted_in_the_list_and_on_the_first_page(bag):
         assert "No difference was found" not in text
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
     assert "not given to anybody outside" in bag.refuse("Karimov", "record", "--what came_back --seal A1 --mass 1000")
     bag.do("Karimov", "give", "--to 'Forensic Centre' --seal A1 --mass 1000")
@@ -140,6 +146,8 @@ def test_erasing_an_exhibit_that_is_gone_does_not_bring_it_back_to_a_list(bag):
     assert bag.town.json("evidence list --all")["rows"] == []
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("keys", "state"), [(["Karimov"], "CLOSED"), (["Karimov", "mia"], "ERASED")])
 def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
     bag = Bag(town, "Tosheva")
@@ -214,6 +222,8 @@ def test_proof_of_a_case_says_that_it_was_handed_over(bag):
     assert "handed the case over to scc-hq" in bag.first_page(record=case)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     "words", ["не обнаружено", "наркотические средства не выявлены", "giyohvand modda aniqlanmadi", "yo‘q", "none"]
 )
@@ -298,6 +308,8 @@ def test_return_hides_no_reason_that_an_officer_gave_for_withdrawing(bag):
     assert "seal torn" in bag.first_page()
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("who", "expected"), [("Tosheva", "THE MASS IS 295 g LESS"), ("Umarov", "cannot tell whether")]
 )

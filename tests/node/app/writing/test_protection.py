@@ -212,6 +212,8 @@ def test_the_addressees_of_a_new_record_become_readers_only_if_a_person_confirms
     assert reads(town, out.strip(), "Tosheva")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_the_sender_sees_who_cannot_read_and_a_cancellation_only_warns(town):
     town.ok("readers shamol --add mia-hq,scc-hq --yes", "Karimov")
     fields = "kind=alert status=actual to=scc-hq instruction=Stop"
@@ -235,6 +237,8 @@ def test_the_sender_sees_that_a_unit_has_no_officers_left(town):
     assert town.json("rfi due")["rows"][0]["units"][0]["obstacle"] == "no_officers"
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("to", "waits"), [("Yusupova", True), ("дилноза", True), ("Yusupova Aziza", False), ("hq", False)]
 )
@@ -276,6 +280,8 @@ def test_reader_who_has_no_key_yet_is_told_so_when_they_build_on_a_sealed_record
     assert "decrypt" in town.refused(f"add evidence exhibit_no=1 object=Zarbof record={seizure} --yes", "Newcomer")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_desk_watches_the_plates_of_a_sealed_alert_as_it_is_cancelled_restored_and_corrected(town):
     town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
     fields = "kind=alert status=actual to=mia-hq instruction=Stop targets=70B111AA"

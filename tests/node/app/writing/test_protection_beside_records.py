@@ -85,6 +85,8 @@ def test_update_of_a_foreign_alert_goes_no_further_than_that_alert_may(town):
     assert f"comes from {alert[:7]}" in town.refused(f"tell {update} --to Umarov --yes", "Tosheva")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("answers", "is_shared"), [(("yes", "yes"), True), (("no", "yes"), False), ((), False)])
 def test_sharing_a_seizure_names_its_exhibits_and_offers_them(town, answers, is_shared):
     seizure = write(town, f"{SEIZURE} --to mia-hq")
@@ -104,6 +106,8 @@ def test_red_exhibit_is_not_shared_along_with_its_seizure(town):
     assert "slabs" not in town.run(f"show {exhibit} --why 'case 7'", "Tosheva")[1]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize("readers", ["", "--to mia-hq"])
 @pytest.mark.parametrize("answer", ["yes", "no", ""])
 def test_marking_a_seizure_names_its_exhibits_and_offers_them(town, answer, readers):
@@ -228,6 +232,8 @@ def test_person_can_share_with_a_unit_by_its_usual_name(town, monkeypatch):
     assert "scc" in town.page(seizure, "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("answers", "is_sealed"), [(("yes", "yes"), True), (("no",), False)])
 def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town, answers, is_sealed):
     town.ok("alert send --to mia-hq --target 60C444CC Quiet --sealed --yes", "Tosheva")

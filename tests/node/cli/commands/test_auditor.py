@@ -417,6 +417,8 @@ def test_log_of_a_period_has_what_an_officer_wrote_and_read(shared_ids):
     assert (page["entries"], page["total"]) == (whole["entries"][3:5], len(whole["entries"]))
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_erased_lists_what_was_removed_by_whom_and_why(shared_ids):
     def summarize(line):
         return {row["id"]: (row["status"], *(by["reason"] for by in row["by"])) for row in ask(line)["rows"]}

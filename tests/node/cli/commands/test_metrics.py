@@ -73,6 +73,8 @@ def test_clock_that_is_ahead_of_its_peers_has_a_positive_error(office: Office) -
     assert "\nhamkor_clock_error_seconds 500\n" in with_odd_peers(office)
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 def test_stopped_or_broken_node_is_down_and_the_command_still_succeeds(office: Office, tmp_path: Path) -> None:
     file = tmp_path / "hamkor.prom"
     assert office.ok(2, "metrics", "-o", file) == ""

@@ -23,6 +23,8 @@ def count_open(town):
     return len(town.json("find type:vehicle Olimov", at="imt-4")["hits"])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.parametrize(("stamp", "readers", "word"), [("", "--to mia-hq", "sealed"), ("TLP:AMBER", "", "AMBER")])
 def test_script_is_refused_until_it_says_so_and_an_import_without_new_rows_forgets_nothing(town, stamp, readers, word):
     write_table(1, stamp=stamp)
