@@ -46,6 +46,7 @@ _EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*
 _COUNTING_FORM: Final = re.compile(  # folded. «таблетки» and «в пакете» say what was weighed; «таблеток» counts
     r"(?:^(?:tabl?|tup|upa?k?|amp|fl|kaps|kust[ai]?)|ov|etok|ovok|ek|ul|eniy)\.?$"
 )
+_OTHER_THING: Final = re.compile(r"\+|\bвес(?:ы|ах|ами)\b", re.IGNORECASE)  # «героин + пакет 50 г»; scales
 _STRONGEST_TABLET_G: Final = Decimal("0.8")
 
 
@@ -64,7 +65,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
             "gross" in qualifiers and find_phrases("net label", text),
             _exceeds_gross_mass(drug, declared),
             is_per_package(rest),
-            "+" in rest,  # «героин + пакет 50 г»
+            _OTHER_THING.search(rest),
             _names_one_of_many(text),
             _weighs_container(text),
             _repeats_box(text, drug),

@@ -274,7 +274,9 @@ def _doubts_amount(phrase: _Phrase) -> bool:
 
 def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> bool:
     """Return whether the words say that the amount beside a number of packages is that in them all."""
-    if "+" in text:  # «5 г + 1 пакет»
+    if "+" in text or not {"i", "va", "and"}.isdisjoint(
+        [*packages.before[-1:], *packages.after[:1]]
+    ):  # «5 г + 1 пакет»
         return False
     # In «всего 10 мл 50 флаконов» and «4 упаковки 300 мг всего», the word may sum up the packages.
     is_total_between = any(_list_units(label.after) for label in find_phrases("total", text[packages.end :]))

@@ -5,22 +5,23 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final
 
-from ledger.records.field_values import names
+from ledger.records.field_values import decimal, names
 from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_codes
 from ledger.search.language.unused_words import denies, meaningful_words
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import split_amount_qualifiers
-from node.app.forms.amounts import NUMBER, split_words
+from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
 from node.app.forms.substances import read_drug
 from protocol.codec import Value
 
 _NOT_CONFIRMED: Final = re.compile(  # folded
     r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
-    r"|ne (?:yavlya|otnos|soderj)|emas|not a (?:drug|narcotic))"
+    r"|ne (?:yavlya|otnos|soderj)|oshiboch|annulir|mulyaj|imita|xato|bekor|emas|not a (?:drug|narcotic))"
 )
 _REMARK_CHARS_MAX: Final = 160  # a longer description tells a story
+_YEAR: Final = re.compile(r"\b(?:19|20)\d\d ?г")
 _HAS_WORD: Final = re.compile(r"[^\W\d_]")
 
 
@@ -33,12 +34,21 @@ def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> 
         qualifiers, named_drug = _list_bare_qualifiers(clause), _name_drug(clause)
         if (
             denies_drug(clause)
+            or _gives_other_mass(clause, drugs)
             or says_each(clause, amounts)
             or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
             or not any(qualifiers.issubset(names(drug.get("qualifiers"))) for drug in drugs)
             or (named_drug and not any(confirms(named_drug, str(drug.get("substance"))) for drug in drugs))
         ):
             yield clause
+
+
+def _gives_other_mass(clause: str, drugs: Sequence[Mapping[str, Value]]) -> bool:
+    """Return whether a clause is like «по экспертизе 18 г» beside another amount. «2026 г.» is a year."""
+    reading = None if _YEAR.search(clause) else read_amount(clause)
+    if reading is None or reading.value.unit.code not in ("g", "kg"):
+        return False
+    return {decimal(drug.get("amount")) for drug in drugs}.isdisjoint(map(decimal, readings(reading.value.digits)))
 
 
 @lru_cache(1 << 10)

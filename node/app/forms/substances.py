@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
 from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, denies, judge, meaningful_words
@@ -31,6 +32,7 @@ _WORD: Final = re.compile(rf"[{SIGNS}]|(?i:не указано|non[- ]specified)
 STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
 _CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
 _UZBEK_CASE: Final = re.compile("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
+_NEGATIVE_SIGN: Final = re.compile(r'[(\[«"] ?[-–—−] ?[)\]»"]|[≠✗✘❌]')  # a test's result: «героин (-)»
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
 _ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
@@ -282,8 +284,11 @@ def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
     """
     if not text or len(text) > _NAME_CHARS_MAX:
         return None
+    _refuse_negative_sign(text)
     if code := known_substance(text):
         return code
+    if not _CODE.fullmatch(text) and not _drugs_meant(text) and read_finding(text) != "named":  # «не обнаружено»
+        raise UsageError("{text}: which substance?", text=repr(text))
     meant = [] if "_" in text and _CODE.fullmatch(text) else _drugs_meant(text)  # a code that a record has stays
     if not meant and (named := read_drug(text).value).is_remark and named.code:
         meant = [named.code]
@@ -300,6 +305,7 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
 
     A remark is asked about too, since it stands beside the amount. Raises UsageError if the line names no drug.
     """
+    _refuse_negative_sign(line)
     reading = read_drug(name)
     code, own_name = reading.value.code, " ".join(word for word in name.split() if not form_of(word.strip(",")))
     own_names = [fold(substance_name("other", each)) for each in LANGUAGES]
@@ -318,6 +324,11 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
         likely_codes.append("other")
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))
+
+
+def _refuse_negative_sign(text: str) -> None:
+    if _NEGATIVE_SIGN.search(text):
+        raise UsageError("{text}: which substance?", text=repr(text), hint=_HOW_TO_QUALIFY)
 
 
 def _refuse_several(name: str) -> None:

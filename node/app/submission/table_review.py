@@ -73,7 +73,8 @@ def review_table(session: Session, table: DroppedTable) -> TableReview:
             columns.append(ReviewedColumn(index, name.strip() or f"#{index + 1}", fields, is_guess))
     other_warnings = warning_notices(replace(preview, fields=(), differences=()))  # outliers are warned of by field
     outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
-    return TableReview(preview, guesses, columns, [notice.text for notice in (*map(guess_notice, guesses), *outliers)])
+    doubts = [notice.text for notice in (*map(guess_notice, guesses), *outliers)]
+    return TableReview(preview, guesses, columns, [*doubts, *preview.telling_columns])
 
 
 def change_columns(table: DroppedTable, review: TableReview, fields: Mapping[int, str]) -> DroppedTable:

@@ -31,7 +31,12 @@ from node.app.tables.import_rows import (
     sign_plan,
 )
 from node.app.tables.importing.change_map import ask_for_change
-from node.app.tables.importing.complete_map import ask_about_places, complete_map, decide_unread_columns
+from node.app.tables.importing.complete_map import (
+    ask_about_places,
+    complete_map,
+    decide_unread_columns,
+    describe_telling_columns,
+)
 from node.app.tables.importing.guards import import_turn, wide_change_error
 from node.app.tables.importing.header_rows import find_header, with_one_header
 from node.app.tables.importing.json_rows import as_sheet, is_json, object_rows
@@ -83,7 +88,8 @@ def preview_import(session: Session, path: Path, file_name: str, options: Import
     options = replace(options, dry_run=True, refused=None)
     with _opened(session, path, file_name, options, may_ask=False) as (source, choice):
         preview = plan_rows(session, source, options, may_ask=False)[1]
-    return replace(preview, guesses=choice.guesses if choice else ())
+        telling_columns = describe_telling_columns(source.table) if source.table else ()
+    return replace(preview, guesses=choice.guesses if choice else (), telling_columns=telling_columns)
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -275,8 +281,9 @@ def _needs_another_look(table: Table, choice: MapChoice, preview: ImportPreview)
         source for source in table.map.sources if source in choice.map.sources or not source.field.endswith(".unit")
     )
     is_changed = replace(table.map, sources=tuple(kept_sources)) != choice.map
-    has_doubtful_values = preview.doubts or preview.differences or any(field.outlier_factor for field in preview.fields)
-    return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or has_doubtful_values)
+    if choice.is_remembered and (preview.doubts or any(field.outlier_factor for field in preview.fields)):
+        return True
+    return bool(is_changed or preview.counts.hidden or preview.hidden_read_columns or preview.differences)
 
 
 def _remember_proposed_map(

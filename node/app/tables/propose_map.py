@@ -1,14 +1,13 @@
 """Proposes a record type and a column map from a table's header, and says which parts of that are guesses."""
 
 import re
-from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Final, Literal
 
 from ledger.records.seized_items import GRAMS
-from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amount_phrases import find_total_word, may_name_total, split_amount_qualifiers
 from node.app.forms.substances import own_code
 from node.app.tables.column_formats import is_total_label
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map, name_in_map
@@ -49,12 +48,13 @@ class Guess:
     """A field whose column is not certain. The proposed map reads the first of `columns`.
 
     The reason is "partial" if only the start of the name matches, "other_meaning" if the rest of the name or the
-    values point to something else, and "competing" if several columns fit.
+    values point to something else, "competing" if several columns fit, and "repeating" if its amounts may be those
+    of another column.
     """
 
     field: str
     columns: tuple[str, ...]
-    reason: Literal["partial", "other_meaning", "competing"]
+    reason: Literal["partial", "other_meaning", "competing", "repeating"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -258,27 +258,54 @@ class _Proposer:
         if self._exact(SUBSTANCE) or not has_date or all(drug == "other" for drug, _unit in drugs.values()):
             return
         unlisted = self._find_unlisted_drugs(drugs)
-        weighed_twice = self._find_second_weighings(drugs)
-        columns = {drug: index for index, drug in reversed(drugs.items()) if index not in weighed_twice}
+        weighed_twice = {group[0]: group for group in self._find_second_weighings(drugs)}
+        for first, *others in weighed_twice.values():
+            for index in others:
+                if not is_same_mass_in_other_unit(self._names[first], self._names[index]):
+                    del drugs[index]
+        columns = {drug: index for index, drug in reversed(drugs.items())}
         number = 0
         for index, (drug, unit) in sorted((drugs | unlisted).items())[:_ITEMS_MAX]:
-            if unit == "g" and (drug, "kg") in columns:
+            if unit == "g" and (drug, "kg") in columns and index == columns.get((drug, "g")):
                 continue  # it is read with the kilograms
-            item, grams = f"items[{number}]", columns.get((drug, "g")) if unit == "kg" else None
+            item, grams = f"items[{number}]", columns.get((drug, "g")) if index == columns.get((drug, "kg")) else None
             self._take_item(item, drug, unit, index, grams)
-            is_weighed_too = unit == "package" and any((drug, mass_unit) in columns for mass_unit in GRAMS)
-            may_repeat = is_weighed_too or self._names[index] in self._names[:index] or index in weighed_twice
-            if index in unlisted or may_repeat or judge_drug_column(self._names[index]) == "ask":
+            if rivals := weighed_twice.get(index):
+                self.guesses.append(Guess(f"{item}.amount", tuple(map(self._column, rivals)), "competing"))
+            elif index in unlisted or judge_drug_column(self._names[index]) == "ask":
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "other_meaning"))
+            elif self._may_repeat(index, drugs):
+                self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "repeating"))
             number += 1
         for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
             self._candidates.pop(field, None)
 
-    def _find_second_weighings(self, drugs: dict[int, tuple[str, str]]) -> set[int]:
-        """Return the columns of each drug that has them with different qualifiers, such as gross and net."""
-        variants = {(drug, split_amount_qualifiers(self._names[i]).qualifiers) for i, (drug, _unit) in drugs.items()}
-        counts = Counter(drug for drug, _qualifiers in variants)
-        return {index for index, (drug, _unit) in drugs.items() if counts[drug] > 1}
+    def _find_second_weighings(self, drugs: dict[int, tuple[str, str]]) -> list[list[int]]:
+        """Return the columns of each drug that may state one mass twice: as gross and net, or with a total.
+
+        The likeliest comes first.
+        """
+        groups: dict[tuple[str, str], list[int]] = {}
+        for index, (drug, unit) in drugs.items():
+            groups.setdefault((drug, "g" if unit in GRAMS else unit), []).append(index)
+        return [
+            sorted(group, key=lambda index: (self._is_qualified(index), drugs[index][1] != "kg"))
+            for group in groups.values()
+            if len({split_unit(self._names[index])[0] for index in group}) > 1
+            and any(self._is_qualified(index) or may_name_total(self._names[index]) for index in group)
+        ]
+
+    def _is_qualified(self, index: int) -> bool:
+        return bool(find_total_word(self._names[index]) or split_amount_qualifiers(self._names[index]).qualifiers)
+
+    def _may_repeat(self, index: int, drugs: dict[int, tuple[str, str]]) -> bool:
+        """Return whether a drug's column may sum up others, or count what another one has weighed."""
+        drug, unit = drugs[index]
+        totals = [other for other in drugs if find_total_word(self._names[other])]
+        if index in totals and len(totals) < len(drugs):
+            return True
+        is_weighed_too = unit not in GRAMS and any((drug, mass_unit) in drugs.values() for mass_unit in GRAMS)
+        return is_weighed_too or any(drugs[other] == (drug, unit) for other in drugs if other < index)
 
     def _find_unlisted_drugs(self, drug_columns: Collection[int]) -> dict[int, tuple[str, str]]:
         """Return the name and unit of each other column that may be a drug's: it has a unit, and fits no field."""

@@ -303,3 +303,11 @@ def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Unit
     outcome = window.get(window.send(address, form))
     assert "75W404WW is WANTED" in outcome
     assert "NOT compared: 1" in outcome
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_unread_column_that_denies_the_drug_must_be_confirmed(window: Window) -> None:
+    table = "Дата;Область;Вид;Вес, г;Результат экспертизы\n14.03.2021;Навои;героин;50;сода\n"
+    screen = window.get(drop(window, "results.csv", table.encode()))
+    assert "Confirm: Column #5 Результат экспертизы would not be read" in text_of(screen, "doubts")

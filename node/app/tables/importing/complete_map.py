@@ -160,18 +160,27 @@ def _first_numbers(table: Table, indexes: Sequence[int]) -> dict[int, str]:
     return numbers
 
 
+def describe_telling_columns(table: Table) -> tuple[str, ...]:
+    """Return a sentence for each unread column that may change an item, for a review in which nothing is asked."""
+    examples = find_telling_cells(table, _visible_unread_columns(table))
+    return tuple(translate(_describe_unread(index, table.names[index], text)) for index, text in examples.items())
+
+
+def _describe_unread(index: int, name: str, example: str) -> str:
+    values = {"column": f"#{index + 1} {name}".strip(), "example": example}
+    if _NUMBER.fullmatch(example):
+        return translatable("Column {column} has numbers, such as {example}, and would not be read.", **values)
+    return translatable(
+        "Column {column} would not be read, but «{example}» in it may change what was seized. Give each drug "
+        "its own row, and put what qualifies it into the cell of the drug or amount.",
+        **values,
+    )
+
+
 def _ask_about_column(column_map: Map, index: int, name: str, example: str, *, may_be_weight: bool) -> Map:
     """Ask whether an unread column holds grams or is to be ignored, and return the map that says so."""
     position = f"#{index + 1}"
-    values = {"column": f"{position} {name}".strip(), "example": example}
-    if _NUMBER.fullmatch(example):
-        problem = translatable("Column {column} has numbers, such as {example}, and would not be read.", **values)
-    else:
-        problem = translatable(
-            "Column {column} would not be read, but «{example}» in it may change what was seized. Give each drug "
-            "its own row, and put what qualifies it into the cell of the drug or amount.",
-            **values,
-        )
+    problem = _describe_unread(index, name, example)
     if not can_ask():
         raise UsageError(problem, hint=_ignoring_hint(position))
     sources = {source.field: source for source in column_map.sources}

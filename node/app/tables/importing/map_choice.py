@@ -192,6 +192,8 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
         if len(guess.columns) > 1:
             question = _("Which column is the field «{field}»?").format(field=field_label(guess.field))
             options = Unranked([*guess.columns, _("none of these")])
+        elif guess.reason == "repeating":
+            question, options = guess_notice(guess).text, Unranked([_("yes, they are separate"), _("leave it out")])
         else:
             question, options = _column_question(guess.columns[0], guess.field)
         chosen = guess.columns[choose(question, options) :][:1]

@@ -92,6 +92,7 @@ class ImportPreview:
     unknown_regions: int  # new seizures that get no region
     on_record: KnownSeizures  # among the new rows of a table for UNODC
     doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
+    telling_columns: tuple[str, ...] = ()  # from `preview_import`: a sentence for each that a person must decide
     stop: Notice | None = None  # why the import would stop
     lowered: int = 0  # records whose rows now name a weaker mark
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table

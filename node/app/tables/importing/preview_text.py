@@ -178,6 +178,8 @@ def guess_notice(guess: Guess) -> Notice:
     field = field_label(guess.field) if can_ask() else guess.field
     if guess.reason == "competing":
         text = _("several columns may be the field {field}: {columns}")
+    elif guess.reason == "repeating":
+        text = _("column {columns} would be added as a separate lot, but may repeat another column")
     elif guess.reason == "other_meaning":
         text = _("column {columns} looks like the field {field}, but seems to contain something else")
     else:

@@ -2,11 +2,13 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from decimal import Decimal
 from typing import Final, NamedTuple
 
+from ledger.records.field_values import decimal
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
-from ledger.search.language.unused_words import denies
+from ledger.search.language.unused_words import denies, meaningful_words
 from node.app.forms.amount_doubts import may_be_dose
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, find_phrases, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import read_amount, readings, split_words
@@ -14,20 +16,28 @@ from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS
 from node.app.forms.item_remarks import find_changing_clauses
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import is_empty
-from node.app.tables.column_maps import SUBSTANCE
-from node.app.tables.headers.header_names import drug_named, has_other_meaning, list_words, split_unit, unit_named
+from node.app.tables.column_maps import AMOUNT, SUBSTANCE
+from node.app.tables.headers.header_names import (
+    drug_named,
+    has_other_meaning,
+    list_words,
+    match_name,
+    split_unit,
+    unit_named,
+)
 from node.app.tables.rows.row_fields import FieldPlan, cell_at
 from node.app.tables.table_rows import Table
 from protocol.codec import Value
 
 _COUNTED_KINDS: Final = ("container or portion", "tablet", "pieces", "quantity")
-_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next four
+_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next five
 _RESULT_NAME: Final = re.compile(r"ekspert|podtver|tasdiq|confirm|\blab|test|analiz|tahlil|xulosa|zaklyuch")
 _FINDING_NAME: Final = re.compile(r"rezultat|result|natija|xulosa|zaklyucheni|^(?:po )?ekspertiz[ae]$")
 _CONFIRMED_OR_PENDING: Final = re.compile(
     r"\b(?:podtver|polojit|sootvet|tasdiq|ijobiy|confirm|positive|naznach|ojida|napravl|proved|rabote|tayinlan|kutil"
     r"|jarayon|pending|(?:da|[hx]a|yes|yest|bor)\b)|\d"
 )
+_MASS_NAME: Final = re.compile(r"\b(?:ves|massa|netto|vazni?|ogirli[gk]i?|weight)\b")
 _UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
 _SEVERAL: Final = re.compile(r"[2-9]|\d\d")
 _HAS_WORD: Final = re.compile(r"(?<![\w/-])[^\W\d_]{2}")
@@ -40,6 +50,7 @@ class _ColumnName(NamedTuple):
     is_result: bool  # of a test, so that a lone «нет» denies the drug
     names_finding: bool  # so that «сода» denies it too
     changes_item: bool  # whatever its cell says: «Гашиш, г», «Предположительно»
+    mass_unit: str | None  # if it has another mass of the drug: "" for one in the unit of the amount
     is_about_other: bool  # such as the packaging, or a class of drugs
 
 
@@ -55,7 +66,7 @@ def find_telling_cells(table: Table, indexes: Sequence[int]) -> dict[int, str]:
         drugs = None
         for index in sorted(names.keys() - examples.keys()):
             text, name = cell_at(cells, index), names[index]
-            if text and (name.may_count or name.changes_item or _HAS_WORD.search(text)):
+            if text and (name.may_count or name.changes_item or name.mass_unit is not None or _HAS_WORD.search(text)):
                 drugs = drugs or [_read_item(plans, cells) for plans in table.columns.items]
                 if _is_telling(text, name, drugs):
                     examples[index] = text
@@ -69,15 +80,20 @@ def _numbers_rows(table: Table, index: int) -> bool:
 
 def _read_name(name: str, first_cell: str) -> _ColumnName:
     rest, qualifiers, _declared = split_amount_qualifiers(name.rstrip("? "))
-    is_bare_qualifier = bool(qualifiers) and not rest and not any(map(str.isdigit, first_cell))
+    is_bare_qualifier = bool(qualifiers) and not meaningful_words(list_words(rest), "drug")
+    is_bare_qualifier = is_bare_qualifier and not any(map(str.isdigit, first_cell))
     drug = drug_named(name)
     is_result = _RESULT_NAME.search(fold(name)) is not None
-    is_second_weighing = is_result and split_unit(name)[1] in GRAMS  # «Вес по экспертизе, г»
+    match = match_name("seizure", name)
+    is_second_item = match is not None and match.field in (AMOUNT, SUBSTANCE) and match.rest.isdigit()  # «Вес 2»
+    unit = split_unit(name)[1]
+    is_mass = (unit in GRAMS or _MASS_NAME.search(fold(name))) and "gross" not in qualifiers
     return _ColumnName(
         may_count=_may_count(f"{name} {first_cell}"),
         is_result=is_result,
         names_finding=is_result and _FINDING_NAME.search(fold(name)) is not None,
-        changes_item=is_bare_qualifier or is_second_weighing or bool(drug and drug[0] != "other" and drug[1]),
+        changes_item=is_bare_qualifier or is_second_item or bool(drug and drug[0] != "other" and drug[1]),
+        mass_unit=unit if is_mass else None,
         is_about_other=has_other_meaning(SUBSTANCE, list_words(name)) and not _UNIT_NAME.search(fold(name)),
     )
 
@@ -87,11 +103,25 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if name.is_result and any(map(denies, split_words(text[:LINE_CHARS_MAX]))):
         return True
-    if is_empty(text) or text == "0" or (name.is_about_other and not name.is_result):
+    if is_empty(text) or text == "0" or fold(text) in ("netto", "sof"):
+        return False
+    if name.changes_item or (name.mass_unit is not None and _is_other_mass(text, name.mass_unit, drugs)):
+        return True
+    if name.is_about_other and not name.is_result:
         return False
     if name.names_finding and not (_CONFIRMED_OR_PENDING.search(fold(text)) or known_substance(text)):
         return True
-    return name.changes_item or any(find_changing_clauses(text, drugs))
+    return any(find_changing_clauses(text, drugs))
+
+
+def _is_other_mass(text: str, column_unit: str, drugs: Sequence[Mapping[str, Value]]) -> bool:
+    """Return whether a cell under «Общий вес, г» or «Нетто» has neither the mass of an item nor their sum."""
+    reading = read_amount(text[:LINE_CHARS_MAX])
+    if reading is None:
+        return False
+    masses = [(decimal(drug["amount"]) or 0) * GRAMS.get(str(drug["unit"]), 0) for drug in drugs]
+    factor = GRAMS.get(reading.value.unit.code or column_unit or str(drugs[0]["unit"]), 1)
+    return {*masses, sum(masses)}.isdisjoint(Decimal(number) * factor for number in readings(reading.value.digits))
 
 
 def _may_count(words: str) -> bool:
@@ -106,10 +136,13 @@ def _read_item(plans: Sequence[FieldPlan], cells: Sequence[str]) -> dict[str, Va
     name = split_name_qualifiers(_read_cell(substance, cells))
     written = split_amount_qualifiers(_read_cell(amount, cells))
     reading = read_amount(written.text)
+    number = decimal(next(iter(readings(reading.value.digits)), "")) if reading else None
+    if amount.grams and (grams := decimal(_read_cell(amount.grams, cells))):
+        number = (number or 0) + grams / 1000
     return {
         "substance": known_substance(name.text) or "",
-        "amount": next(iter(readings(reading.value.digits)), "") if reading else "",
-        "unit": (reading.value.unit.code or unit_named(_read_cell(unit, cells))) if reading else "",
+        "amount": "" if number is None else f"{number:f}",
+        "unit": (reading.value.unit.code if reading else "") or unit_named(_read_cell(unit, cells)),
         "qualifiers": [*name.qualifiers, *written.qualifiers, *substance.qualifiers, *amount.qualifiers],
     }
 
@@ -122,4 +155,4 @@ def _is_dose(drug: Mapping[str, Value]) -> bool:
     """Half a gram of heroin in three packets is an ordinary total, so a drug that comes loose has no doses."""
     code = str(drug["substance"])
     is_loose = code in NEVER_IN_TABLETS or USUAL_FORMS.get(code, "tablet") != "tablet"
-    return not is_loose and may_be_dose(drug)
+    return not is_loose and bool(drug["amount"]) and may_be_dose(drug)

@@ -799,6 +799,7 @@ def test_coordinates_follow_their_labels(text):
 
 @pytest.mark.parametrize("text", [
     "гашиш 7 г, белый порошок, героин 3 г", "nasha 50 g, oq kukun, geroin 3 g", "примерно: героин 3 кг; опий 1 кг",
+    "героин (-) 5 г", "весы с героином 300 г", "героин 5 г «-»",
     "марихуана 51 г, семена", "сумка 5 кг с героином", "героин 5 г, гашиш 3 г (вес примерный)",
 ])  # fmt: skip
 def test_words_that_may_belong_to_another_thing_are_not_signed(text):
@@ -857,3 +858,10 @@ def test_place_does_not_take_the_region_of_its_namesake(text):
 )
 def test_slang_is_qualified_like_any_name(text):
     assert read_items(text) == [("cannabis", 35, {"suspected"})]
+
+
+def test_one_of_a_drugs_gross_and_net_columns_is_chosen():
+    columns = ("Geroin (brutto), g", "Geroin (netto), g")
+    proposal = proposed("seizure", ["Sana", *columns])
+    assert [guess.columns for guess in proposal.guesses] == [columns[::-1]]
+    assert proposal.unknown == columns[:1]
