@@ -31,7 +31,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     rf"|(?:ves|mass)[a-z]* (?:odn[a-z]+|1) (?:{kinds.CONTAINER}|{kinds.PORTION})"
     rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
     "weighed with its content": f"{kinds.CONTAINER}(?: {kinds.MASS_LABEL})* {_MASS} (?:so?|with)",
-    "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}",
+    "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}"
+    f"|{kinds.CONTAINER} (?:na|vmestim[a-z]+|y?emkost[a-z]+) {_MASS}",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,
     "container": kinds.CONTAINER,
@@ -112,9 +113,16 @@ def split_total_mass(text: str) -> tuple[str, str]:
     """
     for label in find_phrases("total mass", text) if len(text) <= LINE_CHARS_MAX else ():
         count_text = text[: label.start].rstrip(" ,")
+        if counts_containers(count_text):  # "3 ta qutida jami 45 g"
+            continue
         if _list_units(label.before) in ({"tablet"}, {"plant"}, {PIECES}) and len(NUMBER.findall(count_text)) == 1:
             return count_text, text[label.end :].strip(" -–—")
     return text, ""
+
+
+def counts_containers(text: str) -> bool:
+    """Return whether a number in a text stands before a word for packages, as in "3 ta oq paketda"."""
+    return bool(find_phrases("packages", cut_phrases(text, find_phrases("material", text))))
 
 
 def _has_joined_amounts(text: str, rest: str) -> bool:

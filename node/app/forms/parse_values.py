@@ -261,7 +261,9 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
         strays += [word for word in before.split() if unit.code and unit_of(word) == "kg"]  # «кило 200 г»
     accept_reading(WordReading(name, tuple(strays)), "item", line)
     if unit.code == PIECES:
-        code = _find_counted_unit(drug.value, name) or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
+        may_count_containers = any(word.endswith(("da", "dagi")) for word in map(fold, other_words))  # "3 ta qutida"
+        code = "" if may_count_containers else _find_counted_unit(drug.value, name)
+        code = code or _ask_counted_unit(f"{digits} {after.split()[0]}", choose)
     elif not unit.code and not unknown_unit and _counts_tablets(digits, drug.value) and not may_count_packages(name):
         code = "tablet"
     elif not unit.code and drug.value.forms == ("blotter",):

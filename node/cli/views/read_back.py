@@ -7,6 +7,7 @@ from typing import Final
 from ledger.records.merged_field import ITEM_WORDS
 from ledger.records.qualifiers import with_qualifiers
 from node.app.core.interaction import agreed
+from node.app.forms.drug_forms import form_of
 from node.app.forms.item_lines import item_line
 from node.app.forms.prompts import row_label
 from node.app.writing.path import DeclinedError
@@ -17,6 +18,7 @@ from node.text.i18n import _
 from node.text.labels import code_label
 from protocol.codec import Value
 
+_PLAIN_ITEM: Final = re.compile(r"[^\W\d]+ [\d.,]+ (?:k?g|к?г)(?: (?P<form>\w+))?")
 _STORED_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT")
 _TIME_IN_WORDS: Final = re.compile(r"[^\W\d].* \S|\S .*[^\W\d]")  # one word, such as "now", leaves no doubt
 
@@ -41,7 +43,12 @@ def confirm_read_phrases(session: TerminalSession, typed: Mapping[str, Value], f
 
 
 def _is_phrase(item_words: Value) -> bool:
-    return isinstance(item_words, dict) and ("text" in item_words or "amount" in item_words)
+    """Return whether an item's words say more than "opiy 3,2 kg kukun" does."""
+    if not isinstance(item_words, dict):
+        return False
+    if plain := _PLAIN_ITEM.fullmatch(str(item_words.get("text"))):
+        return bool(plain["form"]) and form_of(plain["form"]) is None
+    return "text" in item_words or "amount" in item_words
 
 
 def _list_elements(value: Value) -> list[Value]:

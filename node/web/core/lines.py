@@ -25,6 +25,7 @@ class FormLine:
     parts: list[tuple[str, Value]] = field(default_factory=list)
     problem: str = ""
     unanswered: UnansweredError | None = None
+    notices: Sequence[str] = ()  # of how it was read
 
     @property
     def is_open(self) -> bool:
@@ -43,7 +44,7 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
             return FormLine(text, [(old_text, value)])
     earlier = before.values.get(question.name, ())
     try:
-        with prompting(Dialogue(chosen.split())):
+        with prompting(dialogue := Dialogue(chosen.split())):
             texts = filter(None, split_line(question, text))
             read = partial(read_answer, session, before.type, question, typed_ms=typed_time_ms(chosen) or wall_ms())
             parts = [(part, read(part, earlier)) for part in texts]
@@ -51,7 +52,9 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
         return FormLine(text, unanswered=unanswered)
     except HamkorError as error:
         return FormLine(text, problem=notice_of(error).text)
-    return FormLine(text, [(question.line_for(part, value), value) for part, value in parts])
+    return FormLine(
+        text, [(question.line_for(part, value), value) for part, value in parts], notices=dialogue.take_lines()
+    )
 
 
 def typed_time_ms(chosen: str) -> int | None:

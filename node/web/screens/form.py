@@ -162,7 +162,8 @@ def read_line(call: PageCall) -> Response:
         drugs = answer_menu(session, questions["object"], Answers(type_name, values={"record": [line.parts[0][1]]}))
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
     html = render("reading", line=line, meaning="; ".join(meanings), known=lookups, drugs=drugs)
-    spelt_out = line.parts[0][0] if question.as_of and line.parts else ""
+    remarks += line.notices if question.as_of else ()
+    spelt_out = line.parts[0][0] if question.as_of and line.parts and not remarks else ""
     return JSONResponse({"html": html, "remarks": remarks, "now_ms": now_ms, "spelt_out": spelt_out})
 
 

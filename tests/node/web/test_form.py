@@ -383,3 +383,11 @@ def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Un
     question = show(units, window.send("/new/rfi", form, press=[AGREE]))
     assert question["sealed"]
     assert "50C505CC" in question["fields"]["question"]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_line_says_that_a_coming_day_is_read_as_last_years(window: Window) -> None:
+    typed = {"name": "seized_at", "text": "15 марта 00:10", "chosen": "@1773500000000"}  # on 14 March 2026
+    line = window.post("/new/seizure/line", typed).json
+    assert (line["remarks"], line["spelt_out"]) == (["15 марта 00:10 has no year, and is read as 2025-03-15"], "")

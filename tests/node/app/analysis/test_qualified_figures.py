@@ -54,7 +54,7 @@ def test_a_seizure_hours_in_the_future_gets_a_question_or_a_warning(town: Town) 
     line = "add seizure region=UZ-XO items='опий 5 г смола' seized_at="
     assert "is in the future" in town.ok(f"{line}+3h", "Karimov")
     assert "is in the future" not in town.ok(f"{line}+20min", "Karimov")
-    with answering("yes", "no") as questions:
+    with answering("no") as questions:
         town.run(f"{line}+3h", "Karimov")
-    assert questions == ["Is this right?", "Is that what you mean?"]
+    assert questions == ["Is that what you mean?"]
     assert town.json("stats")["rows"][0]["count"] == 2

@@ -109,7 +109,7 @@ def test_joined_amounts_give_their_value_or_a_question(seed):
         if (items := read_items(text)) is not None:
             read_count += 1
             assert all(read_items(changed) != items for changed in list_changed(text, counts)), text
-    assert read_count > 30
+    assert read_count > 20
 
 
 @pytest.mark.parametrize("seed", SEEDS)
@@ -865,3 +865,11 @@ def test_one_of_a_drugs_gross_and_net_columns_is_chosen():
     proposal = proposed("seizure", ["Sana", *columns])
     assert [guess.columns for guess in proposal.guesses] == [columns[::-1]]
     assert proposal.unknown == columns[:1]
+
+
+@pytest.mark.parametrize(("name", "code"), [("ko'knori", "poppy"), ("tramadol", "tramadol"), ("nasha", "cannabis")])
+@pytest.mark.parametrize("packages", ["3 ta qopda", "3 дона қутида", "3 ta oq paketda"])
+def test_number_of_containers_is_no_number_of_tablets_or_plants(name, code, packages):
+    [item] = read("items", f"{name} {packages} jami 45 gramm")
+    assert (item["substance"], item["amount"], item["unit"]) == (code, "45", "g")
+    assert read("items", f"{name} {packages}") is None

@@ -93,3 +93,9 @@ def test_title_that_qualifies_the_rows_is_warned_of(town):
 def test_person_sees_what_a_deadline_was_read_as(town):
     with answering("no"):
         assert " 18:00" in town.refused("add rfi to=imt-4 question=Kim urgency=normal due_at='до 18 ч.'", "Karimov")
+
+
+def test_search_for_a_day_finds_no_other_day(town):
+    town.ok("add seizure region=Навои seized_at='2021-01-20 10:00' items='опий 5 г'", "Karimov")
+    days = ("2021-01-05", "05.01.2021", "2021-01-20", "20.01.2021")
+    assert [len(town.json(f"find {day}")["hits"]) for day in days] == [0, 0, 1, 1]

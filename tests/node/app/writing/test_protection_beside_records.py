@@ -258,9 +258,9 @@ def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town, is_c
     alert = write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop")
     if is_cancelled:
         town.ok(f"alert cancel {alert} Stopped --yes", "Karimov")
-    with answering("yes", "yes") as questions:
+    with answering("yes") as questions:
         town.ok("add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB", "Karimov")
-    assert "Seal the seizure for mia-hq?" in questions[1]
+    assert "Seal the seizure for mia-hq?" in questions[0]
     assert town.json("find type:seizure 75L604TB", "Karimov")["hits"][0]["sealed"]
 
 
@@ -308,8 +308,8 @@ def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town
 def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(town):
     write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Tosheva")
     line = "add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB --to mia-hq"
-    with answering("yes", "yes", "yes") as questions:
+    with answering("yes", "yes") as questions:
         town.ok(line, "Karimov")
-    assert "Add scc-hq to its readers?" in questions[1]
+    assert "Add scc-hq to its readers?" in questions[0]
     town.carry("mia-hq", "scc-hq")
     assert town.json("find type:seizure 75L604TB", "Tosheva", "scc-hq")["hits"][0]["sealed"]
