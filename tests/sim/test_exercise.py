@@ -39,7 +39,6 @@ def exercise(*words: object) -> int:
 
 @pytest.mark.live
 @pytest.mark.slow
-@pytest.mark.ci
 def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -84,8 +84,9 @@ def draw_step(random: Random, earlier: list[EntryId]) -> Step:
 
 
 @pytest.mark.slow
-@pytest.mark.ci
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 40))])
+@pytest.mark.parametrize(
+    "seed", [pytest.param(0, marks=pytest.mark.ci), pytest.param(1, marks=pytest.mark.ci), *range(2, 40)]
+)
 def test_additions_give_the_folded_record_in_batches_of_any_size(
     seed: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

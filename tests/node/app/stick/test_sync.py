@@ -100,9 +100,8 @@ def test_an_alert_is_announced_and_its_receipt_leaves_with_the_same_stick(ring: 
 
 
 @pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(
-    ("seed", "stops"), [(124, 10), *(pytest.param(seed, 20, marks=pytest.mark.slow) for seed in range(1, 22))]
+    ("seed", "stops"), [pytest.param(124, 10, marks=pytest.mark.ci), *((seed, 20) for seed in range(1, 22))]
 )
 def test_sticks_that_are_lost_late_twice_and_cut_short_lose_nothing(
     ring: Round, tmp_path: Path, seed: int, stops: int
