@@ -226,10 +226,19 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
     if likenesses := [*filter(_compares_with_drug, find_phrases("likeness", text))]:
         text, qualifiers = cut_phrases(text, likenesses), ["suspected"]
     for qualifier in wanted:
-        if phrases := [phrase for phrase in find_phrases(qualifier, text) if not _doubts_amount(phrase)]:
+        if phrases := [phrase for phrase in find_phrases(qualifier, text) if _qualifies(phrase)]:
             text = cut_phrases(text, phrases)
             qualifiers += [meaning for phrase in phrases for meaning in _list_meanings(qualifier, phrase)]
     return QualifiedText(text, tuple(dict.fromkeys(qualifiers)))
+
+
+def _qualifies(phrase: _Phrase) -> bool:
+    """Return False for the words in «5 г около дома» and «сумка с брикетами гашиша», which say where it was."""
+    previous, following = "".join(phrase.before[-1:]), "".join(phrase.after[:1])
+    if phrase.last_word == "okolo" and following.isalpha() and _list_units(phrase.before):
+        return False
+    is_inner_container = all(re.fullmatch(kinds.CONTAINER, word) for word in (previous, phrase.last_word))
+    return not (is_inner_container and concepts([following])) and not _doubts_amount(phrase)
 
 
 def _is_own_smell(smell: _Phrase) -> bool:

@@ -25,6 +25,8 @@ _SEPARATOR: Final = re.compile(
 _NO_DENIAL: Final = re.compile(  # folded. These deny something else than the plate
     r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+)\b"
 )
+_OR: Final = ("ili", "libo", "yoki", "or")
+_DOUBT_BEFORE: Final = re.compile(rf"\b(?:{'|'.join(_OR)}|poxoj[a-z]* na|similar to)$")  # folded
 _YEAR: Final = re.compile(r"\s*(?:19|20)\d\d\s*")
 _WORD: Final = re.compile(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
 _TOKEN: Final = re.compile(r"[^\s,:/()«»\"]+?(?:(?<=[^\W\d_]{4})[-–—](?=\d)|(?=[\s,:/()«»\"]|$))")  # "Nexia-01A123BC"
@@ -134,6 +136,7 @@ def split_plate_and_words(text: str) -> ValueWithWords:
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
     is_denied = any(map(denies, words_of(_NO_DENIAL.sub(" ", fold(f"{before} {after}")))))  # «не 01A123BC»
     is_denied = is_denied or re.search(r"dan boshqa|\bni pri|^\W*(?:\?|ga oxsha|boshqa)", fold(after)) is not None
+    is_denied = is_denied or _DOUBT_BEFORE.search(fold(before)) is not None or fold(after).strip(" ,") in _OR
     return ValueWithWords(plate_keys[0], words) if _WORD.search(words) and not is_denied else ValueWithWords(text, "")
 
 

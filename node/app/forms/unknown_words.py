@@ -20,7 +20,8 @@ _PLACE: Final = re.compile(  # or an occasion; folded
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
 _HIDING_PLACE: Final = re.compile(  # folded
-    rf"\b(?:(?:(?:vo?|na|pri|pod|iz|u|za|in|under) (?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?{HIDING_PLACE}"
+    rf"\b(?:(?:(?:vo?|na|pri|pod|okolo|vozle|iz|u|za|in|under) "
+    rf"(?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?{HIDING_PLACE}"
     r"(?: (?:ostida|tagida|ichida)n?)?"
     rf"|(?:so?|vo?) [a-z]+(?:im|om|oy|ey) {CONTAINER}"
     r"|(?:obnaruj|nayden|spryatan|sokrit|topil|yashiril)(?!ma)[a-z]*|found|hidden)\b"

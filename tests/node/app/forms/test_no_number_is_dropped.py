@@ -873,3 +873,18 @@ def test_number_of_containers_is_no_number_of_tablets_or_plants(name, code, pack
     [item] = read("items", f"{name} {packages} jami 45 gramm")
     assert (item["substance"], item["amount"], item["unit"]) == (code, "45", "g")
     assert read("items", f"{name} {packages}") is None
+
+
+@pytest.mark.parametrize(("field", "text"), [
+    ("vehicles", "01 A 791 BC или 01 A 797 BC"), ("vehicles", "Nexia 01 A 791 BC yoki 01 A 797 BC"),
+    ("vehicles", "похожий на 01 A 773 BC"), ("items", "кокаин в 60 капсулах"),
+    ("items", "героин 50 капсул общим весом 500 г"),
+    ("items", [{"substance": "героин", "amount": "50 капсул", "form": "unspecified"}]),
+])  # fmt: skip
+def test_doubted_plate_and_couriers_capsules_are_refused(field, text):
+    assert read(field, text) is None
+
+
+@pytest.mark.parametrize("text", ["сумка с брикетами гашиша общим весом 5 г", "гашиш 5 г около дома"])
+def test_words_for_a_place_qualify_no_amount(text):
+    assert read_items(text, agree) == [("hashish", 5, set())]
