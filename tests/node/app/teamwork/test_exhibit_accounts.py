@@ -344,7 +344,10 @@ def test_later_test_under_the_same_number_hides_no_contradiction(in_laboratory, 
 @pytest.mark.slow
 @pytest.mark.ci
 def test_denial_that_an_earlier_release_signed_as_a_drug_is_read_as_no_drug(in_laboratory):
-    with patch("node.app.forms.normalize.read_finding", return_value="named"):
+    with (
+        patch("node.app.forms.normalize.read_finding", return_value="named"),
+        patch("node.app.forms.substances.read_finding", return_value="named"),
+    ):
         report(in_laboratory, "не обнаружено")
     assert "has found no drug" in in_laboratory.listed()
     assert "substance=" not in in_laboratory.listed()
