@@ -165,7 +165,7 @@ def _compares_amount(text: str, *, names_drug: bool) -> bool:
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
     if names_drug and re.search(r"[<>≤≥]=? ?\d|\d\+|\bpolkil|(?<!\S)\d+-\d+00(?!\S)", text):
         return True
-    return any(names_drug or has_bound or amount["range"] for amount in amounts)
+    return any(names_drug or has_bound or amount["range"] or amount[0] == text for amount in amounts)
 
 
 def _compares_in_words(words: list[str]) -> bool:

@@ -113,14 +113,14 @@ def split_total_mass(text: str) -> tuple[str, str]:
     """
     for label in find_phrases("total mass", text) if len(text) <= LINE_CHARS_MAX else ():
         count_text = text[: label.start].rstrip(" ,")
-        if counts_containers(count_text):  # "3 ta qutida jami 45 g"
+        if _counts_containers(count_text):  # "3 ta qutida jami 45 g"
             continue
         if _list_units(label.before) in ({"tablet"}, {"plant"}, {PIECES}) and len(NUMBER.findall(count_text)) == 1:
             return count_text, text[label.end :].strip(" -–—")
     return text, ""
 
 
-def counts_containers(text: str) -> bool:
+def _counts_containers(text: str) -> bool:
     """Return whether a number in a text stands before a word for packages, as in "3 ta oq paketda"."""
     return bool(find_phrases("packages", cut_phrases(text, find_phrases("material", text))))
 

@@ -94,7 +94,7 @@ _STORED_CODE: Final = re.compile(r"[a-z][a-z0-9_]+")
 _HAS_WORD: Final = re.compile(r"[^\W\d_]{2}|[~≈<>?]")
 _DASHED_CLOCK: Final = re.compile(r"(?<!\S)\d\d?(?::\d\d ?)?-\d\d(?![\d-])")
 _NUMBER_AND_WORD: Final = re.compile(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
-_STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
+STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
 _WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 # a text is fitted only under these
 _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
@@ -606,7 +606,7 @@ class _FitContext:
         if self.typed and path in _ENDS and not _FRACTION.match(text):
             text = parse_end(text, self.now_ms, choose, earlier) or text
         time = local_time(text, self.now_ms, choose, tense, typed=self.typed, earlier=earlier)
-        if time == text and not _WHOLE_DAY.fullmatch(text) and not _STORED_TIME.match(text):
+        if time == text and not _WHOLE_DAY.fullmatch(text) and not STORED_TIME.match(text):
             if path in self.kept_paths:
                 read = partial(time_written, choose=choose, now_ms=now_ms, tense=tense, earlier=earlier)
                 time = read_time_among_words(text, now_ms, read, choose if self.typed else None) or text

@@ -287,9 +287,9 @@ def substance_code(text: str, choose: Choose, *, typed: bool) -> str | None:
     _refuse_negative_sign(text)
     if code := known_substance(text):
         return code
-    if not _CODE.fullmatch(text) and not _drugs_meant(text) and read_finding(text) != "named":  # «не обнаружено»
-        raise UsageError("{text}: which substance?", text=repr(text))
     meant = [] if "_" in text and _CODE.fullmatch(text) else _drugs_meant(text)  # a code that a record has stays
+    if not _CODE.fullmatch(text) and not meant and read_finding(text) != "named":  # «не обнаружено»
+        raise UsageError("{text}: which substance?", text=repr(text))
     if not meant and (named := read_drug(text).value).is_remark and named.code:
         meant = [named.code]
     _refuse_several(text)

@@ -1,16 +1,13 @@
 """Finds values that can be signed, but are probably mistakes. A person is asked about them, and a script is warned."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
 from ledger.records.field_values import decimal
-from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
-from node.app.forms.amount_phrases import split_amount_qualifiers
-from node.app.forms.item_remarks import denies_drug, find_changing_clauses
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
@@ -38,8 +35,8 @@ class ValueDoubts:
                 sentence = self._doubt_text(kind, text)
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
-        for drug in _list_drugs(fields):
-            if decimal(drug.get("amount")) == 0 and drug not in _list_drugs(before or {}):
+        for drug in list_drugs(fields):
+            if decimal(drug.get("amount")) == 0 and drug not in list_drugs(before or {}):
                 yield _("{text}: the amount is zero").format(text=describe_item(drug))
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
             yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))
@@ -64,24 +61,7 @@ class ValueDoubts:
         return ""
 
 
-def doubt_remark(fields: Mapping[str, Value], is_other_value: Callable[[str], bool]) -> Iterator[str]:
-    """Yield a sentence if only an imported row's remark says something of its drug, as «вес с упаковкой» does."""
-    remark = fields.get("narrative")
-    if isinstance(remark, str):
-        remark = "\n".join(line for line in remark.splitlines() if not is_other_value(line))
-        for clause in find_changing_clauses(remark, _list_drugs(with_qualifiers(fields))):
-            text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
-            yield f"{text}; {_('put it into the cell of the drug or amount')}"
-
-
-def doubt_heading(heading: str) -> Iterator[str]:
-    """Yield a sentence if a title or a note qualifies a table's drugs, as «Изъятия (вес брутто)» does."""
-    if split_amount_qualifiers(heading).qualifiers or denies_drug(heading):
-        text = _("{text}: this is not applied to any row").format(text=heading)
-        yield f"{text}; {_('put it into the cell of the drug or amount')}"
-
-
-def _list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:
+def list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:
     items = fields.get("items")
     return [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
 

@@ -9,6 +9,7 @@ from ledger.records.qualifiers import with_qualifiers
 from node.app.core.interaction import agreed
 from node.app.forms.drug_forms import form_of
 from node.app.forms.item_lines import item_line
+from node.app.forms.normalize import STORED_TIME
 from node.app.forms.prompts import row_label
 from node.app.writing.path import DeclinedError
 from node.cli.terminal.output import note
@@ -19,7 +20,6 @@ from node.text.labels import code_label
 from protocol.codec import Value
 
 _PLAIN_ITEM: Final = re.compile(r"[^\W\d]+ [\d.,]+ (?:k?g|к?г)(?: (?P<form>\w+))?")
-_STORED_TIME: Final = re.compile(r"\d{4}-\d\d-\d\dT")
 _TIME_IN_WORDS: Final = re.compile(r"[^\W\d].* \S|\S .*[^\W\d]")  # one word, such as "now", leaves no doubt
 
 
@@ -28,7 +28,7 @@ def confirm_read_phrases(session: TerminalSession, typed: Mapping[str, Value], f
 
     Raises UsageError unless they agree.
     """
-    time_names = [name for name in typed if _STORED_TIME.match(str(fields.get(name))) and typed[name] != fields[name]]
+    time_names = [name for name in typed if STORED_TIME.match(str(fields.get(name))) and typed[name] != fields[name]]
     has_phrase = any(_TIME_IN_WORDS.search(str(typed[name])) for name in time_names)
     has_phrase = has_phrase or any(map(_is_phrase, _list_elements(fields.get(ITEM_WORDS))))
     if not (session.is_answering and has_phrase):

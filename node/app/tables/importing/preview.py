@@ -11,12 +11,12 @@ from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.forms.substances import known_substance, own_code
-from node.app.forms.value_doubts import ValueDoubts, doubt_heading, doubt_remark
+from node.app.forms.value_doubts import ValueDoubts
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.guards import wide_change_error
-from node.app.tables.importing.kept_values import is_kept_line
+from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
@@ -138,12 +138,15 @@ class PreviewBuilder:
         self._samples: list[tuple[int, Mapping[str, Value]]] = []
         self._lost_count, self._lost_examples = 0, list[str]()
         self._value_doubts, self._doubts = ValueDoubts(session), list[tuple[int, str]]()
+        self._previous_fields: Mapping[str, Value] = {}
 
     def observe(self, row: CheckedRow) -> None:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
         self._doubts += [(row.line, text) for text in self._value_doubts.describe(row.fields)]
-        self._doubts += [(row.line, text) for text in doubt_remark(row.fields, is_kept_line)]
+        self._doubts += [(row.line, text) for text in doubt_remark(row.fields)]
+        self._doubts += [(row.line, text) for text in doubt_second_weighing(self._previous_fields, row.fields)]
+        self._previous_fields = row.fields
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)
         for value in row.fields.values():

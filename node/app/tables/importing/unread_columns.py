@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from decimal import Decimal
 from typing import Final, NamedTuple
 
 from ledger.records.field_values import decimal
@@ -13,7 +12,6 @@ from node.app.forms.amount_doubts import may_be_dose
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, find_phrases, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import read_amount, readings, split_words
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS
-from node.app.forms.item_remarks import find_changing_clauses
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
@@ -25,6 +23,7 @@ from node.app.tables.headers.header_names import (
     split_unit,
     unit_named,
 )
+from node.app.tables.importing.item_remarks import find_changing_clauses, is_other_mass
 from node.app.tables.rows.row_fields import FieldPlan, cell_at
 from node.app.tables.table_rows import Table
 from protocol.codec import Value
@@ -39,6 +38,7 @@ _CONFIRMED_OR_PENDING: Final = re.compile(
 )
 _MASS_NAME: Final = re.compile(r"\b(?:ves|massa|netto|vazni?|ogirli[gk]i?|weight)\b")
 _UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
+_SIGNS: Final = {"+": "+", "-": "-", "–": "-", "—": "-", "−": "-"}
 _SEVERAL: Final = re.compile(r"[2-9]|\d\d")
 _HAS_WORD: Final = re.compile(r"(?<![\w/-])[^\W\d_]{2}")
 
@@ -62,11 +62,16 @@ def find_telling_cells(table: Table, indexes: Sequence[int]) -> dict[int, str]:
         for index in (indexes if table.columns.items else ())
         if not _numbers_rows(table, index)
     }
+    signs: dict[int, set[str]] = {index: set() for index in names}
     for cells in table.visible_rows() if names else ():
         drugs = None
         for index in sorted(names.keys() - examples.keys()):
             text, name = cell_at(cells, index), names[index]
-            if text and (name.may_count or name.changes_item or name.mass_unit is not None or _HAS_WORD.search(text)):
+            if name.is_result and text in _SIGNS:  # a dash is an empty cell, unless another row has a plus
+                signs[index].add(_SIGNS[text])
+                if len(signs[index]) > 1:
+                    examples[index] = "-"
+            elif text and (name.may_count or name.changes_item or name.mass_unit is not None or _HAS_WORD.search(text)):
                 drugs = drugs or [_read_item(plans, cells) for plans in table.columns.items]
                 if _is_telling(text, name, drugs):
                     examples[index] = text
@@ -105,23 +110,13 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if is_empty(text) or text == "0" or fold(text) in ("netto", "sof"):
         return False
-    if name.changes_item or (name.mass_unit is not None and _is_other_mass(text, name.mass_unit, drugs)):
+    if name.changes_item or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):
         return True
     if name.is_about_other and not name.is_result:
         return False
     if name.names_finding and not (_CONFIRMED_OR_PENDING.search(fold(text)) or known_substance(text)):
         return True
     return any(find_changing_clauses(text, drugs))
-
-
-def _is_other_mass(text: str, column_unit: str, drugs: Sequence[Mapping[str, Value]]) -> bool:
-    """Return whether a cell under «Общий вес, г» or «Нетто» has neither the mass of an item nor their sum."""
-    reading = read_amount(text[:LINE_CHARS_MAX])
-    if reading is None:
-        return False
-    masses = [(decimal(drug["amount"]) or 0) * GRAMS.get(str(drug["unit"]), 0) for drug in drugs]
-    factor = GRAMS.get(reading.value.unit.code or column_unit or str(drugs[0]["unit"]), 1)
-    return {*masses, sum(masses)}.isdisjoint(Decimal(number) * factor for number in readings(reading.value.digits))
 
 
 def _may_count(words: str) -> bool:

@@ -128,6 +128,8 @@ def _edit_until_valid(
     session: TerminalSession, type_name: str, fields: dict[str, Value], text: Typed
 ) -> dict[str, Value]:
     """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
+    from node.cli.views.read_back import confirm_read_phrases  # imported late: a script is not asked
+
     mistakes: list[str] = []
     while True:
         fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
@@ -140,6 +142,7 @@ def _edit_until_valid(
             mistakes = [">>> " + translate(error.told)]
             continue
         if not (problems := record_problems(type_name, filled)):
+            confirm_read_phrases(session, fields, filled)
             return filled
         mistakes = [">>> " + _(problem.template).format(**problem.values) for problem in problems]
 

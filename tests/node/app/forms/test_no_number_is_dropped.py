@@ -316,6 +316,7 @@ def test_one_coordinate_must_have_its_own_hemisphere():
         ("опий 1-5 кг since:2026", "since:2026 substance:opium"), ("опий кроме Сурхандарьи", "UZ-SI,UZ-TK"),
         ("opiy Surxondaryodan tashqari", "UZ-SI,UZ-TK"), ("гашиш не в Навои", "UZ-NG,UZ-QA"),
         ("героин больше килограмма", "substance:heroin"), ("героин более двух кг", "substance:heroin"),
+        ("24,35 кг", "type:seizure"),
     ],
 )  # fmt: skip
 def test_search_gets_the_filter_for_words_that_it_does_not_understand(query, advice):

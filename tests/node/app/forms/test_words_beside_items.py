@@ -99,3 +99,27 @@ def test_search_for_a_day_finds_no_other_day(town):
     town.ok("add seizure region=Навои seized_at='2021-01-20 10:00' items='опий 5 г'", "Karimov")
     days = ("2021-01-05", "05.01.2021", "2021-01-20", "20.01.2021")
     assert [len(town.json(f"find {day}")["hits"]) for day in days] == [0, 0, 1, 1]
+
+
+def write_rows(columns, *rows):
+    lines = [f"Дата;Область;Вид;{columns}", *(f"14.03.2026;Навои;героин;{cells}" for cells in rows)]
+    Path("t.csv").write_text("\n".join(lines), "utf-8")
+
+
+def test_gross_and_net_rows_of_one_seizure_are_warned_of(town):
+    for second_mass, is_doubted in [("45 нетто", True), ("45 брутто", False)]:
+        write_rows("Вес, г", "50 брутто", second_mass)
+        assert ("line 3: These amounts are all added up" in town.refused("import t.csv", "Karimov")) == is_doubted
+
+
+def test_minus_beside_a_plus_denies_a_test(town):
+    write_rows("Вес, г;Экспресс-тест", "50;-", "45;+")
+    assert "«-» in it may change" in town.refused("import t.csv --yes", "Karimov")
+    write_rows("Вес, г;Экспресс-тест", "50;-", "45;-")
+    town.ok("import t.csv --yes", "Karimov")
+
+
+def test_mass_in_a_remark_is_compared_with_its_unit(town):
+    for remark, is_doubted in [("по акту 0,05 кг", False), ("по акту 50 кг", True)]:
+        write_table("Примечание", remark)
+        assert ("the remark is kept" in town.refused("import t.csv", "Karimov")) == is_doubted

@@ -2,18 +2,25 @@
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from decimal import Decimal
 from functools import lru_cache
 from typing import Final
 
 from ledger.records.field_values import decimal, names
+from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
+from ledger.records.seized_items import GRAMS
 from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_codes
 from ledger.search.language.unused_words import denies, meaningful_words
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
-from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amount_phrases import LINE_CHARS_MAX, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
 from node.app.forms.substances import read_drug
+from node.app.forms.value_doubts import list_drugs
+from node.app.tables.importing.kept_values import is_kept_line
+from node.text.i18n import _
+from node.text.labels import describe_item
 from protocol.codec import Value
 
 _NOT_CONFIRMED: Final = re.compile(  # folded
@@ -25,6 +32,34 @@ _YEAR: Final = re.compile(r"\b(?:19|20)\d\d ?г")
 _HAS_WORD: Final = re.compile(r"[^\W\d_]")
 
 
+def doubt_remark(fields: Mapping[str, Value]) -> Iterator[str]:
+    """Yield a sentence if only an imported row's remark says something of its drug, as «вес с упаковкой» does."""
+    remark = fields.get("narrative")
+    if isinstance(remark, str):
+        remark = "\n".join(line for line in remark.splitlines() if not is_kept_line(line))
+        for clause in find_changing_clauses(remark, list_drugs(with_qualifiers(fields))):
+            text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
+            yield f"{text}; {_('put it into the cell of the drug or amount')}"
+
+
+def doubt_heading(heading: str) -> Iterator[str]:
+    """Yield a sentence if a title or a note qualifies a table's drugs, as «Изъятия (вес брутто)» does."""
+    if split_amount_qualifiers(heading).qualifiers or _denies_drug(heading):
+        text = _("{text}: this is not applied to any row").format(text=heading)
+        yield f"{text}; {_('put it into the cell of the drug or amount')}"
+
+
+def doubt_second_weighing(previous: Mapping[str, Value], fields: Mapping[str, Value]) -> Iterator[str]:
+    """Yield a sentence if two adjacent rows may be one seizure, weighed with and without its packaging."""
+    if any(previous.get(name) != fields.get(name) for name in ("seized_at", "region", "place")):
+        return
+    for pair in zip(list_drugs(with_qualifiers(previous)), list_drugs(with_qualifiers(fields)), strict=False):
+        gross_count = sum("gross" in listed_qualifiers(drug) for drug in pair)
+        if gross_count == 1 and pair[0].get("substance") == pair[1].get("substance"):
+            text = "; ".join(map(describe_item, pair))
+            yield _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
+
+
 def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> Iterator[str]:
     """Yield each part of a short remark that qualifies, denies, replaces or multiplies one of a row's drugs."""
     if len(remark) > _REMARK_CHARS_MAX or not drugs or not _HAS_WORD.search(remark):
@@ -33,7 +68,7 @@ def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> 
     for clause in map(str.strip, re.split(r"[;:\n]|,(?!\d)", remark)):
         qualifiers, named_drug = _list_bare_qualifiers(clause), _name_drug(clause)
         if (
-            denies_drug(clause)
+            _denies_drug(clause)
             or _gives_other_mass(clause, drugs)
             or says_each(clause, amounts)
             or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
@@ -46,9 +81,17 @@ def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> 
 def _gives_other_mass(clause: str, drugs: Sequence[Mapping[str, Value]]) -> bool:
     """Return whether a clause is like «по экспертизе 18 г» beside another amount. «2026 г.» is a year."""
     reading = None if _YEAR.search(clause) else read_amount(clause)
-    if reading is None or reading.value.unit.code not in ("g", "kg"):
+    return reading is not None and reading.value.unit.code in ("g", "kg") and is_other_mass(clause, "", drugs)
+
+
+def is_other_mass(text: str, column_unit: str, drugs: Sequence[Mapping[str, Value]]) -> bool:
+    """Return whether a cell under «Общий вес, г» or «Нетто» has neither the mass of an item nor their sum."""
+    reading = read_amount(text[:LINE_CHARS_MAX])
+    if reading is None:
         return False
-    return {decimal(drug.get("amount")) for drug in drugs}.isdisjoint(map(decimal, readings(reading.value.digits)))
+    masses = [(decimal(drug["amount"]) or 0) * GRAMS.get(str(drug["unit"]), 0) for drug in drugs]
+    factor = GRAMS.get(reading.value.unit.code or column_unit or str(drugs[0]["unit"]), 1)
+    return {*masses, sum(masses)}.isdisjoint(Decimal(number) * factor for number in readings(reading.value.digits))
 
 
 @lru_cache(1 << 10)
@@ -65,7 +108,7 @@ def _name_drug(clause: str) -> str:
 
 
 @lru_cache(1 << 10)
-def denies_drug(clause: str) -> bool:
+def _denies_drug(clause: str) -> bool:
     """A lone «нет» may answer any question, such as whether somebody was detained."""
     words = split_words(clause)
     if _NOT_CONFIRMED.search(fold(clause)) or (len(words) > 1 and read_finding(clause) == "none"):
