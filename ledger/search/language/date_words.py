@@ -138,6 +138,8 @@ _NOT_ONE_DAY: Final = re.compile(  # «март 25 г.» has a year and no day; 
     r"|\d.* (?:v|at|soat) \d{4}$"  # «30 декабря в 2015» may be at 20:15
     r"|(?:\d\.\d\d(?:\.\d+)? ?[-–—]|^\d\d?\.\d\d,) ?\d\d?\.(?:0[1-9]|1[0-2])$"
 )
+_SHORT_YEAR: Final = re.compile(r"(\d\W{0,2}[a-z]{3,9}\.? )([0-2]\d ?(?:g|goda|y|-?yil)\b)")  # «12 марта 26 г.»
+_CLOCK_LIKE_DAY: Final = re.compile(r"\S (\d\d?)[.-](0[1-9]|1[0-2])$")
 _LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
 _DOTTED_CLOCK: Final = re.compile(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
 _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may also be meant 12 hours later
@@ -256,6 +258,15 @@ def has_range_of_hours(text: str) -> bool:
     return "-" in text and any(parts.is_range for parts in date_parts(text))
 
 
+def read_clock_as_day(text: str) -> DateParts | None:
+    """Return the day that the last numbers in «вчера, 13.03» may be, unless a word says that they are an hour."""
+    words = fold(text)
+    match = _CLOCK_LIKE_DAY.search(_without_fillers(words))
+    if match is None or any(re.search(pattern, words) for pattern in _CLOCKS):
+        return None
+    return DateParts(day=int(match[1]), month=int(match[2]))
+
+
 def says_night_before(text: str) -> bool:
     """Return whether a text is like «в ночь с 14 на 15 марта», which may name the day before its own."""
     return _NIGHT_BEFORE.search(fold(text)) is not None
@@ -281,6 +292,7 @@ def date_parts(text: str) -> list[DateParts]:
         as_yesterday = date_parts(_DAYS_AGO.sub("kecha", fold(text), 1))
         return [parts._replace(days_ahead=(parts.days_ahead or 0) + 1 - days_ago) for parts in as_yesterday]
     words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
+    words = _SHORT_YEAR.sub(r"\g<1>20\2", words)
     words, is_about = re.subn(_ABOUT, " at ", _ONE_O_CLOCK.sub(r"\1 1", words))
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
@@ -333,7 +345,8 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
         match = _DOTTED_CLOCK.fullmatch(words, day_part.end())
     if match is None:
         rest = _without_fillers(words)
-        if (last := _LAST_CLOCK.search(rest)) is None:
+        last = _LAST_CLOCK.search(rest)
+        if last is None or (int(last[1]), int(last[2])) > END_OF_DAY:  # «вчера 27.11» has no hour
             return None, rest, False
         return [(int(last[1]), int(last[2]))], rest[: last.start()].strip(" -"), _is_range(last)
     rest, groups = _without(match), match.groupdict()

@@ -17,6 +17,7 @@ from ledger.search.language.date_words import (
     date_parts,
     distance_from_now,
     month_number,
+    read_clock_as_day,
     says_night,
 )
 from protocol.zone import ZONE, ZONE_SUFFIX, local, parse_iso
@@ -33,6 +34,8 @@ _USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]
 Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
 _SECOND: Final = re.compile(r":\d\d:\d\d")
 _NEW_YEAR_SLACK: Final = timedelta(days=31)  # a corrected date may cross the new year if it moves no further
+_NAMED_DAY_SLACK: Final = timedelta(days=1)  # after midnight, people mistake the date
+_RECENT_DAY_SLACK: Final = timedelta(days=31)
 _DAY_CHARS: Final = len("2026-03-14")
 _WESTERN_HOURS_MAX: Final = 12  # no zone lies further behind UTC
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
@@ -133,12 +136,32 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
         if tense == "past" and is_later_today and says_night(text):  # «сегодня ночью в 23:30», said in the morning
             readings += filter(None, [_complete_parts(full_parts._replace(days_ahead=-1), now, tense)])
         readings += filter(None, [moment := _complete_parts(full_parts, now, tense)])
+        if moment and parts.clock:
+            readings += filter(None, [_find_day_in_clock(text, parts, parse_iso(moment), now)])
         if moment and tense != "past" and _may_end_its_day(parts, text):
             readings.append((parse_iso(moment) + timedelta(days=1)).isoformat())
     readings = [*dict.fromkeys(readings)]
     if old is not None and len(earlier) > _DAY_CHARS:
         return [reading if "T" in reading else f"{reading}T{old.timetz().isoformat()}" for reading in readings]
     return readings
+
+
+def _find_day_in_clock(text: str, parts: DateParts, moment: datetime, now: datetime) -> str:
+    """Return another reading of a text whose hour and minute may be a day and month; "" if that is unlikely."""
+    day_parts = read_clock_as_day(text)
+    iso_day = _complete_parts(day_parts, now, "nearest") if day_parts and parts.year is None else ""
+    if day_parts is None or not iso_day:
+        return ""
+    day = date.fromisoformat(iso_day)
+    if abs(day - moment.date()) <= _NAMED_DAY_SLACK or day.weekday() == parts.weekday:  # «в четверг 12.03»
+        return iso_day
+    if not parts.is_plain or abs(day - now.date()) > _RECENT_DAY_SLACK:
+        return ""
+    if parts.day is None or parts.month is None:  # «примерно 10.12»
+        return iso_day
+    is_nearer = abs(day - now.date()) < abs(moment - now)  # "21.10 17.12" may have its hour first
+    swapped = day_parts._replace(clock=(parts.day, parts.month))
+    return _complete_parts(swapped, now, "nearest") if is_nearer and text.count(".") > 1 else ""
 
 
 def _may_end_its_day(parts: DateParts, text: str) -> bool:

@@ -182,9 +182,11 @@ def fill_step(type_name: str, step: str, fields: Mapping[str, Value], now_ms: in
     schema, words = step_schemas(type_name).get(step), fields.get("substance")
     if schema is not None and step == RESULT and isinstance(words, str) and (finding := read_finding(words)) != "named":
         if finding == "unclear":
-            hint = translatable("name only what was found, or write: no drug")
+            advice = translatable("name only what was found, or write: no drug")
             raise UsageError(
-                "{text} does not say plainly what was found; nothing was written", text=repr(words), hint=hint
+                "{text} does not say plainly what was found; nothing was written; {advice}",
+                text=repr(words),
+                advice=advice,
             )
         others = {name: value for name, value in fields.items() if name != "substance"}
         return {"substance": NO_DRUG, "substance_as_written": words.strip()} | fit(schema, others, now_ms)

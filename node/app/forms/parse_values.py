@@ -203,9 +203,9 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
         raise UsageError("{text}: write the amount in digits, such as 1.5 kg", text=original)
     if len(numbers) != 1:
         raise UsageError(
-            "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder",
+            "{text}: write one substance and one amount per line, such as: heroin 24.35 kg powder; {advice}",
             text=repr(original),
-            hint=translatable(
+            advice=translatable(
                 "give the total in digits, and put a strength or the packages into the description. For a count "
                 "with its mass: cannabis 45 plants, total weight 12 kg"
             ),

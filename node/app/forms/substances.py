@@ -328,7 +328,7 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
 
 def _refuse_negative_sign(text: str) -> None:
     if _NEGATIVE_SIGN.search(text):
-        raise UsageError("{text}: which substance?", text=repr(text), hint=_HOW_TO_QUALIFY)
+        raise UsageError("{text}: which substance? {advice}", text=repr(text), advice=_HOW_TO_QUALIFY)
 
 
 def _refuse_several(name: str) -> None:
@@ -358,7 +358,7 @@ def _ask_which(name: str, codes: Sequence[str], new_code: str, choose: Choose, *
     If nobody can be asked, the name keeps its own code, unless it `needs_answer`.
     """
     if _LIKE_OR_NOT.search(fold(name)) or (needs_answer and any(map(denies, _WORD.findall(name)))):
-        raise UsageError("{text}: which substance?", text=repr(name), hint=_HOW_TO_QUALIFY)
+        raise UsageError("{text}: which substance? {advice}", text=repr(name), advice=_HOW_TO_QUALIFY)
     question = _("{name} is not a known drug; is it one of these?").format(name=name)
     reading = read_drug(name)
     if reading.value.code and (other_words := meaningful_words(reading.unused, "drug")):

@@ -775,6 +775,8 @@ def test_count_with_its_total_mass_may_stand_in_a_list():
     ("2 дня назад в 15:00", "12-16T15:00"), ("uch kun oldin soat 15 da", "12-15T15:00"), ("вчера в 21", "12-17T21:00"),
     ("полтора часа назад", "12-18T16:50"), ("yarim soat oldin", "12-18T17:50"), ("вчера в 24:00", "12-18T00:00"),
     ("30.11.2026 24:00", "12-01T00:00"), ("30 ноября в 24:00", "12-01T00:00"), ("в час дня", "12-18T13:00"),
+    ("вчера в 17.12", "12-17T17:12"), ("вчера 21.10", "12-17T21:10"), ("12 марта 26 г. 14:00", "03-12T14:00"),
+    ("в пятницу 27.11", "11-27T00:00"), ("17.12 21.10", "12-17T21:10"),
 ])  # fmt: skip
 def test_spoken_time_is_read_at_once(text, expected):
     assert read("seized_at", text) == f"2026-{expected}:00+05:00"
@@ -787,6 +789,7 @@ def test_unit_before_its_number_makes_a_time_approximate():
 @pytest.mark.parametrize(("text", "expected"), [
     ("вчера в 12 ночи", ["17T00", "18T00"]), ("вчера в час ночи", ["17T01", "18T01"]),
     ("2 дня назад в 2 ночи", ["16T02", "17T02"]), ("14.12.26 в 9", ["14T09", "14T21"]),
+    ("21.10 17.12", ["21T17", "17T21"]),
 ])  # fmt: skip
 def test_spoken_time_with_two_meanings_offers_both(text, expected):
     assert read("seized_at", text) is None
@@ -889,3 +892,12 @@ def test_doubted_plate_and_couriers_capsules_are_refused(field, text):
 @pytest.mark.parametrize("text", ["сумка с брикетами гашиша общим весом 5 г", "гашиш 5 г около дома"])
 def test_words_for_a_place_qualify_no_amount(text):
     assert read_items(text, agree) == [("hashish", 5, set())]
+
+
+@pytest.mark.parametrize(("text", "day"), [
+    ("вчера, 17.12", "12-17"), ("bugun 17.12", "12-17"), ("в четверг 10.12", "12-10"), ("вчера (17.12)", "12-17"),
+    ("16.12 17.12", "12-17"), ("kecha 17-12", "12-17"), ("примерно 10.12", "12-10"),
+])  # fmt: skip
+def test_date_after_a_word_for_its_day_is_not_taken_for_an_hour(text, day):
+    assert read("seized_at", text) is None
+    assert read("seized_at", text, lambda *_: 1).startswith(f"2026-{day}T00:00")

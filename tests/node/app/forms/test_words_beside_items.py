@@ -5,7 +5,9 @@ from pathlib import Path
 import pytest
 
 from keys.errors import UsageError
+from node.app.forms.item_lines import parse_item_line
 from node.app.forms.parse_values import time_of
+from node.text.notices import notice_of
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import NOW
@@ -123,3 +125,18 @@ def test_mass_in_a_remark_is_compared_with_its_unit(town):
     for remark, is_doubted in [("по акту 0,05 кг", False), ("по акту 50 кг", True)]:
         write_table("Примечание", remark)
         assert ("the remark is kept" in town.refused("import t.csv", "Karimov")) == is_doubted
+
+
+def test_page_is_told_how_to_write_a_refused_item():
+    for text, advice in [("прегабалин 300 мг 56 капсул", "put a strength"), ("geroinsimon 5 g", "question mark")]:
+        with pytest.raises(UsageError) as refusal:
+            parse_item_line(text)
+        assert advice in notice_of(refusal.value).text
+
+
+def test_person_sees_what_a_phrase_from_the_editor_was_read_as(town, monkeypatch):
+    Path("edited.json").write_text('{"seized_at": "14.03.2026 в 9 вечера", "region": "Навои", "items": "опий 5 г"}')
+    monkeypatch.setenv("VISUAL", "cp edited.json")
+    monkeypatch.setattr("sys.stdin.isatty", lambda: True)
+    with answering("no"):
+        assert "2026-03-14 21:00" in town.refused("add seizure --edit", "Karimov")
