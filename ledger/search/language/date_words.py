@@ -115,6 +115,10 @@ _UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
     r"|tushdan keyin)"
     r" (?=\d\d? ?(?:lar)?da\b)"
 )
+_COMING_HOURS: Final = fold(  # «в половине второго» is 1:30
+    "второго третьего четвертого пятого шестого седьмого восьмого девятого десятого одиннадцатого двенадцатого"
+).split()
+_HALF_PAST: Final = re.compile(rf"\b(?:soat ([1-9]|1[01]) yarimda|v polovine ({'|'.join(_COMING_HOURS)}))\b")
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
 _NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
 _CLOCKS: Final = (  # the first that matches counts. Few commands read a time in words, so they are compiled late
@@ -292,7 +296,7 @@ def date_parts(text: str) -> list[DateParts]:
         as_yesterday = date_parts(_DAYS_AGO.sub("kecha", fold(text), 1))
         return [parts._replace(days_ahead=(parts.days_ahead or 0) + 1 - days_ago) for parts in as_yesterday]
     words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
-    words = _SHORT_YEAR.sub(r"\g<1>20\2", words)
+    words = _HALF_PAST.sub(_spell_out_half_past, _SHORT_YEAR.sub(r"\g<1>20\2", words))
     words, is_about = re.subn(_ABOUT, " at ", _ONE_O_CLOCK.sub(r"\1 1", words))
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
@@ -314,6 +318,12 @@ def date_parts(text: str) -> list[DateParts]:
     if is_range:
         readings += [parts._replace(clock=(parts.clock[0], 0), is_range=True) for parts in readings if parts.clock]
     return readings
+
+
+def _spell_out_half_past(match: re.Match[str]) -> str:
+    """Return the spoken form in `_CLOCKS`, which may be before or after noon."""
+    hour = match[1] or _COMING_HOURS.index(match[2]) + 1
+    return f"soat {hour} dan 30 daqiqa otganda"
 
 
 def _may_be_date(words: str) -> bool:

@@ -140,6 +140,9 @@ def typed_moments(text: str, now_ms: int, tense: Tense = "past", earlier: str = 
             readings += filter(None, [_find_day_in_clock(text, parts, parse_iso(moment), now)])
         if moment and tense != "past" and _may_end_its_day(parts, text):
             readings.append((parse_iso(moment) + timedelta(days=1)).isoformat())
+        names_only_weekday = parts == DateParts(parts.clock, weekday=now.weekday())
+        if tense == "future" and names_only_weekday:  # «до субботы», said on a Saturday
+            readings += filter(None, [_complete_parts(parts, now + timedelta(days=1), tense)])
     readings = [*dict.fromkeys(readings)]
     if old is not None and len(earlier) > _DAY_CHARS:
         return [reading if "T" in reading else f"{reading}T{old.timetz().isoformat()}" for reading in readings]

@@ -50,6 +50,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
     r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
+    "one and a half": "(?<!on )(?:poltora|bir yarim)(?= (?:kg|kilo|gram|litr))",
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
     "mass, then gross": f"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS})",
@@ -186,7 +187,11 @@ def is_per_package(text: str) -> bool:
 
 def _with_digits(text: str) -> str:
     """Write the number in «два килограмма» in digits, unless the text has another."""
-    numbers = [] if any(map(str.isdigit, text)) else find_phrases("number word", text)
+    if any(map(str.isdigit, text)):
+        return text
+    if halves := find_phrases("one and a half", text):
+        return f"{text[: halves[0].start]}1.5{text[halves[0].end :]}"
+    numbers = find_phrases("number word", text)
     if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
         return text
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"

@@ -19,6 +19,9 @@ _SMALL_WORDS: Final = frozenset({"of", "the", "and", "i", "va"})
 _STATE_WORDS: Final = frozenset(  # a name is also tried without these
     fold("republic respublika respublikasi islamic исламская islom kingdom королевство state штаты").split()
 )
+# These are not ISO codes in Cyrillic. «РУ» may be Uzbekistan or Russia, and «РК» Kazakhstan or Korea.
+_NEIGHBOURS_INITIALS: Final = {"КР": "KG", "ҚР": None, "РТ": "TJ", "РУ": None, "РК": None, "ТР": None, "ИН": None}
+_CODES_IN_ANY_SCRIPT: Final = frozenset(("UZB", "KAZ", "KGZ", "TJK", "TKM", "AFG", "RUS", "UKR", "PAK", "ARM", "IRN"))
 _USUAL_NAMES: Final = {  # that ISO 3166 does not list
     "AN": "Netherlands Antilles",
     "BO": "Боливия", "CD": "DR Congo, ДР Конго", "CI": "Ivory Coast", "CV": "Cape Verde", "CZ": "Чешская Республика",
@@ -41,20 +44,40 @@ def country_written(text: str) -> str | None:
     """
     if len(text) > _NAME_CHARS_MAX or "?" in text:
         return None
+    initials = re.sub(r"\W", "", text).upper()
+    if initials in _NEIGHBOURS_INITIALS:
+        return _NEIGHBOURS_INITIALS[initials]
     if code := country_of(text):  # the neighbours need no further data
         return code
     if re.fullmatch("[A-Za-z]{2}", text):
         return "GB" if text.upper() == "UK" else text.upper()
+    if code := _read_three_letter_code(text):
+        return code
     for name in (text, _PART_OF_NAME.sub("", text)):
         words = _words(name)
         if codes := _codes_by_name().get(words):
             return next(iter(codes)) if len(codes) == 1 else None
         short_words = [word for word in words if word not in _STATE_WORDS]
-        if code := country_of(" ".join(short_words)):
+        short_name = " ".join(short_words)
+        if len(short_name) > 2 and (code := country_of(short_name)):
             return code
         if len(codes := _codes_by_loose_name().get(_loosely(words), set())) == 1:
             return next(iter(codes))
     return None
+
+
+def is_country_code(code: str) -> bool:
+    return country_of(code) == code or code in _USUAL_NAMES or english_country(code) is not None
+
+
+def _read_three_letter_code(text: str) -> str | None:
+    """Return the country of a code in Latin capitals. «Кыр.» and "Bel." are not Kiribati and Belgium."""
+    import pycountry
+
+    letters = (text if text.isascii() else fold(text)).strip(" .").upper()
+    is_code = re.fullmatch("[A-Z]{3}", text) or letters in _CODES_IN_ANY_SCRIPT
+    country = pycountry.countries.get(alpha_3=letters) if is_code else None
+    return None if country is None else str(country.alpha_2)
 
 
 def english_country(code: str) -> tuple[str, str] | None:
@@ -118,7 +141,6 @@ def _all_names() -> Iterator[tuple[str, str]]:
         gettext.translation("iso3166-1", pycountry.LOCALES_DIR, [code], fallback=True) for code in TRANSLATIONS
     ]
     for country in pycountry.countries:
-        yield country.alpha_2, country.alpha_3
         for name in filter(None, (getattr(country, kind, "") for kind in ("name", "official_name", "common_name"))):
             yield country.alpha_2, name
             yield from ((country.alpha_2, catalogue.gettext(name)) for catalogue in catalogues)

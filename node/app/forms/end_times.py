@@ -9,6 +9,7 @@ from datetime import timedelta
 from typing import Final
 
 from ledger.records.field_values import time_ms
+from ledger.search.language.date_words import month_number
 from ledger.search.language.folding import fold
 from ledger.search.language.periods import find_calendar_period, month_start
 from ledger.search.language.word_kinds import COUNT_WORDS
@@ -98,7 +99,10 @@ def _read_length(words: str, now_ms: int) -> str | None:
 def _read_period(words: str, now_ms: int) -> str | None:
     """Return the last day of the period that «конца недели» or "oy oxiri" names."""
     match = _PERIOD_END.fullmatch(words)
+    today = local(now_ms).date()
+    if match and (month := month_number(match[1] or match[2])):  # «конца апреля»
+        return find_calendar_period(month_start(today, (month - today.month) % 12), "month")[1].isoformat()
     unit = _UNITS.get(match[1] or match[2]) if match else None
     if unit is None or unit in ("minute", "hour"):
         return None
-    return find_calendar_period(local(now_ms).date(), unit)[1].isoformat()
+    return find_calendar_period(today, unit)[1].isoformat()

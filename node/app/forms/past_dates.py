@@ -5,6 +5,7 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.field_values import time_ms
 from ledger.search.language.date_words import date_parts
 from node.app.core.interaction import notify
 from node.text.i18n import _
@@ -14,6 +15,9 @@ from protocol.zone import local
 _FIRST_YEARS: Final = {"date_of_birth": 1900, "issued": 1900, "seized_at": 1970, "seen_at": 1970}  # by field
 _SLACK_MS: Final = 24 * 3_600_000  # for a clock that is behind, or a time zone that is ahead
 _ALMOST_A_YEAR_MS: Final = 330 * 24 * 3_600_000  # such a day and month are about to come again, and may be a slip
+_DAY_MS: Final = 24 * 3_600_000
+_FAST_WATCH_MS: Final = 15 * 60_000
+_BARE_CLOCK: Final = re.compile(r"(?:в |soat |at )?\d\d?[:.]\d\d(?: ?da)?")
 _YEAR: Final = re.compile(r"\d{4}(?:-|$)", re.ASCII)
 
 
@@ -39,6 +43,8 @@ def possible_date(field: str, date: str, written: str, now_ms: int) -> str:
         raise UsageError("{text} is before {year}; check the year", text=written, year=first_year)
     if date[:4] not in written and date[:10] < _last_day(now_ms - _ALMOST_A_YEAR_MS) and _lacks_year(written):
         notify(Notice(_("{text} has no year, and is read as {date}").format(text=written, date=date[:10])))
+    if _BARE_CLOCK.fullmatch(written) and 0 < (time_ms(date) or 0) + _DAY_MS - now_ms <= _FAST_WATCH_MS:
+        notify(Notice(_("{text} has not come yet today, and is read as {date}").format(text=written, date=date[:10])))
     return date
 
 

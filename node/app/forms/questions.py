@@ -14,6 +14,7 @@ from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_TIMES, split_tag, store_qualifiers, tagged
 from ledger.search.language.folding import fold
+from ledger.search.language.gazetteer import country_name
 from node.app.core.interaction import choose
 from node.app.forms.coordinates import read_coordinates
 from node.app.forms.fields import put_field
@@ -24,10 +25,10 @@ from node.app.forms.plates import plate_of
 from node.app.forms.prompts import code_explained, example_of, question_for
 from node.app.forms.regions import place_of, place_text
 from node.system.clock import wall_ms
-from node.text.i18n import _, noted
+from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, code_label, value_text
 from protocol.codec import Value
-from protocol.field_meanings import FieldKind, declared_kind
+from protocol.field_meanings import FieldKind, declared_kind, fields_holding
 from protocol.schema import resolve, step_schemas, type_schema
 
 _NEVER_ASKED: Final = frozenset(
@@ -87,6 +88,8 @@ class Question:
         """Return a parsed answer in the reader's words."""
         if self.name in _MASS_FIELDS:
             return amount_text(str(value), "g")
+        if self.name in fields_holding("country"):
+            return country_name(str(value), language())
         if self.name == "photos":
             return Path(str(value)).name
         return code_explained(self.name, str(value)) if self.allowed else self.show(value)

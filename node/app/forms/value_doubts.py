@@ -8,6 +8,7 @@ from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
+from node.app.forms.countries import is_country_code
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
@@ -16,7 +17,7 @@ from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
 
-_DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency")
+_DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency", "country")
 _OUTSIDE_KM_MAX: Final = 50  # the borders are not authoritative, and a pursuit may end in the next region
 
 
@@ -56,6 +57,8 @@ class ValueDoubts:
             return _("{text}: this operator code is not known; check the digits")
         if kind == "plate" and names_a_make(text):
             return _("{text} looks like a make or a model, and not like a plate")
+        if kind == "country" and not is_country_code(text):
+            return _("{text} is not a known country; type the country's name")
         if kind == "agency" and text != self._own_agency and text not in (self._names.agencies or [text]):
             return _("{text} is not an agency of this network")
         return ""

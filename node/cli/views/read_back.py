@@ -6,6 +6,7 @@ from typing import Final
 
 from ledger.records.merged_field import ITEM_WORDS
 from ledger.records.qualifiers import with_qualifiers
+from ledger.search.language.gazetteer import country_name
 from node.app.core.interaction import agreed
 from node.app.forms.drug_forms import form_of
 from node.app.forms.item_lines import item_line
@@ -15,9 +16,10 @@ from node.app.writing.path import DeclinedError
 from node.cli.terminal.output import note
 from node.cli.terminal.session import TerminalSession
 from node.text.formatting import safe
-from node.text.i18n import _
+from node.text.i18n import _, language
 from node.text.labels import code_label
 from protocol.codec import Value
+from protocol.field_meanings import fields_holding
 
 _PLAIN_ITEM: Final = re.compile(r"[^\W\d]+ [\d.,]+ (?:k?g|к?г)(?: (?P<form>\w+))?")
 _TIME_IN_WORDS: Final = re.compile(r"[^\W\d].* \S|\S .*[^\W\d]")  # one word, such as "now", leaves no doubt
@@ -36,6 +38,9 @@ def confirm_read_phrases(session: TerminalSession, typed: Mapping[str, Value], f
     shown_fields = with_qualifiers(fields)
     rows = [(name, code_label(name, shown_fields[name])) for name in (*time_names, "region") if name in fields]
     rows += [("items", item_line(drug)) for drug in _list_elements(shown_fields.get("items"))]
+    rows += [
+        (name, country_name(str(fields[name]), language())) for name in fields_holding("country") if name in fields
+    ]
     for name, text in rows:
         note(f"  {row_label(name)}: {safe(text)}")
     if not agreed(_("Is this right?")):

@@ -777,6 +777,7 @@ def test_count_with_its_total_mass_may_stand_in_a_list():
     ("30.11.2026 24:00", "12-01T00:00"), ("30 ноября в 24:00", "12-01T00:00"), ("в час дня", "12-18T13:00"),
     ("вчера в 17.12", "12-17T17:12"), ("вчера 21.10", "12-17T21:10"), ("12 марта 26 г. 14:00", "03-12T14:00"),
     ("в пятницу 27.11", "11-27T00:00"), ("17.12 21.10", "12-17T21:10"),
+    ("kecha kechqurun soat 9 yarimda", "12-17T21:30"), ("позавчера в половине восьмого вечера", "12-16T19:30"),
 ])  # fmt: skip
 def test_spoken_time_is_read_at_once(text, expected):
     assert read("seized_at", text) == f"2026-{expected}:00+05:00"
@@ -789,7 +790,7 @@ def test_unit_before_its_number_makes_a_time_approximate():
 @pytest.mark.parametrize(("text", "expected"), [
     ("вчера в 12 ночи", ["17T00", "18T00"]), ("вчера в час ночи", ["17T01", "18T01"]),
     ("2 дня назад в 2 ночи", ["16T02", "17T02"]), ("14.12.26 в 9", ["14T09", "14T21"]),
-    ("21.10 17.12", ["21T17", "17T21"]),
+    ("21.10 17.12", ["21T17", "17T21"]), ("вчера в половине десятого", ["17T09", "17T21"]),
 ])  # fmt: skip
 def test_spoken_time_with_two_meanings_offers_both(text, expected):
     assert read("seized_at", text) is None
@@ -901,3 +902,28 @@ def test_words_for_a_place_qualify_no_amount(text):
 def test_date_after_a_word_for_its_day_is_not_taken_for_an_hour(text, day):
     assert read("seized_at", text) is None
     assert read("seized_at", text, lambda *_: 1).startswith(f"2026-{day}T00:00")
+
+
+@pytest.mark.parametrize(("text", "code"), [
+    ("КР", "KG"), ("РТ", "TJ"), ("Узб.", "UZ"), ("KR", "KR"), ("BEL", "BE"), ("РУ", None), ("Кыр.", None),
+    ("Kir", None), ("Бел.", None), ("Тур.", None), ("Республика КР", None),
+])  # fmt: skip
+def test_short_name_of_a_neighbour_is_not_the_code_of_another_country(text, code):
+    assert read("departure_country", text) == code
+
+
+def test_one_and_a_half_is_read_only_as_a_whole_amount():
+    assert read("items", "opiy bir yarim kilo")[0]["mass_g"] == "1500"
+    assert read("items", "героин полтора грамма")[0]["mass_g"] == "1.5"
+    assert read("items", "opiy o‘n bir yarim kilo") is read("items", "opiy yigirma bir yarim kilo") is None
+
+
+def test_end_on_the_weekday_of_today_may_be_in_a_week():
+    ends = [parse_end("до пятницы", NOW, lambda *_, at=index: at)[:10] for index in (0, 1)]
+    assert ends == ["2026-12-18", "2026-12-25"]
+    assert parse_end("до конца апреля", NOW, nobody).startswith("2027-04-30T23:59")
+
+
+def test_fast_watch_does_not_cost_a_day_in_silence(capsys):
+    assert read("seized_at", "18:23").startswith("2026-12-17")
+    assert "has not come yet today" in capsys.readouterr().err

@@ -135,8 +135,15 @@ def test_page_is_told_how_to_write_a_refused_item():
 
 
 def test_person_sees_what_a_phrase_from_the_editor_was_read_as(town, monkeypatch):
-    Path("edited.json").write_text('{"seized_at": "14.03.2026 в 9 вечера", "region": "Навои", "items": "опий 5 г"}')
+    Path("edited.json").write_text(
+        '{"seized_at": "14.03.2026 в 9 вечера", "region": "Навои", "items": "героин 5 г порошок"}'
+    )
     monkeypatch.setenv("VISUAL", "cp edited.json")
     monkeypatch.setattr("sys.stdin.isatty", lambda: True)
     with answering("no"):
         assert "2026-03-14 21:00" in town.refused("add seizure --edit", "Karimov")
+
+
+def test_code_that_no_country_has_is_warned_of(town):
+    line = "add seizure region=Навои seized_at=now items='опий 5 г' departure_country=RT"
+    assert "RT is not a known country" in town.ok(line, "Karimov")
