@@ -177,6 +177,15 @@ def merge_two_units(text: str) -> tuple[str, bool]:
     return text[: match.start()] + amount + text[match.end() :], True
 
 
+def split_around_two_units(text: str) -> tuple[str, str, bool]:
+    """Return the words before and after an amount such as «2 кг 350 г», and whether "and" or a comma divides it."""
+    text = plain_gaps(text)
+    match = _TWO_UNITS.search(text)
+    if match is None:
+        return text, "", False
+    return text[: match.start()], text[match.end() :], bool(text[match.end(2) : match.start(3)].strip(" ."))
+
+
 def has_two_listed_masses(text: str) -> bool:
     """Return whether the two parts of an amount have a comma between them, and so may be two amounts."""
     return re.search(r"\d ?[^\W\d]+\.?, ?\d", text) is not None and merge_two_units(text)[1]

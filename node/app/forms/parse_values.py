@@ -56,6 +56,7 @@ from node.app.forms.amounts import (
     merge_two_units,
     parse_amount,
     read_unit,
+    split_around_two_units,
     split_words,
 )
 from node.app.forms.drug_forms import FORMS, USUAL_FORMS, counted_form, form_of, is_unlikely_form, may_count_packages
@@ -102,6 +103,7 @@ _UNIT_WITHOUT_CODE: Final = re.compile(  # any answer to "in which unit?" would 
     r" (?:мкг|микро|mkg|mcg|[µμu]g|mi[ck]ro|унци|oz|фунт|lb|центн|ц\b|га\b|сот[ок]|soti)", re.IGNORECASE
 )
 _PART_OF_PIECE: Final = re.compile(r"\b(?:list|trav|chast|fragment|kus[ok]|bolak|izmelch|maydalan|leaves|herb)")
+_AND: Final = re.compile(r",|\b(?:и|va|ва|and)\b", re.IGNORECASE)
 _LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
@@ -197,7 +199,13 @@ def read_qualified(
 
 def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value]) -> dict[str, Value]:
     """Do `item_of` for a text without qualifiers. `original` is the line as it was typed."""
+    unmerged_text = text
     text, had_two_units = merge_two_units(text)
+    if had_two_units and _may_weigh_two_things(unmerged_text):
+        raise UsageError(
+            "{text}: these may be the masses of two things; name each drug with its own amount, and put ; between them",
+            text=original,
+        )
     numbers = _amounts_in(text)
     if not numbers and any(map(may_be_number, filter(str.isalpha, split_words(text)))):
         raise UsageError("{text}: write the amount in digits, such as 1.5 kg", text=original)
@@ -235,6 +243,15 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
     return {"substance": substance, "form": form, "amount": plain_amount, "unit": unit.code}
 
 
+def _may_weigh_two_things(text: str) -> bool:
+    """Return whether the grams after some kilograms have words of their own, as in «гашиш 1 кг и 200 г масла»."""
+    before, after, is_divided = split_around_two_units(text)
+    first, whole = read_drug(before).value, read_drug(f"{before} {after}").value
+    if not (first.code or first.forms) or not _HAS_WORD.search(after):
+        return False
+    return is_divided or first.code not in (None, whole.code or first.code)
+
+
 def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose: Choose) -> tuple[WrittenUnit, str]:
     """Return the unit and the drug's name from the words before and after an amount. Ask if there is no unit.
 
@@ -254,7 +271,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     needs_words_after = bool(drug.value.code) and not name_before.value.code
     strays = _find_stray_words(drug.unused, other_words, is_named_before=is_named_before and not needs_words_after)
     strays += [word for word in name.split() if word in drug.unused and _counts_or_denies(word) and word not in strays]
-    if name_before.value.code and drug.value.code not in (None, name_before.value.code) and "," in after:
+    if name_before.value.code and drug.value.code not in (None, name_before.value.code) and _AND.search(after):
         strays += meaningful_words(other_words, "drug")  # «марихуана 51 г, семена» may be two things
     if drug.value.code:
         strays += [word for word in name.split() if _JOINED_COUNT.fullmatch(word) and word not in strays]

@@ -927,3 +927,16 @@ def test_end_on_the_weekday_of_today_may_be_in_a_week():
 def test_fast_watch_does_not_cost_a_day_in_silence(capsys):
     assert read("seized_at", "18:23").startswith("2026-12-17")
     assert "has not come yet today" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("text", [
+    "nasha 2 kg va 300 g urug'i", "гашиш 1 кг и 200 г масла", "марихуана 2 кг, 300 г смолы", "мак 2 кг 300 г соломки",
+    "гашиш 1 кг, 200 г белого порошка", "порошок 1 кг и 200 г гашиша", "кукнори 20 туп", "анаша 20 кустов",
+])  # fmt: skip
+def test_no_answer_signs_one_thing_as_another(text):
+    assert read("items", text, agree) is None
+
+
+@pytest.mark.parametrize("text", ["2 кг и 300 г опия", "опий 2 кг и 300 г", "опий 2 кг 300 г без учета упаковки"])
+def test_kilograms_and_grams_of_one_drug_are_one_amount(text):
+    assert [drug["mass_g"] for drug in read("items", text)] == ["2300"]
