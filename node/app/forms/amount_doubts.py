@@ -10,7 +10,7 @@ from keys.translatable import translatable
 from ledger.records.field_values import decimal
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
-from ledger.search.language.gazetteer import concepts, substance_name
+from ledger.search.language.gazetteer import concepts
 from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose
 from node.app.forms.amount_phrases import (
@@ -23,11 +23,12 @@ from node.app.forms.amount_phrases import (
     split_amount_qualifiers,
 )
 from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, read_amount, read_unit, readings, split_words
-from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS, counted_form
+from node.app.forms.drug_forms import USUAL_FORMS, counted_form
 from node.app.forms.stray_numbers import StrayNumberError, check_numbers
 from node.app.forms.substances import STRENGTHS, may_be_strength
 from node.app.forms.unknown_words import confirm_or_raise
-from node.text.i18n import _, language
+from node.app.forms.wrong_counts import refuse_wrong_count
+from node.text.i18n import _
 from node.text.labels import amount_text
 from protocol.codec import Value
 
@@ -47,8 +48,6 @@ _COUNTING_FORM: Final = re.compile(  # folded. «таблетки» and «в п�
     r"(?:^(?:tabl?|tup|upa?k?|amp|fl|kaps|kust[ai]?)|ov|etok|ovok|ek|ul|eniy)\.?$"
 )
 _OTHER_THING: Final = re.compile(r"\+|\bвес(?:ы|ах|ами)\b", re.IGNORECASE)  # «героин + пакет 50 г»; scales
-_CAPSULE: Final = re.compile(r"[ck]apsul")  # folded
-_PLANT_OF: Final = {"hashish": "cannabis", "opium": "poppy", "poppy_straw": "poppy"}
 _STRONGEST_TABLET_G: Final = Decimal("0.8")
 
 
@@ -59,8 +58,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     """
     if len(text) > LINE_CHARS_MAX:  # nothing was taken out of it
         return
-    _refuse_swallowed_capsules(text, drug)
-    _refuse_product_in_plants(text, drug)
+    refuse_wrong_count(text, drug)
     rest, qualifiers, declared = split_amount_qualifiers(text)
     amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
@@ -90,8 +88,6 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     text, unit = f"{name} {written_amount}", str(drug.get("unit"))
     if len(text) > LINE_CHARS_MAX:
         return
-    _refuse_swallowed_capsules(text, drug)
-    _refuse_product_in_plants(text, drug)
     if not any(map(str.isalpha, written_amount)) and any(
         names_other_unit(part, drug) for part in re.split("[(),]", name)
     ):
@@ -163,28 +159,6 @@ def may_be_dose(drug: Mapping[str, Value]) -> bool:
 def _confirm_whole_amount(error: StrayNumberError, text: str, amount: str, choose: Choose) -> None:
     question = _("{text}: is {amount} all that was seized, in all packages together?")
     confirm_or_raise(error, question.format(text=text, amount=amount), _("yes, and keep the text as written"), choose)
-
-
-def _refuse_swallowed_capsules(text: str, drug: Mapping[str, Value]) -> None:
-    """A medicine's capsules count as tablets, but those in which a courier carries heroin are packages."""
-    is_in_tablets = "tablet" in (drug.get("unit"), drug.get("form"))
-    if is_in_tablets and str(drug.get("substance")) in NEVER_IN_TABLETS - {"lsd"} and _CAPSULE.search(fold(text)):
-        raise UsageError(
-            "{text}: capsules of this drug are packages, not tablets; write: heroin 50 packages, in total 500 g",
-            text=text,
-        )
-
-
-def _refuse_product_in_plants(text: str, drug: Mapping[str, Value]) -> None:
-    """People call a growing plant by its product too: «анаша 20 кустов», «кукнор 20 туп»."""
-    product = str(drug.get("substance"))
-    if drug.get("unit") == "plant" and product in _PLANT_OF:
-        raise UsageError(
-            "{text}: {product} is not counted in plants; for growing plants, write: {plant}",
-            text=text,
-            product=substance_name(product, language()),
-            plant=substance_name(_PLANT_OF[product], language()),
-        )
 
 
 def _names_one_of_many(text: str) -> bool:

@@ -15,6 +15,7 @@ from ledger.search.language.periods import find_calendar_period, month_start
 from ledger.search.language.word_kinds import COUNT_WORDS
 from node.app.core.interaction import Choose
 from node.app.forms.parse_values import time_written
+from node.app.forms.past_dates import notify_of_distant_year
 from protocol.zone import ZONE_SUFFIX, local, written
 
 _UNITS: Final = {
@@ -36,7 +37,7 @@ _UNTIL_HOUR: Final = re.compile(  # «до 18 ч», «к шести часам»
 )
 _UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
 _ORDINAL_OR_LENGTH: Final = re.compile(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
-_ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida)$")
+_ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
 _PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
@@ -70,7 +71,10 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     end = time_written(text, choose, now_ms, "future", old_day)
     end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
     end = end or time_written(plain_text, choose_as_typed, now_ms, "future", old_day)
-    return end if end is None or "T" in end else end_of_day(end)
+    if end is None:
+        return None
+    notify_of_distant_year(end, text, now_ms, plain_text)
+    return end if "T" in end else end_of_day(end)
 
 
 def _as_time_of_day(match: re.Match[str]) -> str:

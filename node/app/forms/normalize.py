@@ -70,6 +70,7 @@ from node.app.forms.value_readers import (
     move_words_to_text,
     with_region_of_place,
 )
+from node.app.forms.wrong_counts import refuse_wrong_count
 from node.text.i18n import language, speaking
 from node.text.labels import code_label, label
 from node.text.prompter import shows_codes
@@ -451,6 +452,7 @@ class _FieldPlan:
         drug_name = fields.get("substance") if self._has_unit else None
         if isinstance(drug_name, str) and drug_name != fitted["substance"] and decimal(fitted.get("amount")):
             choose = self._context.about(f"{self._where}.amount")
+            refuse_wrong_count(f"{drug_name} {fields['amount']} {fields.get('unit') or ''}".strip(), fitted)
             check_amount_beside_name(drug_name, str(fields["amount"]), fitted, choose)
         return fitted
 

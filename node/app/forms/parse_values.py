@@ -488,8 +488,10 @@ def read_time_among_words(
             "{text} is a span of time; give one time, such as: about 22:30. The span belongs in the description",
             text=text,
         )
-    if is_day_part(" ".join(reading.unused)):
-        day = read(without_words(text, reading.unused))
+    known_words = without_words(text, reading.unused)
+    has_hour = now_ms is not None and not names_only_day(known_words, now_ms)  # which the part of the day contradicts
+    if is_day_part(" ".join(reading.unused)) and not has_hour:
+        day = read(known_words)
         if day is not None and "T" not in day:
             days = [day, str(date.fromisoformat(day) + timedelta(days=1))] if is_last_night(text) else [day]
             return _choose_time(text, days, choose) if choose and days[1:] else day

@@ -41,17 +41,25 @@ def possible_date(field: str, date: str, written: str, now_ms: int) -> str:
         )
     if int(date[:4]) < first_year:
         raise UsageError("{text} is before {year}; check the year", text=written, year=first_year)
-    if date[:4] not in written and date[:10] < _last_day(now_ms - _ALMOST_A_YEAR_MS) and _lacks_year(written):
-        notify(Notice(_("{text} has no year, and is read as {date}").format(text=written, date=date[:10])))
+    notify_of_distant_year(date, written, now_ms)
     if _BARE_CLOCK.fullmatch(written) and 0 < (time_ms(date) or 0) + _DAY_MS - now_ms <= _FAST_WATCH_MS:
         notify(Notice(_("{text} has not come yet today, and is read as {date}").format(text=written, date=date[:10])))
     return date
+
+
+def notify_of_distant_year(date: str, written: str, now_ms: int, words: str = "") -> None:
+    """Say which year a date got, if it is almost a year from now. `words` are what was read of the text `written`."""
+    if date[:4] in written:
+        return
+    is_near = _last_day(now_ms - _ALMOST_A_YEAR_MS) <= date[:10] <= _last_day(now_ms + _ALMOST_A_YEAR_MS)
+    if not is_near and _lacks_year(words or written):
+        notify(Notice(_("{text} has no year, and is read as {date}").format(text=written, date=date[:10])))
 
 
 def _lacks_year(text: str) -> bool:
     return any(parts.month and parts.year is None and parts.is_plain for parts in date_parts(text))
 
 
-@lru_cache(2)
+@lru_cache(3)
 def _last_day(now_ms: int) -> str:
     return local(now_ms + _SLACK_MS).date().isoformat()

@@ -8,11 +8,13 @@ from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
+from node.app.forms.amounts import COUNTED
 from node.app.forms.countries import is_country_code
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
-from node.text.i18n import _, language
+from node.app.forms.wrong_counts import describe_wrong_count
+from node.text.i18n import _, language, translate
 from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
@@ -37,7 +39,11 @@ class ValueDoubts:
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
         for drug in list_drugs(fields):
-            if decimal(drug.get("amount")) == 0 and drug not in list_drugs(before or {}):
+            if drug in list_drugs(before or {}):
+                continue
+            if drug.get("unit") in COUNTED and (message := describe_wrong_count(describe_item(drug), drug)):
+                yield translate(message)
+            if decimal(drug.get("amount")) == 0:
                 yield _("{text}: the amount is zero").format(text=describe_item(drug))
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
             yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))

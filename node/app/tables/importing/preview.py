@@ -16,7 +16,7 @@ from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.guards import wide_change_error
-from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing
+from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing, doubt_strengths
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
@@ -143,9 +143,13 @@ class PreviewBuilder:
     def observe(self, row: CheckedRow) -> None:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
-        self._doubts += [(row.line, text) for text in self._value_doubts.describe(row.fields)]
-        self._doubts += [(row.line, text) for text in doubt_remark(row.fields)]
-        self._doubts += [(row.line, text) for text in doubt_second_weighing(self._previous_fields, row.fields)]
+        doubts = chain(
+            self._value_doubts.describe(row.fields),
+            doubt_remark(row.fields),
+            doubt_strengths(row.fields),
+            doubt_second_weighing(self._previous_fields, row.fields),
+        )
+        self._doubts += [(row.line, text) for text in doubts]
         self._previous_fields = row.fields
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)

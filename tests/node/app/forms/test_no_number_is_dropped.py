@@ -940,3 +940,14 @@ def test_no_answer_signs_one_thing_as_another(text):
 @pytest.mark.parametrize("text", ["2 кг и 300 г опия", "опий 2 кг и 300 г", "опий 2 кг 300 г без учета упаковки"])
 def test_kilograms_and_grams_of_one_drug_are_one_amount(text):
     assert [drug["mass_g"] for drug in read("items", text)] == ["2300"]
+
+
+def test_end_that_has_just_passed_is_not_moved_by_a_year_in_silence(capsys):
+    assert parse_end("до 20 декабря включительно", NOW, nobody).startswith("2026-12-20T23:59")
+    assert not capsys.readouterr().err
+    assert parse_end("до 17 декабря", NOW, nobody).startswith("2027-12-17")
+    assert "is read as 2027-12-17" in capsys.readouterr().err
+
+
+def test_hour_that_contradicts_its_part_of_the_day_gets_no_question():
+    assert read("seized_at", "kecha kechqurun soat 1 da", lambda *_: pytest.fail("a question was asked")) is None

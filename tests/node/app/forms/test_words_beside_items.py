@@ -147,3 +147,12 @@ def test_person_sees_what_a_phrase_from_the_editor_was_read_as(town, monkeypatch
 def test_code_that_no_country_has_is_warned_of(town):
     line = "add seizure region=Навои seized_at=now items='опий 5 г' departure_country=RT"
     assert "RT is not a known country" in town.ok(line, "Karimov")
+
+
+def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
+    for columns, cells, message in [
+        ("Кукнор, туп", "40", "not counted in plants"), ("Героин, капсул", "9", "not tablets"),
+        ("Вид;Кол-во;Ед. изм.", "героин;73;капсулы", "not tablets"), ("Вид;Кол-во", "Лирика;300 мг", "the strength"),
+    ]:  # fmt: skip
+        Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+        assert message in town.refused("import t.csv", "Karimov"), columns
