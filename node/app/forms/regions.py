@@ -33,6 +33,8 @@ _BESIDE_A_COUNTRY: Final = re.compile(  # a border, a road or a street that bear
 _BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; folded
     "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
 )
+_PROVINCE: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| viloyati(?:da|ning)?| velayat)\b")
+_DISTRICT: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b")  # both folded
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
@@ -55,6 +57,8 @@ def find_regions(place: str) -> list[str]:
     names = [name for name in read_place_names(place) if _regions_of(name)]
     stated = _common_regions([name for name in names if name.is_stated])
     bare = _common_regions([name for name in names if not name.is_stated])
+    if not stated and not any(name.is_region for name in names) and _has_unknown_area(place, _DISTRICT):
+        return []  # «Учкурган, Кадамжайский район» is a namesake
     if stated & bare or not stated:
         return sorted(stated & bare or bare)
     # A village may have the name of a district elsewhere, but «в Бухарской и Навоийской области» is two regions.
@@ -75,6 +79,8 @@ def _names_other_country(place: str) -> bool:
     has_own_region = any(name.is_region and _regions_of(name) for name in stated)  # it may border on the other
     if not has_own_region and any(all(map(_is_foreign, name.concepts)) for name in stated):
         return True
+    if not has_own_region and _has_unknown_area(place, _PROVINCE):
+        return True
     first_part, comma, _rest = place.partition(",")
     if comma and not has_own_region and _is_only_foreign_name(words_of(fold(first_part))):  # «Худжанд, Гулистан»
         return True
@@ -84,7 +90,7 @@ def _names_other_country(place: str) -> bool:
             return True
         if _ABBREVIATED_COUNTRY.search(fold(part)):
             return True
-        if len(words) == 2 and means_region(words[1]) and _is_other_province(part):
+        if len(words) == 2 and means_region(words[1]) and _is_unknown_area(part):
             return True
         spans = [*named(words)]
         if not has_own_region and _ends_with_country(words):
@@ -123,8 +129,13 @@ def _ends_with_country(words: list[str]) -> bool:
     return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(_NOT_THERE)
 
 
-def _is_other_province(part: str) -> bool:
-    """Return whether a name with «область» is not that of any place in this country, in any spelling."""
+def _has_unknown_area(place: str, kind: re.Pattern[str]) -> bool:
+    """Return whether a text names a province or a district that this country does not have."""
+    return any(_is_unknown_area(area[0]) for area in kind.finditer(fold(place)))
+
+
+def _is_unknown_area(part: str) -> bool:
+    """Return whether a name with «область» or «район» is not that of any place in this country, in any spelling."""
     first_word = words_of(fold(part))[0]
     is_known = region_of(part) or places_spelt_like(first_word) or any(map(_regions_of, read_place_names(part)))
     return not is_known and not region_of(first_word)

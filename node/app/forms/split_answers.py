@@ -38,7 +38,7 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
         return [person for part in parts for person in split_people(part, choose)]
     if name != "items":
         return parts
-    groups = [*map(split_items, parts)]
+    groups = [*map(split_items, _without_numbering(parts))]
     lines = [drug for group in groups for drug in group]
     for group in groups:
         check_words_between(group)
@@ -46,6 +46,15 @@ def split_list(name: str, text: str, choose: Choose) -> list[str]:
     for group in [lines] if _HEADING.match(text) else groups:
         check_shared_qualifiers(group, choose)
     return lines
+
+
+def _without_numbering(parts: list[str]) -> list[str]:
+    """Take the numbers off the lines of a list, if they count from 1: «1. героин 5 г; 2. опий 7 г»."""
+    lines = [*filter(None, parts)]
+    labels = [re.match(rf"{number}[.)] ?(?=[^\W\d]{{4}})", line) for number, line in enumerate(lines, 1)]
+    if len(lines) < 2 or not all(labels):
+        return parts
+    return [label.string[label.end() :] for label in labels if label]
 
 
 def split_texts(name: str, text: str, choose: Choose) -> list[str]:

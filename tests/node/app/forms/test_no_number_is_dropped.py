@@ -951,3 +951,19 @@ def test_end_that_has_just_passed_is_not_moved_by_a_year_in_silence(capsys):
 
 def test_hour_that_contradicts_its_part_of_the_day_gets_no_question():
     assert read("seized_at", "kecha kechqurun soat 1 da", lambda *_: pytest.fail("a question was asked")) is None
+
+
+@pytest.mark.parametrize("place", [
+    "Sug'd viloyati Zafarobod tumani", "Сырдарьинский район Кызылординской области", "Учкурган, Кадамжайский район",
+])  # fmt: skip
+def test_place_in_an_unknown_province_or_district_has_no_region(place):
+    assert read("region", place) is None
+
+
+def test_numbers_of_a_list_are_no_amounts():
+    assert [drug["amount"] for drug in read("items", "1. героин 5 г; 2) опий 7 г")] == ["5", "7"]
+    assert read("items", "1. героин 5 г; 3. опий 7 г") is None
+
+
+def test_total_that_may_be_a_strength_is_asked_about():
+    assert read("items", "Лирика 14 капсул всего 300 мг") is None
