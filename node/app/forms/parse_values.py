@@ -42,7 +42,6 @@ from ledger.search.language.unused_words import (
 from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
 from node.app.forms.amount_doubts import check_amount_numbers, check_stated_mass
 from node.app.forms.amount_phrases import (
-    find_phrases,
     is_per_package,
     split_amount_qualifiers,
     split_name_qualifiers,
@@ -170,7 +169,7 @@ def item_of(text: str, choose: Choose, *, earlier: Sequence[Value] = ()) -> dict
         if mass is None:
             raise UsageError("{number} is not a number; write 24.35 or 1250", number=mass_text)
         drug["mass_g"] = mass[0]
-        if not find_phrases("mass label", text):  # «Лирика 14 капсул всего 300 мг»
+        if mass_text.casefold().rstrip(".").endswith(("mg", "мг")):  # «Лирика 14 капсул всего 300 мг»
             check_stated_mass(text, drug, choose)
     return drug
 

@@ -33,7 +33,9 @@ _BESIDE_A_COUNTRY: Final = re.compile(  # a border, a road or a street that bear
 _BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; folded
     "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
 )
-_PROVINCE: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| viloyati(?:da|ning)?| velayat)\b")
+_PROVINCE: Final = re.compile(
+    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| vil(?:oyati(?:da|ning)?)?| velayat)\b"
+)
 _DISTRICT: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b")  # both folded
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded

@@ -34,7 +34,8 @@ def describe_wrong_count(text: str, drug: Mapping[str, Value]) -> str:
 
 def refuse_wrong_count(text: str, drug: Mapping[str, Value]) -> None:
     """Raise UsageError if the words of an item were read as such a count. Whoever writes "tablets" may mean them."""
-    if drug.get("unit") == "plant" and (message := describe_wrong_count(text, drug)):
+    names_stalks = "poya" in fold(text)  # "ko‘knor poyasi 4 tup" means what it says
+    if drug.get("unit") == "plant" and not names_stalks and (message := describe_wrong_count(text, drug)):
         raise UsageError(message)
     is_in_tablets = "tablet" in (drug.get("unit"), drug.get("form"))
     if is_in_tablets and is_unlikely_form(str(drug.get("substance")), "tablet") and _CAPSULE.search(fold(text)):
