@@ -92,6 +92,7 @@ class Column:
     plain: bool = True  # all numbers so far are written as a program writes them
     spans: bool | None = None  # "10:00-12:00" means from ten to twelve, not a time zone; None: not known yet
     groups_by_points: bool = False  # a value such as "1.250,5" has shown that a point separates thousands
+    is_undecided: bool = False  # a value such as 1.250 was read as a program means it, and no other value decides
 
     def __post_init__(self) -> None:
         """Start with every format, unless the map gives one."""
@@ -151,7 +152,13 @@ class Column:
         if self.ways == {","} and not (self.said or self.groups_by_points) and _ONE_POINT.fullmatch(text):
             return self._ask_about_point(text)
         readings = {mark: number for mark in sorted(self.ways) if (number := number_in(text, mark)) is not None}
-        return readings["."] if self.plain and "." in readings else self._choose_reading(text, readings)
+        if not (self.plain and "." in readings):
+            return self._choose_reading(text, readings)
+        self.is_undecided |= len(set(readings.values())) > 1
+        return readings["."]
+
+    def may_mean_thousands(self, number: str) -> bool:
+        return self.is_undecided and _ONE_POINT.fullmatch(number) is not None
 
     def _ask(self, text: str, options: Sequence[str]) -> int:
         question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")

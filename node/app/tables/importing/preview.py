@@ -15,6 +15,7 @@ from node.app.forms.value_doubts import ValueDoubts
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.guards import wide_change_error
 from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing, doubt_strengths
 from node.app.tables.importing.known_seizures import KnownSeizures
@@ -139,6 +140,8 @@ class PreviewBuilder:
         self._lost_count, self._lost_examples = 0, list[str]()
         self._value_doubts, self._doubts = ValueDoubts(session), list[tuple[int, str]]()
         self._previous_fields: Mapping[str, Value] = {}
+        item_plans = table.columns.items if table else ()
+        self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
 
     def observe(self, row: CheckedRow) -> None:
         if len(self._samples) < _SAMPLES_MAX:
@@ -147,6 +150,7 @@ class PreviewBuilder:
             self._value_doubts.describe(row.fields),
             doubt_remark(row.fields),
             doubt_strengths(row.fields),
+            doubt_cells(row.fields, self._amount_columns),
             doubt_second_weighing(self._previous_fields, row.fields),
         )
         self._doubts += [(row.line, text) for text in doubts]
