@@ -91,11 +91,7 @@ def check_amount_beside_name(name: str, written_amount: str, drug: Mapping[str, 
     if not any(map(str.isalpha, written_amount)) and any(
         names_other_unit(part, drug) for part in re.split("[(),]", name)
     ):
-        raise UsageError(
-            "{text} names another unit than {unit}; give each row its unit in a column of units",
-            text=name,
-            unit=_(unit),
-        )
+        raise other_unit_error(name, unit)
     is_for_each = says_each(name, written_amount)
     if not (is_for_each or may_be_dose(drug)):
         return
@@ -133,6 +129,12 @@ def names_other_unit(remark: str, drug: Mapping[str, Value]) -> bool:
     if unit.code == PIECES:
         return drug.get("unit") in (*GRAMS, "l", "ml") or unit.factor != 1
     return unit.code != drug.get("unit") and _COUNTING_FORM.search(fold(words[-1])) is not None
+
+
+def other_unit_error(text: str, unit: str) -> UsageError:
+    return UsageError(
+        "{text} names another unit than {unit}; give each row its unit in a column of units", text=text, unit=_(unit)
+    )
 
 
 def says_each(remark: str, amount: str = "") -> bool:

@@ -22,6 +22,7 @@ _STATE_WORDS: Final = frozenset(  # a name is also tried without these
 # These are not ISO codes in Cyrillic. «РУ» may be Uzbekistan or Russia, and «РК» Kazakhstan or Korea.
 _NEIGHBOURS_INITIALS: Final = {"КР": "KG", "ҚР": None, "РТ": "TJ", "РУ": None, "РК": None, "ТР": None, "ИН": None}
 _CODES_IN_ANY_SCRIPT: Final = frozenset(("UZB", "KAZ", "KGZ", "TJK", "TKM", "AFG", "RUS", "UKR", "PAK", "ARM", "IRN"))
+_CODES_LIKE_NEARBY_NAMES: Final = ("KIR", "BEL", "TUR", "AND", "NAM", "SUR")  # these are codes only in capitals
 _USUAL_NAMES: Final = {  # that ISO 3166 does not list
     "AN": "Netherlands Antilles",
     "BO": "Боливия", "CD": "DR Congo, ДР Конго", "CI": "Ivory Coast", "CV": "Cape Verde", "CZ": "Чешская Республика",
@@ -71,11 +72,12 @@ def is_country_code(code: str) -> bool:
 
 
 def _read_three_letter_code(text: str) -> str | None:
-    """Return the country of a code in Latin capitals. «Кыр.» and "Bel." are not Kiribati and Belgium."""
+    """Return the country of a code in Latin letters. «Кыр.» and "Bel." are not Kiribati and Belgium."""
     import pycountry
 
     letters = (text if text.isascii() else fold(text)).strip(" .").upper()
-    is_code = re.fullmatch("[A-Z]{3}", text) or letters in _CODES_IN_ANY_SCRIPT
+    pattern = "[A-Z]{3}" if letters in _CODES_LIKE_NEARBY_NAMES else "[A-Za-z]{3}"
+    is_code = re.fullmatch(pattern, text) or letters in _CODES_IN_ANY_SCRIPT
     country = pycountry.countries.get(alpha_3=letters) if is_code else None
     return None if country is None else str(country.alpha_2)
 

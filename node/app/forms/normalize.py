@@ -26,7 +26,7 @@ from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, can_ask, choose
-from node.app.forms.amount_doubts import check_amount_beside_name
+from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
     PIECES,
@@ -43,6 +43,7 @@ from node.app.forms.coordinates import read_coordinate
 from node.app.forms.drug_forms import counted_form, may_count_packages
 from node.app.forms.end_times import end_of_day, parse_end
 from node.app.forms.parse_values import (
+    UNITS,
     date_written,
     day_if_midnight,
     form_written,
@@ -508,6 +509,8 @@ class _FieldPlan:
         is_own = bool(own_unit.code) and (factor == 1 or unit in GRAMS)
         wanted_unit = unit if factor == 1 else ""
         if (amount := self._parse_amount("amount", text, wanted_unit)) is None or (own_unit.code and not is_own):
+            if own_unit.code and unit in UNITS and (own_unit.code in GRAMS) != (unit in GRAMS):
+                raise other_unit_error(text, unit)
             return
         number, code = amount
         if code == PIECES:

@@ -296,9 +296,9 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
 
 
 def _counts_or_denies(word: str) -> bool:
-    """Return whether a word beside a drug's name is like «двадцать», "x3" or «ошибочно»."""
+    """Return whether a word beside a drug's name is like «двадцать», "x3", «по» or «ошибочно»."""
     is_number = (word.isalpha() and may_be_number(word)) or re.fullmatch(r"[xх]\d+|\d+[xх]", word) is not None
-    return bool(meaningful_words([word], "drug")) and (is_number or denies(word))
+    return bool(meaningful_words([word], "drug")) and (is_number or denies(word) or is_per_package(word))
 
 
 def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_named_before: bool) -> list[str]:
@@ -491,8 +491,7 @@ def read_time_among_words(
             text=text,
         )
     known_words = without_words(text, reading.unused)
-    has_hour = now_ms is not None and not names_only_day(known_words, now_ms)  # which the part of the day contradicts
-    if is_day_part(" ".join(reading.unused)) and not has_hour:
+    if is_day_part(" ".join(reading.unused)) and (now_ms is None or names_only_day(known_words, now_ms)):
         day = read(known_words)
         if day is not None and "T" not in day:
             days = [day, str(date.fromisoformat(day) + timedelta(days=1))] if is_last_night(text) else [day]

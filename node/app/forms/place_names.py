@@ -58,7 +58,7 @@ _REWORDED: Final = (  # into what the gazetteer and these rules know
     (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
     (re.compile(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
     (re.compile(r"^ ?s\. ?"), "selo "),
-    (re.compile(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)"), "reka "),
+    (re.compile(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)|^ ?(?=amudarya$)"), "reka "),
     (re.compile(r"\br-n[aeu]?\b"), "rayon"),
     (re.compile(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
 )

@@ -35,6 +35,7 @@ _BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; fol
 )
 _PROVINCE: Final = re.compile(
     r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| vil(?:oyati(?:da|ning)?)?| velayat)\b"
+    r"|(?<=\bprovinsiya )[a-z]+|(?<=\bprovinsii )[a-z]+"
 )
 _DISTRICT: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b")  # both folded
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
@@ -83,10 +84,10 @@ def _names_other_country(place: str) -> bool:
         return True
     if not has_own_region and _has_unknown_area(place, _PROVINCE):
         return True
-    first_part, comma, _rest = place.partition(",")
-    if comma and not has_own_region and _is_only_foreign_name(words_of(fold(first_part))):  # «Худжанд, Гулистан»
-        return True
-    for part in re.split("[,;()/]", place):
+    parts = re.split("[,;()/]", place)
+    if parts[1:] and not has_own_region and any(_is_only_foreign_name(words_of(fold(part))) for part in parts):
+        return True  # «Худжанд, Гулистан»
+    for part in parts:
         words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
         if not has_own_region and words_of(place)[1:] and not _SHORT_COUNTRIES.isdisjoint(_list_outer_words(part)):
             return True

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.lookalikes import LOOKALIKES
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
@@ -33,6 +34,8 @@ STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "25
 _CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
 _UZBEK_CASE: Final = re.compile("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
 _NEGATIVE_SIGN: Final = re.compile(r'[(\[«"] ?[-–—−] ?[)\]»"]|[≠✗✘❌]')  # a test's result: «героин (-)»
+_BUSHES: Final = re.compile(r"^куст(?:ы|ов)?(?= (?:конопли|каннабиса|марихуаны|мака)\b)", re.IGNORECASE)
+_NUMBERED_ABBREVIATION: Final = re.compile(r"\b\d-?[^\W\d]{1,4}(?:-[^\W\d]{1,4})?\b")
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
 _ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
@@ -92,11 +95,21 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
         return WordReading(NamedDrug(code), () if code else (name,))
     if len(words) == 1 and (code := substance_of(name)):  # the usual cell needs none of the tables below
         return WordReading(NamedDrug(code))
-    reading = _read_words(words)
+    reading = _read_words(_WORD.findall(_in_listed_words(name)))
     bracketed = _BRACKETED.fullmatch(name)
     if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):
         return reading
     return _read_with_remark(bracketed, words, reading.value.forms)
+
+
+def _in_listed_words(name: str) -> str:
+    """Reword «кусты конопли», and an abbreviation such as 4-MMC that was typed on a Cyrillic keyboard."""
+
+    def in_latin(abbreviation: re.Match[str]) -> str:
+        latin = abbreviation[0].translate(LOOKALIKES)
+        return latin if substance_of(latin) else abbreviation[0]
+
+    return _NUMBERED_ABBREVIATION.sub(in_latin, _BUSHES.sub("растения", name))
 
 
 def _read_with_remark(bracketed: re.Match[str], words: Sequence[str], forms: tuple[str, ...]) -> WordReading[NamedDrug]:

@@ -8,18 +8,18 @@ from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
-from node.app.forms.amounts import COUNTED
 from node.app.forms.countries import is_country_code
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
-from node.app.forms.wrong_counts import describe_wrong_count
+from node.app.forms.wrong_counts import describe_wrong_count, has_wrong_count
 from node.text.i18n import _, language, translate
 from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
 
 _DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency", "country")
+_CODES_LIKE_NOTHING: Final = ("NA", "NO")
 _OUTSIDE_KM_MAX: Final = 50  # the borders are not authoritative, and a pursuit may end in the next region
 
 
@@ -41,8 +41,8 @@ class ValueDoubts:
         for drug in list_drugs(fields):
             if drug in list_drugs(before or {}):
                 continue
-            if drug.get("unit") in COUNTED and (message := describe_wrong_count(describe_item(drug), drug)):
-                yield translate(message)
+            if has_wrong_count(drug):
+                yield translate(describe_wrong_count(describe_item(drug), drug))
             if decimal(drug.get("amount")) == 0:
                 yield _("{text}: the amount is zero").format(text=describe_item(drug))
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
@@ -65,6 +65,8 @@ class ValueDoubts:
             return _("{text} looks like a make or a model, and not like a plate")
         if kind == "country" and not is_country_code(text):
             return _("{text} is not a known country; type the country's name")
+        if kind == "country" and text in _CODES_LIKE_NOTHING:
+            return _("«na» is read as Namibia, and «no» as Norway; leave it empty if no country is meant")
         if kind == "agency" and text != self._own_agency and text not in (self._names.agencies or [text]):
             return _("{text} is not an agency of this network")
         return ""

@@ -17,26 +17,30 @@ _CAPSULE: Final = re.compile(r"[ck]apsul")  # folded
 _PLANT_OF: Final = {"hashish": "cannabis", "opium": "poppy", "poppy_straw": "poppy"}
 
 
+def has_wrong_count(drug: Mapping[str, Value]) -> bool:
+    """Return whether an item's unit does not suit its drug."""
+    substance, unit = str(drug.get("substance")), drug.get("unit")
+    return (unit == "plant" and substance in _PLANT_OF) or (unit == "tablet" and is_unlikely_form(substance, "tablet"))
+
+
 def describe_wrong_count(text: str, drug: Mapping[str, Value]) -> str:
-    """Return an untranslated message if an item's unit does not suit its drug, or else ""."""
-    substance = str(drug.get("substance"))
-    if drug.get("unit") == "plant" and substance in _PLANT_OF:
-        return translatable(
-            "{text}: {product} is not counted in plants; for growing plants, write: {plant}",
-            text=text,
-            product=substance_name(substance, language()),
-            plant=substance_name(_PLANT_OF[substance], language()),
-        )
-    if drug.get("unit") == "tablet" and is_unlikely_form(substance, "tablet"):
+    """Return the untranslated message for such an item."""
+    if drug["unit"] == "tablet":
         return _describe_capsules(text)
-    return ""
+    substance = str(drug["substance"])
+    return translatable(
+        "{text}: {product} is not counted in plants; for growing plants, write: {plant}",
+        text=text,
+        product=substance_name(substance, language()),
+        plant=substance_name(_PLANT_OF[substance], language()),
+    )
 
 
 def refuse_wrong_count(text: str, drug: Mapping[str, Value]) -> None:
     """Raise UsageError if the words of an item were read as such a count. Whoever writes "tablets" may mean them."""
     names_stalks = "poya" in fold(text)  # "ko‘knor poyasi 4 tup" means what it says
-    if drug.get("unit") == "plant" and not names_stalks and (message := describe_wrong_count(text, drug)):
-        raise UsageError(message)
+    if drug.get("unit") == "plant" and not names_stalks and has_wrong_count(drug):
+        raise UsageError(describe_wrong_count(text, drug))
     is_in_tablets = "tablet" in (drug.get("unit"), drug.get("form"))
     if is_in_tablets and is_unlikely_form(str(drug.get("substance")), "tablet") and _CAPSULE.search(fold(text)):
         raise UsageError(_describe_capsules(text))

@@ -16,8 +16,7 @@ from ledger.search.language.unused_words import denies, meaningful_words
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
-from node.app.forms.drug_forms import counted_form
-from node.app.forms.substances import STRENGTHS, read_drug
+from node.app.forms.substances import read_drug
 from node.app.forms.value_doubts import list_drugs
 from node.app.tables.importing.kept_values import is_kept_line
 from node.text.i18n import _
@@ -41,14 +40,6 @@ def doubt_remark(fields: Mapping[str, Value]) -> Iterator[str]:
         for clause in find_changing_clauses(remark, list_drugs(with_qualifiers(fields))):
             text = _("{text}: the remark is kept as written, and does not count in figures").format(text=clause)
             yield f"{text}; {_('put it into the cell of the drug or amount')}"
-
-
-def doubt_strengths(fields: Mapping[str, Value]) -> Iterator[str]:
-    """Yield a sentence for each amount in a row that may be what a medicine's box says, as in «Лирика; 300 мг»."""
-    for drug in list_drugs(fields):
-        is_medicine_in_mg = drug.get("unit") == "mg" and counted_form(str(drug.get("substance")), "") == "tablet"
-        if is_medicine_in_mg and drug.get("amount") in STRENGTHS:
-            yield _("{text}: this may be the strength of one tablet").format(text=describe_item(drug))
 
 
 def doubt_heading(heading: str) -> Iterator[str]:

@@ -17,7 +17,7 @@ from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.guards import wide_change_error
-from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing, doubt_strengths
+from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
@@ -149,7 +149,6 @@ class PreviewBuilder:
         doubts = chain(
             self._value_doubts.describe(row.fields),
             doubt_remark(row.fields),
-            doubt_strengths(row.fields),
             doubt_cells(row.fields, self._amount_columns),
             doubt_second_weighing(self._previous_fields, row.fields),
         )

@@ -967,3 +967,34 @@ def test_numbers_of_a_list_are_no_amounts():
 
 def test_total_that_may_be_a_strength_is_asked_about():
     assert read("items", "Лирика 14 капсул всего 300 мг") is None
+
+
+@pytest.mark.parametrize(("text", "code"), [("deu", "DE"), ("Chn", "CN"), ("AND", "AD"), ("And", None), ("Bel.", None)])
+def test_three_letter_code_is_read_in_any_case_unless_it_begins_a_name_nearby(text, code):
+    assert read("departure_country", text) == code
+
+
+@pytest.mark.parametrize("text", ["Гулистан (Согд)", "Гулистан, Хатлон", "провинция Балх Термез", "Амударья"])
+def test_foreign_province_or_river_gives_no_region(text):
+    assert read("region", text) is None
+
+
+@pytest.mark.parametrize(("text", "expected"), [
+    ("кусты конопли 12 шт", ("cannabis", "12", "plant")), ("куст мака 1 шт.", ("poppy", "1", "plant")),
+    ("кусты конопли 5 кг", ("cannabis", "5", "kg")), ("4-ММС порошок 5 г", ("mephedrone", "5", "g")),
+    ("марихуана 5 г и куст", None), ("куст и марихуана 5 г", None), ("куст, марихуана 5 г", None),
+])  # fmt: skip
+def test_bushes_and_abbreviations_in_cyrillic_name_their_drug(text, expected):
+    drugs = read("items", text)
+    assert (drugs and (drugs[0]["substance"], drugs[0]["amount"], drugs[0]["unit"])) == expected
+
+
+def test_amount_in_each_package_is_refused_without_a_question_about_the_drug():
+    assert read("items", "героин в пакетах по 5 г", lambda question, _options: pytest.fail(question)) is None
+
+
+@pytest.mark.parametrize(("amount", "unit"), [("20 таб.", "g"), ("20 шт", "kg"), ("5 г", "tablet")])
+def test_amount_with_another_kind_of_unit_is_refused_with_that_cause(amount, unit):
+    fill = record_filler("seizure", OWNER, NOW, nobody, typed=False)
+    with pytest.raises(UsageError, match="names another unit"):
+        fill({"items": [{"substance": "tramadol", "amount": amount, "unit": unit}]})
