@@ -15,6 +15,7 @@ from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
+_COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
 _MASS: Final = r"(?:\d+ kg |\d{1,3} (?=\d{3}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
@@ -385,4 +386,5 @@ def cut_phrases(text: str, phrases: Sequence[_Phrase]) -> str:
         rest = re.sub(r"^\." if is_abbreviation else r"^\.(?!\d)", "", text[phrase.end :])
         rest = re.sub(r"^,(?=\d)", ", ", rest)
         text = f"{text[: phrase.start]} {rest}"
-    return " ".join(_EMPTY_BRACKETS.sub(" ", text).split()).strip(" ,;")
+    text = _COMMA_AT_BRACKET.sub("", _EMPTY_BRACKETS.sub(" ", text))
+    return " ".join(text.split()).strip(" ,;")

@@ -17,6 +17,7 @@ from node.text.labels import THOUSANDTHS, amount_text
 NUMBER: Final = re.compile(  # a point after a word, as in «гер.5 г», ends the word
     r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|(?:(?<![\w.,)])[.,])?\d+(?:[.,]\d+)*"
 )
+LIKE_THOUSANDS: Final = re.compile(r"[1-9]\d{0,2}\.\d{3}")  # a stored fraction whose point may have meant thousands
 COUNTED: Final = ("tablet", "plant", "package")
 PIECES: Final = "piece"  # in place of a unit's code, until it is known what is counted
 _PIECE_WORDS: Final = frozenset(  # `unit_of` takes most of these for tablets, but they may count anything
@@ -47,6 +48,9 @@ class WrittenUnit(NamedTuple):
 
     code: str = ""
     factor: Decimal = Decimal(1)
+
+
+COUNTING_UNITS: Final = tuple(map(WrittenUnit, (*COUNTED, PIECES)))
 
 
 class WrittenAmount(NamedTuple):

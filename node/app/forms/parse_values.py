@@ -49,6 +49,7 @@ from node.app.forms.amount_phrases import (
 )
 from node.app.forms.amounts import (
     COUNTED,
+    COUNTING_UNITS,
     NUMBER,
     PIECES,
     WrittenAmount,
@@ -84,7 +85,6 @@ _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml
 _PARTIAL_DATE: Final = re.compile(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
-_COUNTING_UNITS: Final = tuple(map(WrittenUnit, (*COUNTED, PIECES, "package")))
 _NUMBERS_MAX: Final = 8  # in the line of one drug
 _NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, unless it stands for thousands
     r"(?<![\d.,])(?<!\d[ '])0\d+(?=[ ,]+[.,]?\d)|(?<=[^\W\d][-\u2010-\u2015])0\d+"
@@ -278,7 +278,7 @@ def _read_unit_and_name(before: str, digits: str, after: str, line: str, choose:
     if drug.value.code:
         strays += [word for word in name.split() if _JOINED_COUNT.fullmatch(word) and word not in strays]
         strays += [word for word in before.split() if unit.code and unit_of(word) == "kg"]  # «кило 200 г»
-    accept_reading(WordReading(name, tuple(strays)), "item", line)
+    accept_reading(WordReading(name, tuple(dict.fromkeys(strays))), "item", line)
     if unit.code == PIECES:
         may_count_containers = any(word.endswith(("da", "dagi")) for word in map(fold, other_words))  # "3 ta qutida"
         code = "" if may_count_containers else _find_counted_unit(drug.value, name)
@@ -371,7 +371,7 @@ def _without_name_digits(number: re.Match[str], choose: Choose) -> re.Match[str]
         return number
     is_joined, is_listed = _JOINED_NAME.search(text, 0, number.start()) is not None, names_a_drug(name)
     is_numbered_name = not is_listed and len(digits) > 2 and _ABBREVIATION.search(name) is not None
-    is_counted = read_unit(split_words(text[number.end() :])).value in _COUNTING_UNITS
+    is_counted = read_unit(split_words(text[number.end() :])).value in COUNTING_UNITS
     has_strength = is_counted and may_be_strength(digits, read_drug(name).value.code)
     if text[gap_index] == ".":
         is_doubtful = has_strength and len(rest[0]) > 1

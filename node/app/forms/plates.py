@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
@@ -24,6 +25,10 @@ _SEPARATOR: Final = re.compile(
 )
 _NO_DENIAL: Final = re.compile(  # folded. These deny something else than the plate
     r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+)\b"
+)
+_ROLE: Final = re.compile(  # of a vehicle in a road train
+    r"(?<= )(?:с |with |yarim )?(?:(?:полу|п/)?прицеп|п/п|тягач|тиркама|tirkama|prit?sep|shatakchi|(?:semi-?)?trailer)",
+    re.IGNORECASE,
 )
 _OR: Final = ("ili", "libo", "yoki", "or")
 _DOUBT_BEFORE: Final = re.compile(rf"\b(?:{'|'.join(_OR)}|poxoj[a-z]* na|similar to)$")  # folded
@@ -106,8 +111,15 @@ def _split_between_plates(text: str) -> list[str]:
     spans = _find_plates(text) if len(plates(text)) > 1 else []
     if len(spans) < 2:
         return [text]
-    cuts = [start for start, _end in spans[1:]] if spans[0][0] == 0 else [end for _start, end in spans[:-1]]
+    gaps = [(end, start) for (_start, end), (start, _end) in pairwise(spans)]
+    cuts = [start if spans[0][0] else _find_end_of_words(text, start, end, spans[-1][1]) for start, end in gaps]
     return [text[start:end] for start, end in zip([0, *cuts], [*cuts, len(text)], strict=True)]
+
+
+def _find_end_of_words(text: str, start: int, end: int, last_end: int) -> int:
+    """Return where the words after a plate end. «прицеп» introduces the next plate, unless the last has such a word."""
+    roles = [*_ROLE.finditer(text, start, end)]
+    return roles[-1].start() if roles and not _ROLE.search(text, last_end) else end
 
 
 def _find_plates(text: str) -> list[tuple[int, int]]:

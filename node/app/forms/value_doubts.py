@@ -8,6 +8,7 @@ from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import phone_exists
 from node.app.core.session import Session
+from node.app.forms.amounts import COUNTED, LIKE_THOUSANDS
 from node.app.forms.countries import is_country_code
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
@@ -39,12 +40,8 @@ class ValueDoubts:
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
         for drug in list_drugs(fields):
-            if drug in list_drugs(before or {}):
-                continue
-            if has_wrong_count(drug):
-                yield translate(describe_wrong_count(describe_item(drug), drug))
-            if decimal(drug.get("amount")) == 0:
-                yield _("{text}: the amount is zero").format(text=describe_item(drug))
+            if drug not in list_drugs(before or {}):
+                yield from _doubt_drug(drug)
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
             yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))
         for head, part in self._point_paths:
@@ -72,9 +69,23 @@ class ValueDoubts:
         return ""
 
 
+def describe_fraction(amount: str) -> str:
+    message = _("{text} is read as a decimal fraction; if {whole} is meant, write only its digits")
+    return message.format(text=amount, whole=amount.replace(".", ""))
+
+
 def list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:
     items = fields.get("items")
     return [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
+
+
+def _doubt_drug(drug: Mapping[str, Value]) -> Iterator[str]:
+    if has_wrong_count(drug):
+        yield translate(describe_wrong_count(describe_item(drug), drug))
+    if drug.get("unit") in COUNTED and LIKE_THOUSANDS.fullmatch(amount := str(drug.get("amount"))):
+        yield describe_fraction(amount)
+    if decimal(drug.get("amount")) == 0:
+        yield _("{text}: the amount is zero").format(text=describe_item(drug))
 
 
 def _doubt_kept_region(place: str, region: str) -> Iterator[str]:

@@ -1,9 +1,9 @@
 """Detects a column's format: the one style of numbers, or order of dates, that fits all its values.
 
 The whole column is examined before any of its values is read. `1,200` beside `24,350.5` is 1200, and `03/04/2026`
-beside `13/04/2026` is the third of April. But `0,5` alone does not make thousands of `2.345`, since people mix the two
-separators. If two formats fit and give different values, the person is asked once for the column. If nobody can be
-asked, the value stays as it is, and is later refused with both readings.
+beside `13/04/2026` is the third of April. But `0,5` alone does not make thousands of `2.345`, nor `0.5` of `2,345`,
+since people mix the two separators. If two formats fit and give different values, the person is asked once for the
+column. If nobody can be asked, the value stays as it is, and is later refused with both readings.
 A workbook's number cells have no format: they neither follow that of the text cells, nor help to detect it.
 """
 
@@ -16,6 +16,7 @@ from typing import Final
 from keys.errors import UsageError
 from ledger.search.language.moments import moments
 from node.app.core.interaction import Unranked, can_ask, choose
+from node.app.forms.amounts import LIKE_THOUSANDS
 from node.app.tables.cells import unguard_cell
 from node.app.tables.read_workbook import NumberCell
 from node.text.i18n import _
@@ -36,11 +37,10 @@ _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
 _PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
 _ONE_READING: Final = re.compile(r"\d+([.,])\d{1,2}")  # as most amounts are written; a shortcut
-_ONE_POINT: Final = re.compile(r"[1-9]\d{0,2}\.\d{3}")
 _PLAIN_DATE: Final = re.compile(r"\d\d\.\d\d\.\d{4}(?: \d\d:\d\d)?|\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?)?")
 _NUMBER_BY_SEPARATOR: Final = {
-    ".": re.compile(r"-?(?:\d+|\d{1,3}(?:[, '’\u00a0\u202f\u2009]\d{3})+)(?:\.\d+)?"),
-    ",": re.compile(r"-?(?:\d+|\d{1,3}(?:[. '’\u00a0\u202f\u2009]\d{3})+)(?:,\d+)?"),
+    ".": re.compile(r"-?(?:\d+|[1-9]\d{0,2}(?:[, '’\u00a0\u202f\u2009]\d{3})+)(?:\.\d+)?"),
+    ",": re.compile(r"-?(?:\d+|[1-9]\d{0,2}(?:[. '’\u00a0\u202f\u2009]\d{3})+)(?:,\d+)?"),
 }
 _SLASHED_DATE: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)", re.DOTALL)
 _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):\d{2}", re.DOTALL)
@@ -91,8 +91,9 @@ class Column:
     ways: set[str] = field(default_factory=set)  # the separators or orders that fit all values so far
     plain: bool = True  # all numbers so far are written as a program writes them
     spans: bool | None = None  # "10:00-12:00" means from ten to twelve, not a time zone; None: not known yet
-    groups_by_points: bool = False  # a value such as "1.250,5" has shown that a point separates thousands
+    has_thousands: bool = False  # a value such as "1.250,5" has shown that the other separator marks thousands
     is_undecided: bool = False  # a value such as 1.250 was read as a program means it, and no other value decides
+    counts_thousands: bool | None = None  # the answer about such a value that counts tablets; None: not asked yet
 
     def __post_init__(self) -> None:
         """Start with every format, unless the map gives one."""
@@ -108,7 +109,9 @@ class Column:
                 fitting_formats = {simple[1]}
             else:
                 fitting_formats = {mark for mark in _NUMBER_BY_SEPARATOR if number_in(text, mark) is not None}
-                self.groups_by_points |= fitting_formats == {","} and "." in text
+                self.has_thousands |= len(fitting_formats) == 1 and bool(
+                    {".", ","}.intersection(text) - fitting_formats
+                )
             self.plain = self.plain and _PLAIN.fullmatch(text) is not None
         else:
             if _PLAIN_DATE.fullmatch(text):
@@ -149,27 +152,37 @@ class Column:
             if not _SMALL_FLOAT.fullmatch(text):
                 raise _shortened_number_error(text)
             return f"{Decimal(text):f}"
-        if self.ways == {","} and not (self.said or self.groups_by_points) and _ONE_POINT.fullmatch(text):
-            return self._ask_about_point(text)
+        has_two_readings = LIKE_THOUSANDS.fullmatch(text.replace(",", ".")) is not None
+        has_other_separator = len(self.ways) == 1 and self.ways.isdisjoint(text)
+        if has_two_readings and has_other_separator and not (self.said or self.has_thousands):
+            return self._ask_about_separator(text)
         readings = {mark: number for mark in sorted(self.ways) if (number := number_in(text, mark)) is not None}
-        if not (self.plain and "." in readings):
-            return self._choose_reading(text, readings)
-        self.is_undecided |= len(set(readings.values())) > 1
-        return readings["."]
+        number = readings["."] if self.plain and "." in readings else self._choose_reading(text, readings)
+        self.is_undecided |= has_two_readings and len(self.ways) != 1
+        return number
 
     def may_mean_thousands(self, number: str) -> bool:
-        return self.is_undecided and _ONE_POINT.fullmatch(number) is not None
+        return self.is_undecided and LIKE_THOUSANDS.fullmatch(number) is not None
+
+    def settle_count(self, number: str) -> str:
+        """Return the count that a number such as 12.000 stands for. Raises UsageError if nobody can be asked."""
+        readings = (f"{Decimal(number).normalize():f}", number.replace(".", ""))
+        if self.counts_thousands is None:
+            self.counts_thousands = self._ask(number, Unranked(readings)) == 1
+        return readings[self.counts_thousands]
 
     def _ask(self, text: str, options: Sequence[str]) -> int:
         question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")
         return choose(f"{question} {_('The answer applies to the whole column.')}", options)
 
-    def _ask_about_point(self, text: str) -> str:
-        """Ask whether the point in 2.345 separates thousands. Raises UsageError if nobody can be asked."""
-        readings = (text, text.replace(".", ""))
-        self.groups_by_points = self._ask(text, Unranked(map(amount_text, readings))) == 1
-        self.ways = {","} if self.groups_by_points else {"."}
-        return readings[self.groups_by_points]
+    def _ask_about_separator(self, text: str) -> str:
+        """Ask whether 2.345 or 2,345 has thousands. Raises UsageError if nobody can be asked."""
+        fraction = text.replace(",", ".")
+        readings = (fraction, fraction.replace(".", ""))
+        self.has_thousands = self._ask(text, Unranked(map(amount_text, readings))) == 1
+        if not self.has_thousands:
+            self.ways = {".", ","} - self.ways
+        return readings[self.has_thousands]
 
     def _choose_reading(self, text: str, readings: Mapping[str, str]) -> str:
         """Return the only reading, or the one that the person chooses for the whole column; otherwise the text itself.

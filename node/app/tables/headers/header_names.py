@@ -13,7 +13,7 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import unit_of
 from ledger.search.language.unused_words import SIGNS, WordVerdict, changes_meaning, judge, multiplier_of
 from node.app.forms.amount_phrases import cut_phrases, find_phrases, split_amount_qualifiers
-from node.app.forms.amounts import is_piece_word, kilograms_in
+from node.app.forms.amounts import COUNTED, is_piece_word, kilograms_in
 from node.app.forms.substances import known_substance, read_drug
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
 from protocol.schema import resolve, type_schema
@@ -34,6 +34,7 @@ _THOUSAND: Final = re.compile(r"(?:[xх×] ?)?(?:1 ?|['’])000s?", re.IGNORECAS
 _FACTOR: Final = re.compile(
     rf"(?:(?<![^\W_])(?:в|in) )?(?<![^\W_])({_THOUSAND.pattern}|[^\W\d_]+)(?![^\W_])\.?", re.IGNORECASE
 )
+_MASS_NAME: Final = re.compile(r"\b(?:ves|massa|netto|vazni?|ogirli[gk]i?|weight)\b")  # folded
 _PARTS: Final = {  # the columns that together make one field
     "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, lastname, family name",
     "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names, "
@@ -54,7 +55,9 @@ _OF_THE_EVENT: Final = re.compile(  # folded words that only say "of the seizure
     r"|(?:izyat|viyavlenn|obnarujenn|predpolagay?em)(?:[oi]ye|oe|iy|ogo)|suspected|seizure|detection|incident) "
     r"| (?:viyavleniya|obnarujeniya|izyatiya|zaderjaniya|of (?:seizure|detection)|seized|detected|found)$"
 )
-_KEPT_QUALIFIERS: Final = {AMOUNT: ("gross", "approximate"), SUBSTANCE: ("suspected",)}  # each cell gets its header's
+_KEPT_QUALIFIERS: Final = {  # they hold for each cell below
+    AMOUNT: ("net", "gross", "approximate"), SUBSTANCE: ("suspected",),
+}  # fmt: skip
 _EVENT_FIELDS: Final = ("seized_at", "region", "place")
 _MARKINGS: Final = {  # every type has these fields
     "handling.tlp": ("tlp", "гриф", "гриф секретности", "секретность", "maxfiylik", "maxfiylik darajasi", "махфийлик"),
@@ -182,7 +185,7 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
         is_long_enough = len(start) >= _PREFIX_CHARS_MIN or (
             size == len(words) - 1 and (has_remark or words[-1].isdigit())
         )
-        if start in names and (is_long_enough or unitless != column):
+        if start in names and (is_long_enough or unitless != column or names[start][0] == AMOUNT):
             return NameMatch(*names[start], rest=" ".join(words[size:]))
     return None
 
@@ -269,12 +272,38 @@ def split_unit(column: str) -> tuple[str, str]:
 
     A factor such as «тыс.» is part of neither: `factor_in` reads it.
     """
-    name = _without_factor(column)
+    return _split_last_unit(with_unit_last(_without_factor(column)))
+
+
+@lru_cache(1 << 12)
+def with_unit_last(column: str) -> str:
+    """Reorder a name such as «Вес, кг (с упаковкой)» into «Вес с упаковкой, кг». Any other is unchanged."""
+    for kind in ("net label", "gross", "approximate") if len(column) <= _NAME_CHARS_MAX else ():
+        for label in find_phrases(kind, column):
+            unlabelled = cut_phrases(column, [label])
+            name, unit = _split_last_unit(unlabelled)
+            if unit and not any(map(str.isalnum, label.after)):
+                return f"{name} {column[label.start : label.end]} {unlabelled[len(name) :]}"
+    return column
+
+
+def _split_last_unit(name: str) -> tuple[str, str]:
     for pattern in (_LAST_PHRASE, _LAST_PART, _LAST_WORD) if len(name) <= _NAME_CHARS_MAX else ():
         if (last := pattern.search(name)) and (unit := unit_named(last[1])):
+            if unit in COUNTED and not is_piece_word(last[1]) and _is_weighed(name):
+                break
             is_strength = re.search(r"\d ?$", name[: last.start(1)]) is not None  # «Лирика 300 мг»
             return name[: last.start()], "" if is_strength else unit
     return name, ""
+
+
+def _is_weighed(column: str) -> bool:
+    """Return whether the tablets or packages in a name are not its unit: «Масса таблеток», «Героин с упаковкой»."""
+    return names_a_mass(column) or bool(find_phrases("gross or net", column))
+
+
+def names_a_mass(column: str) -> bool:
+    return _MASS_NAME.search(fold(column)) is not None
 
 
 def counts_pieces(column: str) -> bool:

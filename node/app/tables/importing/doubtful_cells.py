@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.substances import STRENGTHS
-from node.app.forms.value_doubts import list_drugs
+from node.app.forms.value_doubts import describe_fraction, list_drugs
 from node.app.tables.column_formats import Column
 from node.text.i18n import _
 from node.text.labels import describe_item
@@ -15,9 +15,9 @@ def doubt_cells(fields: Mapping[str, Value], amount_columns: Sequence[Column]) -
     """Yield a sentence for grams such as 1.250, and for what a medicine's box says, as in «Лирика; 300 мг»."""
     for drug in list_drugs(fields):
         amount = str(drug.get("amount"))
-        if drug.get("unit") == "g" and any(column.may_mean_thousands(amount) for column in amount_columns):
-            message = _("{text} is read as a fraction of grams; if {whole} is meant, write it without the point")
-            yield message.format(text=amount, whole=amount.replace(".", ""))
+        is_small_unit = drug.get("unit") in ("g", "mg", "ml")
+        if is_small_unit and any(column.may_mean_thousands(amount) for column in amount_columns):
+            yield describe_fraction(amount)
         is_medicine_in_mg = drug.get("unit") == "mg" and counted_form(str(drug.get("substance")), "") == "tablet"
         if is_medicine_in_mg and amount in STRENGTHS:
             yield _("{text}: this may be the strength of one tablet").format(text=describe_item(drug))

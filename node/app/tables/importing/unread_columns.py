@@ -20,6 +20,7 @@ from node.app.tables.headers.header_names import (
     has_other_meaning,
     list_words,
     match_name,
+    names_a_mass,
     split_unit,
     unit_named,
 )
@@ -29,14 +30,13 @@ from node.app.tables.table_rows import Table
 from protocol.codec import Value
 
 _COUNTED_KINDS: Final = ("container or portion", "tablet", "pieces", "quantity")
-_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next five
+_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next four
 _RESULT_NAME: Final = re.compile(r"ekspert|podtver|tasdiq|confirm|\blab|test|analiz|tahlil|xulosa|zaklyuch")
 _FINDING_NAME: Final = re.compile(r"rezultat|result|natija|xulosa|zaklyucheni|^(?:po )?ekspertiz[ae]$")
 _CONFIRMED_OR_PENDING: Final = re.compile(
     r"\b(?:podtver|polojit|sootvet|tasdiq|ijobiy|confirm|positive|naznach|ojida|napravl|proved|rabote|tayinlan|kutil"
     r"|jarayon|pending|(?:da|[hx]a|yes|yest|bor)\b)|\d"
 )
-_MASS_NAME: Final = re.compile(r"\b(?:ves|massa|netto|vazni?|ogirli[gk]i?|weight)\b")
 _UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
 _SIGNS: Final = {"+": "+", "-": "-", "–": "-", "—": "-", "−": "-"}
 _SEVERAL: Final = re.compile(r"[2-9]|\d\d")
@@ -92,7 +92,7 @@ def _read_name(name: str, first_cell: str) -> _ColumnName:
     match = match_name("seizure", name)
     is_second_item = match is not None and match.field in (AMOUNT, SUBSTANCE) and match.rest.isdigit()  # «Вес 2»
     unit = split_unit(name)[1]
-    is_mass = (unit in GRAMS or _MASS_NAME.search(fold(name))) and "gross" not in qualifiers
+    is_mass = (unit in GRAMS or names_a_mass(name)) and "gross" not in qualifiers
     return _ColumnName(
         may_count=_may_count(f"{name} {first_cell}"),
         is_result=is_result,

@@ -10,7 +10,14 @@ from ledger.records.seized_items import GRAMS
 from node.app.forms.amounts import split_words
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
-from node.app.tables.headers.header_names import counts_pieces, factor_in, is_birth_column, split_unit, unit_named
+from node.app.tables.headers.header_names import (
+    counts_pieces,
+    factor_in,
+    is_birth_column,
+    split_unit,
+    unit_named,
+    with_unit_last,
+)
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
 from protocol.schema import type_schema
 
@@ -125,7 +132,7 @@ class HeaderColumns:
         """By its index, the last word of the header of each item that counts as tablets only because that is «шт.»."""
         last_words = {}
         for amount, _substance, unit in self.items:
-            name = cell_at(self.names, amount.indexes[0])
+            name = with_unit_last(cell_at(self.names, amount.indexes[0]))
             if unit.source.value == "tablet" and counts_pieces(name):
                 last_words[amount.item_index] = split_words(name)[-1].strip("()")
         return last_words

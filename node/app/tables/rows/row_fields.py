@@ -13,7 +13,7 @@ from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, a
 from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
-from node.app.forms.amounts import multiplied
+from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
 from node.app.forms.split_answers import split_texts
@@ -166,6 +166,7 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
     """Return the fields in a row. Raises UsageError if a cell cannot be read."""
     fields: dict[str, Value] = {}
     first_item: dict[str, Value] = {}
+    undecided_plans: list[FieldPlan] = []
     value: Value
     for plan in plans:
         if not plan.indexes:
@@ -179,6 +180,8 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             value = _cached_cell_value(plan, cells, line)
         else:
             value = _field_value(plan, cells, line)
+            if plan.column is not None and plan.column.may_mean_thousands(str(value)):
+                undecided_plans.append(plan)
         if not value:
             continue
         if plan.kind == QUALIFIERS:
@@ -193,7 +196,18 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
             _add_item_qualifiers(fields, plan, plan.qualifiers)
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
+    for plan in undecided_plans:
+        _settle_count(fields, plan)
     return fields
+
+
+def _settle_count(fields: dict[str, Value], plan: FieldPlan) -> None:
+    """Ask about an amount such as 12.000, if its row's unit counts things. Raises UsageError."""
+    if plan.column is None or not re.fullmatch(r"items\[\d+\]\.amount", plan.source.field):
+        return
+    drug = cast("list[dict[str, Value]]", fields["items"])[plan.item_index]
+    if read_unit(split_words(str(drug.get("unit")))).value in COUNTING_UNITS:
+        drug["amount"] = plan.column.settle_count(str(drug["amount"]))
 
 
 def _add_item_qualifiers(fields: dict[str, Value], plan: FieldPlan, words: Sequence[str]) -> None:

@@ -180,5 +180,5 @@ def _decimal_mark(columns: HeaderColumns, sample: Sequence[ShownRow]) -> str:
     for row in sample:
         for amount, _substance, _unit in columns.items:
             column.see(cell_at(row.cells, amount.indexes[0]))
-    is_settled = column.said or column.ways == {"."} or (column.groups_by_points and column.ways)
+    is_settled = column.said or (column.has_thousands and column.ways)
     return min(column.ways) if is_settled else ""

@@ -19,9 +19,12 @@ from node.app.forms.end_times import parse_end
 from node.app.forms.fields import removed_fields
 from node.app.forms.item_lines import parse_item_line
 from node.app.forms.normalize import record_filler
+from node.app.forms.plates import take_plate_words
 from node.app.forms.questions import questions_of
 from node.app.forms.regions import place_of
 from node.app.records.show import displayed_fields
+from node.app.tables.column_formats import Column
+from node.app.tables.headers.header_names import drug_named, judge_drug_column, match_name, split_unit
 from node.app.tables.propose_map import proposed
 from node.cli.commands.write.fix import changes
 from protocol.schema import record_problems
@@ -998,3 +1001,59 @@ def test_amount_with_another_kind_of_unit_is_refused_with_that_cause(amount, uni
     fill = record_filler("seizure", OWNER, NOW, nobody, typed=False)
     with pytest.raises(UsageError, match="names another unit"):
         fill({"items": [{"substance": "tramadol", "amount": amount, "unit": unit}]})
+
+
+@pytest.mark.parametrize(("text", "words"), [
+    ("75 482 KAA прицеп 75 1234 BA", "751234BA: прицеп"),
+    ("75 482 KAA с полуприцепом 75 1234 BA Krone", "751234BA: с полуприцепом Krone"),
+    ("75 482 KAA MAN tirkama 75 1234 BA Krone", "75482KAA: MAN; 751234BA: tirkama Krone"),
+    ("MAN 75 482 KAA белый прицеп 75 1234 BA", "75482KAA: MAN; 751234BA: белый прицеп"),
+    ("75 1234 BA прицеп 75 482 KAA тягач", "751234BA: прицеп; 75482KAA: тягач"),
+    ("75 1234 BA (прицеп) 75 482 KAA", "751234BA: (прицеп)"),
+    ("75 1234 BA тягач 75 482 KAA", "75482KAA: тягач"),
+])  # fmt: skip
+def test_word_for_a_trailer_goes_with_its_own_plate(text, words):
+    assert take_plate_words({"vehicles": text})[1] == {"vehicles": words}
+
+
+@pytest.mark.parametrize("header", ["Opiy (kg, brutto)", "Opiy (brutto, kg)", "Опий, кг (брутто)"])
+def test_qualifier_may_share_its_brackets_with_the_unit(header):
+    assert (drug_named(header), judge_drug_column(header)) == (("opium", "kg"), "ignore")
+
+
+@pytest.mark.parametrize(("answer", "counts"), [(0, ["12", "1.5"]), (1, ["12000", "1500"])])
+def test_one_answer_settles_the_counts_of_a_column_and_leaves_its_masses(monkeypatch, answer, counts):
+    answers = [answer]
+    monkeypatch.setattr("node.app.tables.column_formats.choose", lambda *_: answers.pop())
+    column = Column("Кол-во", "number")
+    assert [column.settle_count(column.read(text)) for text in ("12.000", "1.500")] == counts
+    assert column.read("2.350") == "2.350"
+
+
+@pytest.mark.parametrize(("cells", "first"), [
+    (["1,250", "2.5"], None), (["1.250", "2,5"], None), (["1,250", "1,002.5"], "1250"), (["1,250", "2,5"], "1.250"),
+    (["0,250", "2.5"], "0.250"), (["0.250", "1.002,5"], "0.250"), (["1,250", "0,250"], "1.250"), (["0 250", "5"], None),
+])  # fmt: skip
+def test_other_separator_in_a_column_makes_no_thousands_of_a_fraction(cells, first):
+    column = Column("Вес, кг", "number")
+    for text in cells:
+        column.see(text)
+    try:
+        drugs = read("items", [{**ITEM, "amount": column.read(cells[0]), "unit": "kg"}])
+    except UsageError:
+        drugs = None
+    assert (drugs and drugs[0]["amount"]) == first
+
+
+@pytest.mark.parametrize("header", [
+    "Вес, кг (нетто)", "Вес (кг, брутто)", "Масса, кг нетто", "Vazni, kg (sof)", "Вес, кг (с упаковкой)",
+    "Вес (кг) без упаковки",
+])  # fmt: skip
+def test_unit_of_a_header_may_stand_before_net_or_gross(header):
+    match = match_name("seizure", header)
+    assert (match.field, match.verdict, split_unit(header)[1]) == ("items[0].amount", "ignore", "kg")
+
+
+@pytest.mark.parametrize("header", ["Вес с упаковкой", "Масса без упаковки", "Вес растений", "Масса таблеток"])
+def test_header_without_a_unit_does_not_count_packages(header):
+    assert (match_name("seizure", header).field, split_unit(header)[1]) == ("items[0].amount", "")

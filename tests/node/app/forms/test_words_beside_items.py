@@ -163,3 +163,18 @@ def test_cell_that_a_person_may_mean_otherwise_is_warned_of(town):
         write_rows("Вес, г;Страна отправления", *cells)
         output = town.refused("import t.csv", "Karimov")
         assert ("if 1250 is meant" in output, "Namibia" in output) == (is_doubted, is_doubted)
+
+
+def test_count_that_may_be_in_thousands_is_not_signed_as_a_fraction(town):
+    def preview(columns, *rows):
+        lines = [f"Дата;Область;Вид;{columns}", *(f"14.03.2026;Навои;трамадол;{cells}" for cells in rows)]
+        Path("t.csv").write_text("\n".join(lines), "utf-8")
+        return " ".join("".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:]).split())
+
+    for table in [("Количество, таб.", "12.000", "850"), ("Кол-во;Ед. изм.", "1.200;шт", "2.350;кг")]:
+        output = preview(*table)
+        assert "new: 1," in output
+        assert "which do you mean?" in output
+    assert "if 12000 is meant" in preview("Кол-во;Ед. изм.", "12,000;таб.", "2,5;кг")
+    assert "if 1500 is meant" in preview("Кол-во;Ед. изм.", "1.500;мл")
+    assert "1250 tablets" in preview("Количество, тыс. шт.", "1.250")
