@@ -40,7 +40,7 @@ from node.app.forms.amounts import (
     split_words,
 )
 from node.app.forms.coordinates import read_coordinate
-from node.app.forms.drug_forms import counted_form, may_count_packages
+from node.app.forms.drug_forms import FORMS, counted_form, may_count_packages
 from node.app.forms.end_times import end_of_day, parse_end
 from node.app.forms.parse_values import (
     UNITS,
@@ -317,6 +317,17 @@ def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Val
     return words
 
 
+def _with_product_in_name(drug: Mapping[str, Value]) -> Mapping[str, Value]:
+    """Move a form into the drug's name if the two name another drug, as cannabis and resin do."""
+    name, form = drug.get("substance"), drug["form"]
+    if not isinstance(name, str) or not isinstance(form, str):
+        return drug
+    bare_name = split_name_qualifiers(name).text
+    code, product = known_substance(bare_name), known_substance(f"{bare_name} {form}")
+    is_product = code and product not in (None, code)
+    return {**drug, "substance": f"{name} {form}", "form": "unspecified"} if is_product else drug
+
+
 def _is_converted(unit: str) -> bool:
     """Return whether a record has an amount in this unit as another number, as it has tonnes and thousands."""
     return bool(unit) and (read_unit(split_words(unit)).value.factor != 1 or kilograms_in(unit) is not None)
@@ -436,6 +447,8 @@ class _FieldPlan:
     def object(self, fields: Mapping[str, Value]) -> dict[str, Value]:
         """Fit each field of an object, then its unit, then its amounts, which depend on the unit."""
         parts = self._parts
+        if self._has_unit and fields.get("form", "unspecified") not in FORMS:
+            fields = _with_product_in_name(fields)
         fitted = {name: (parts.get(name) or self._plan_part(name)).value(value) for name, value in fields.items()}
         factor = self._fit_drug(fields, fitted) if self._has_unit else 1
         for name in [name for name in fitted if name in self._amount_names] if self._amount_names else ():

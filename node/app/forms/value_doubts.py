@@ -79,7 +79,7 @@ def list_drugs(fields: Mapping[str, Value]) -> list[dict[str, Value]]:
     return [drug for drug in items if isinstance(drug, dict)] if isinstance(items, list) else []
 
 
-def _doubt_drug(drug: Mapping[str, Value]) -> Iterator[str]:
+def _doubt_drug(drug: dict[str, Value]) -> Iterator[str]:
     if has_wrong_count(drug):
         yield translate(describe_wrong_count(describe_item(drug), drug))
     if drug.get("unit") in COUNTED and LIKE_THOUSANDS.fullmatch(amount := str(drug.get("amount"))):

@@ -21,6 +21,7 @@ from node.app.tables.cells import unguard_cell
 from node.app.tables.read_workbook import NumberCell
 from node.text.i18n import _
 from node.text.labels import amount_text
+from protocol.zone import ZONE_SUFFIX
 
 ORDERS: Final = ("dmy", "mdy")
 NO_NUMBER: Final = (  # in place of a plate or a serial number
@@ -44,6 +45,8 @@ _NUMBER_BY_SEPARATOR: Final = {
 }
 _SLASHED_DATE: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)", re.DOTALL)
 _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):\d{2}", re.DOTALL)
+_OTHER_ZONE: Final = re.compile(rf"\b(?:(?:utc|gmt)\b(?! ?\+ ?0?{int(ZONE_SUFFIX[:3])}\b)|мск\b|моск|msk\b)", re.I)
+_ENDS_WITH_CLOCK: Final = re.compile(r"[ T]\d\d?:\d\d(?::\d\d)?$")
 _WEST_HOURS_MAX: Final = 12  # the most that a time zone is behind UTC
 _SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # a number that was too wide for its column
 _SMALL_FLOAT: Final = re.compile(r"\d(\.\d{1,17})?e-0\d", re.ASCII)  # as programs write it, with all its digits
@@ -94,11 +97,13 @@ class Column:
     has_thousands: bool = False  # a value such as "1.250,5" has shown that the other separator marks thousands
     is_undecided: bool = False  # a value such as 1.250 was read as a program means it, and no other value decides
     counts_thousands: bool | None = None  # the answer about such a value that counts tablets; None: not asked yet
+    names_other_zone: bool = False
 
     def __post_init__(self) -> None:
         """Start with every format, unless the map gives one."""
         all_formats = {".", ","} if self.kind == "number" else set(ORDERS)
         self.ways = {self.said} if self.said else all_formats
+        self.names_other_zone = _OTHER_ZONE.search(self.name) is not None
 
     def see(self, text: str) -> None:
         """Drop the formats that do not fit this value. A value that fits no format is ignored."""
@@ -132,6 +137,13 @@ class Column:
         return self._read_date(text) if self.kind == "date" else self._read_number(text)
 
     def _read_date(self, text: str) -> str:
+        if self.names_other_zone and _ENDS_WITH_CLOCK.search(text):
+            raise UsageError(
+                "{text}: column {column} names another time zone; give local times, or times such as {example}",
+                text=text[:40],
+                column=self.name,
+                example="2026-03-14T22:40:00+03:00",
+            )
         if _PLAIN_DATE.fullmatch(text):
             return text
         if _SCIENTIFIC.fullmatch(text):

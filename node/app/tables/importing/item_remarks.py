@@ -25,7 +25,8 @@ from protocol.codec import Value
 
 _NOT_CONFIRMED: Final = re.compile(  # folded
     r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
-    r"|ne (?:yavlya|otnos|soderj)|oshiboch|annulir|mulyaj|imita|xato|bekor|emas|not a (?:drug|narcotic))"
+    r"|ne (?:yavlya|otnos|soderj)|oshiboch|annulir|otmen|dublikat|duplicate|cancel|mulyaj|imita"
+    r"|xato|bekor|emas|not a (?:drug|narcotic))"
 )
 _REMARK_CHARS_MAX: Final = 160  # a longer description tells a story
 _YEAR: Final = re.compile(r"\b(?:19|20)\d\d ?г")

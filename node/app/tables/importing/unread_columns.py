@@ -30,7 +30,7 @@ from node.app.tables.table_rows import Table
 from protocol.codec import Value
 
 _COUNTED_KINDS: Final = ("container or portion", "tablet", "pieces", "quantity")
-_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next four
+_SHORT_NAME: Final = re.compile(r"\b(?:kol-?vo|soni|upak|up|fl|amp|qty)\b")  # folded, like the next five
 _RESULT_NAME: Final = re.compile(r"ekspert|podtver|tasdiq|confirm|\blab|test|analiz|tahlil|xulosa|zaklyuch")
 _FINDING_NAME: Final = re.compile(r"rezultat|result|natija|xulosa|zaklyucheni|^(?:po )?ekspertiz[ae]$")
 _CONFIRMED_OR_PENDING: Final = re.compile(
@@ -38,6 +38,7 @@ _CONFIRMED_OR_PENDING: Final = re.compile(
     r"|jarayon|pending|(?:da|[hx]a|yes|yest|bor)\b)|\d"
 )
 _UNIT_NAME: Final = re.compile(r"\b(?:yed|ed|izm|birl|olchov|unit|uom)")
+_MINUTES_NAME: Final = re.compile(r"min(?:ut[a-z]*)?\.?|daqiqa(?:si)?")
 _SIGNS: Final = {"+": "+", "-": "-", "–": "-", "—": "-", "−": "-"}
 _SEVERAL: Final = re.compile(r"[2-9]|\d\d")
 _HAS_WORD: Final = re.compile(r"(?<![\w/-])[^\W\d_]{2}")
@@ -49,7 +50,7 @@ class _ColumnName(NamedTuple):
     may_count: bool  # packs or vials
     is_result: bool  # of a test, so that a lone «нет» denies the drug
     names_finding: bool  # so that «сода» denies it too
-    changes_item: bool  # whatever its cell says: «Гашиш, г», «Предположительно»
+    changes_row: bool  # whatever its cell says: «Гашиш, г», «Предположительно», «Мин»
     mass_unit: str | None  # if it has another mass of the drug: "" for one in the unit of the amount
     is_about_other: bool  # such as the packaging, or a class of drugs
 
@@ -71,7 +72,7 @@ def find_telling_cells(table: Table, indexes: Sequence[int]) -> dict[int, str]:
                 signs[index].add(_SIGNS[text])
                 if len(signs[index]) > 1:
                     examples[index] = "-"
-            elif text and (name.may_count or name.changes_item or name.mass_unit is not None or _HAS_WORD.search(text)):
+            elif text and (name.may_count or name.changes_row or name.mass_unit is not None or _HAS_WORD.search(text)):
                 drugs = drugs or [_read_item(plans, cells) for plans in table.columns.items]
                 if _is_telling(text, name, drugs):
                     examples[index] = text
@@ -93,11 +94,13 @@ def _read_name(name: str, first_cell: str) -> _ColumnName:
     is_second_item = match is not None and match.field in (AMOUNT, SUBSTANCE) and match.rest.isdigit()  # «Вес 2»
     unit = split_unit(name)[1]
     is_mass = (unit in GRAMS or names_a_mass(name)) and "gross" not in qualifiers
+    is_other_drug = bool(drug and drug[0] != "other" and drug[1])
+    is_minutes = _MINUTES_NAME.fullmatch(fold(name)) is not None
     return _ColumnName(
         may_count=_may_count(f"{name} {first_cell}"),
         is_result=is_result,
         names_finding=is_result and _FINDING_NAME.search(fold(name)) is not None,
-        changes_item=is_bare_qualifier or is_second_item or bool(drug and drug[0] != "other" and drug[1]),
+        changes_row=is_bare_qualifier or is_second_item or is_other_drug or is_minutes,
         mass_unit=unit if is_mass else None,
         is_about_other=has_other_meaning(SUBSTANCE, list_words(name)) and not _UNIT_NAME.search(fold(name)),
     )
@@ -110,7 +113,7 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if is_empty(text) or text == "0" or fold(text) in ("netto", "sof"):
         return False
-    if name.changes_item or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):
+    if name.changes_row or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):
         return True
     if name.is_about_other and not name.is_result:
         return False

@@ -42,6 +42,7 @@ NO_MARKING: Final = re.compile(r"(?i)(?:tlp\W?)?(?:green|clear|white)|не ?се
 _TLP: Final = re.compile(r"^TLP[ :_-]*(?=\w)", re.IGNORECASE)
 _CLOCK: Final = re.compile(r"(\d{1,2})[:.-](\d\d)(:\d\d)?")
 _NUMBER: Final = re.compile(r"\d+(?:[.,]\d+)?")
+_DAY_FRACTION: Final = re.compile(r"0[.,]\d{3,}")
 _PLAIN_NUMBER: Final = re.compile(r"\d{1,30}(?:\.\d{1,30})?", re.ASCII)
 _MAY_BE_SEVERAL: Final = re.compile(
     r",| (?:[^\W\d]{1,5}|[&+]) "
@@ -72,6 +73,7 @@ class FieldPlan:
     ends_with_birth: bool = False  # its last column says when the persons in the others were born
     qualifiers: tuple[str, ...] = ()  # that the name of its column gives each amount, as «Вес брутто» does
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
+    has_day_fractions: bool = False  # it has texts such as 0.9444, so 0.5 may be noon
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
     has_other_times: bool = False  # unless it also has times such as 13:45 or 9.05
@@ -103,6 +105,7 @@ def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
     if _NUMBER.fullmatch(text := cell_at(cells, plan.indexes[-1])) and not text.startswith(("0.", "0,")):
         plan.has_hours = True
         plan.has_decimal_hours |= not text.isdigit() and not clock_time(text) and len(text.split(".")[0]) < 3
+    plan.has_day_fractions |= _DAY_FRACTION.fullmatch(text) is not None
     plan.has_other_times |= "-" not in text and any(map(str.isdigit, text))
     plan.has_dashed_minutes |= "-" in text and _CLOCK.fullmatch(text) is not None and not _may_be_range(text)
 
@@ -362,7 +365,8 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     if _may_be_range(clock) and (plan.has_other_times or not plan.has_dashed_minutes):
         raise _unclear_clock_error(clock)
     if _NUMBER.fullmatch(clock):
-        may_be_fraction = isinstance(clock, NumberCell) and clock.startswith("0.") and not plan.has_hours
+        has_fractions = plan.has_day_fractions or (isinstance(clock, NumberCell) and not plan.has_hours)
+        may_be_fraction = has_fractions and clock.startswith(("0.", "0,"))
         if may_be_fraction or (plan.has_decimal_hours and isinstance(clock, NumberCell)) or not clock_time(clock):
             raise _unclear_clock_error(clock)
         clock = clock_time(clock)

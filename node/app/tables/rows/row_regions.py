@@ -27,6 +27,7 @@ class RegionFinder:
         self._answers: dict[str, str] = column_map.options.get("places", {})
         self._allows_unknown = bool(column_map.options.get("unknown_regions"))
         self._regions_of = lru_cache(_CACHED_MAX)(find_regions)
+        self._is_abroad = lru_cache(_CACHED_MAX)(is_abroad)
         self._country_of = lru_cache(_CACHED_MAX)(country_written)
 
     def fill(self, fields: dict[str, Value], country: str) -> None:
@@ -57,7 +58,8 @@ class RegionFinder:
 
     def _settle(self, written: str, codes: list[str], place: str) -> str:
         """Return the region, or "" if the row must be refused. `codes` are those that the region's cell may mean."""
-        place_codes = self._regions_of(place) if place else []
+        is_region_abroad = bool(written) and not codes and self._is_abroad(written)
+        place_codes = self._regions_of(place) if place and not is_region_abroad else []
         candidates = [code for code in place_codes if code in codes] if codes else place_codes
         if len(candidates) == 1:
             return candidates[0]
@@ -66,7 +68,7 @@ class RegionFinder:
             return UNKNOWN_REGION
         if text in self._answers:
             return self._answers[text]
-        if not codes and (is_abroad(written) or is_abroad(place)):
+        if is_region_abroad or (not codes and self._is_abroad(place)):
             return ""
         if len(self.unclear) < UNCLEAR_PLACES_MAX:
             self.unclear[text] = candidates or codes

@@ -1,0 +1,52 @@
+"""A cell is not signed with a meaning that its header or its neighbour contradicts."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.support.sealed_town import town as town
+
+pytestmark = [pytest.mark.slow, pytest.mark.ci]
+
+
+def preview(town, header, *rows):
+    Path("t.csv").write_text("\n".join([header, *rows]), "utf-8")
+    return " ".join("".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:]).split())
+
+
+def preview_heroin(town, header, *rows):
+    return preview(town, f"{header};Вид;Вес, г", *(f"{row};героин;5" for row in rows))
+
+
+def test_time_under_the_name_of_another_zone_is_not_read_as_local(town):
+    for zone, time, count in [
+        ("UTC", "10.03.2026 22:40", 0), ("мск", "10.03.2026 22:40", 0), ("GMT+3", "2026-03-10T22:40:00", 0),
+        ("UTC+5", "10.03.2026 22:40", 1), ("UTC", "2026-03-10T22:40:00Z", 1), ("UTC", "2026-03-10T22:40:00+00:00", 1),
+    ]:  # fmt: skip
+        assert f"new: {count}," in preview_heroin(town, f"Дата и время ({zone});Область", f"{time};Навои"), zone
+
+
+def test_fraction_of_a_day_is_not_read_as_minutes(town):
+    assert "new: 0," in preview_heroin(town, "Дата;Время;Область", "10.03.2026;0,5;Навои", "10.03.2026;0,9444;Навои")
+
+
+def test_foreign_province_rules_out_the_namesake_of_its_town(town):
+    assert "new: 0," in preview_heroin(town, "Дата;Область;Место", "10.03.2026;Согд;Гулистан")
+
+
+def test_script_stops_at_minutes_a_cancellation_or_the_officers_own_numbers(town):
+    for header, cells, message in [
+        ("Час;Мин", "22;40", "would not be read"), ("Статус", "дубликат", "would not be read"),
+        ("Статус", "отменено", "would not be read"), ("Телефон дежурного", "901234567", "something else"),
+        ("Гос. номер служебного авто", "01A123BC", "something else"),
+    ]:  # fmt: skip
+        assert message in preview_heroin(town, f"Дата;Область;{header}", f"10.03.2026;Навои;{cells}"), header
+
+
+def test_column_of_forms_may_name_a_product_of_the_drug(town):
+    for cells, drug in [
+        ("каннабис;смола", "hashish 5 g"), ("гашиш;масло", "cannabis oil 5 g"), ("мак;солома", "poppy straw 5 g"),
+        ("опий;смола", "opium 5 g"), ("каннабис?;смола", "suspected"),
+    ]:  # fmt: skip
+        output = preview(town, "Дата;Область;Вид;Форма;Вес, г", f"10.03.2026;Навои;{cells};5")
+        assert drug in output.partition("sum of the new rows")[2]
