@@ -76,7 +76,7 @@ _DISTANCE: Final = re.compile(
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
 )
 _HOURS_AND_MINUTES: Final = re.compile(
-    r"([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?) ([0-5]?[0-9]) ?(?:min[a-z]*|daqiqa)(?= (?:nazad|oldin|ago))"
+    r"(cherez |in |)([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?)\.? ([0-5]?[0-9]) ?(?:min[a-z]*\.?|daqiqa)"
 )
 _PARTS_OF_HOUR: Final = {  # in minutes
     "poltora chasa|bir yarim soat|1[.,]5 (?:chasa|soat|hours)|an hour and a half": 90,
@@ -213,7 +213,7 @@ def distance_from_now(text: str) -> timedelta | None:
     if count in kinds.COUNT_WORDS and not any(map(str.isdigit, rest)):  # «три часа назад»
         words = f"{kinds.COUNT_WORDS[count]} {rest}"
     if both := _HOURS_AND_MINUTES.match(words):
-        words = f"{int(both[1]) * 60 + int(both[2])} min{words[both.end() :]}"
+        words = f"{both[1]}{int(both[2]) * 60 + int(both[3])} min{words[both.end() :]}"
     match = _DISTANCE.fullmatch(words)
     if not match or match["unit"] not in _MINUTES_IN or bool(match["ahead"] or match["later"]) == bool(match["back"]):
         return None

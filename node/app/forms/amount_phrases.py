@@ -24,6 +24,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "suspected": kinds.SUSPECTED,
     "own smell": kinds.OWN_SMELL,
     "likeness": kinds.LIKENESS,
+    # Uzbek colours on a Russian keyboard. «ок рангли» is white, and not «около».
+    "plain colour": f"(?:ok|kora|sarik|kizil|kuk|kungir)(?: (?:rang|tus)[a-z]*|(?= kukun| {kinds.CONTAINER}))",
     "wet": kinds.WET,
     "dry": kinds.DRY,
     "total": kinds.TOTAL,
@@ -228,6 +230,7 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
     if len(text) > LINE_CHARS_MAX:
         return QualifiedText(text)
     text, qualifiers = cut_phrases(text, find_phrases("net", text)), []
+    text = cut_phrases(text, find_phrases("plain colour", text))
     text = cut_phrases(text, [*filter(_is_own_smell, find_phrases("own smell", text))])
     if likenesses := [*filter(_compares_with_drug, find_phrases("likeness", text))]:
         text, qualifiers = cut_phrases(text, likenesses), ["suspected"]

@@ -9,12 +9,13 @@ from datetime import timedelta
 from typing import Final
 
 from ledger.records.field_values import time_ms
-from ledger.search.language.date_words import month_number
+from ledger.search.language.date_words import distance_from_now, month_number, says_about
 from ledger.search.language.folding import fold
+from ledger.search.language.moments import typed_moments
 from ledger.search.language.periods import find_calendar_period, month_start
 from ledger.search.language.word_kinds import COUNT_WORDS
 from node.app.core.interaction import Choose
-from node.app.forms.parse_values import time_written
+from node.app.forms.parse_values import choose_time, time_written
 from node.app.forms.past_dates import notify_of_distant_year
 from protocol.zone import ZONE_SUFFIX, local, written
 
@@ -39,6 +40,10 @@ _UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «за
 _ORDINAL_OR_LENGTH: Final = re.compile(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
 _LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
+_ONLY_LENGTH: Final = re.compile(  # what follows these is no time of day
+    r"^cherez |^(?:v techeniy?e|in|for) \d\d?(?:[ :-]\d| ?(?:ch|h))|^na \d+-\d+ ch"
+)
+_DURING_THE_DAY: Final = ("v techeniye dnya", "kun davomida")
 _PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
 _PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
     fold(declined): day
@@ -68,13 +73,27 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     def choose_as_typed(question: str, options: Sequence[str]) -> int:
         return choose(question.replace(plain_text, text), options)
 
+    if ends := _list_doubtful_ends(text, words, now_ms):
+        return choose_time(text, ends, choose)
     end = time_written(text, choose, now_ms, "future", old_day)
     end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
-    end = end or time_written(plain_text, choose_as_typed, now_ms, "future", old_day)
+    if end is None and not _ONLY_LENGTH.search(fold(text)):
+        end = time_written(plain_text, choose_as_typed, now_ms, "future", old_day)
     if end is None:
         return None
     notify_of_distant_year(end, text, now_ms, plain_text)
     return end if "T" in end else end_of_day(end)
+
+
+def _list_doubtful_ends(text: str, words: str, now_ms: int) -> list[str]:
+    """Return the ends of a text that is either a length or a time, as «на 1 ч 30 мин» is; otherwise []."""
+    if (length := _read_length(words, now_ms)) is None:
+        return []
+    if fold(text) in _DURING_THE_DAY:
+        return [length, end_of_day(written(now_ms)[:10])]
+    may_be_clock = len(re.findall(r"\d+", words)) > 1 and not _ONLY_LENGTH.search(fold(text))
+    times = typed_moments(words, now_ms, "future") if may_be_clock else []
+    return [length, *times] if times and length not in times else []
 
 
 def _as_time_of_day(match: re.Match[str]) -> str:
@@ -90,7 +109,8 @@ def _read_length(words: str, now_ms: int) -> str | None:
     """Return the time that is as far from now as "2 kunga" or «двое суток» says."""
     match, now = _LENGTH.fullmatch(words), local(now_ms)
     if match is None or (unit := _UNITS.get(match["unit"])) is None:
-        return None
+        distance = distance_from_now(f"in {words}") if not says_about(words) else None  # «полчаса», «2 ч 30 мин»
+        return (now + distance).isoformat() if distance else None
     count = COUNT_WORDS.get(match["word"]) if match["word"] else int(match["digits"] or 1)
     if count is None:
         return None

@@ -23,8 +23,9 @@ from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.birth_dates import without_birth_words
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
-from ledger.search.language.gazetteer import substance_codes
+from ledger.search.language.gazetteer import country_of, substance_codes
 from ledger.search.language.moments import Tense
+from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose, can_ask, choose
 from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
@@ -522,7 +523,8 @@ class _FieldPlan:
         is_own = bool(own_unit.code) and (factor == 1 or unit in GRAMS)
         wanted_unit = unit if factor == 1 else ""
         if (amount := self._parse_amount("amount", text, wanted_unit)) is None or (own_unit.code and not is_own):
-            if own_unit.code and unit in UNITS and (own_unit.code in GRAMS) != (unit in GRAMS):
+            is_other_kind = own_unit.code and unit in UNITS and (own_unit.code in GRAMS) != (unit in GRAMS)
+            if is_other_kind and not self._context.typed:
                 raise other_unit_error(text, unit)
             return
         number, code = amount
@@ -587,11 +589,19 @@ class _FieldPlan:
 def _form_to_count(drug: Mapping[str, Value], name: Value) -> str:
     """Return the form that says what «шт.» counts: the item's, or else the only usual one of its drug."""
     form = str(drug.get("form", "unspecified"))
+    if form == "unspecified" and _has_unknown_remark(str(name)):  # «трамадол (амп.)»
+        return ""
     return (
         counted_form(str(drug.get("substance")), str(name))
         if form == "unspecified" or may_count_packages(str(name))
         else form
     )
+
+
+def _has_unknown_remark(name: str) -> bool:
+    """Return whether a drug's name has words that are not understood, apart from a strength and a country."""
+    reading = read_drug(re.sub(r"[\d.,]+ ?(?:мг|mg)\b(?!/)", " ", split_name_qualifiers(name).text))
+    return not all(map(country_of, meaningful_words(reading.unused, "drug")))
 
 
 def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:

@@ -495,7 +495,7 @@ def read_time_among_words(
         day = read(known_words)
         if day is not None and "T" not in day:
             days = [day, str(date.fromisoformat(day) + timedelta(days=1))] if is_last_night(text) else [day]
-            return _choose_time(text, days, choose) if choose and days[1:] else day
+            return choose_time(text, days, choose) if choose and days[1:] else day
     try:
         accept_reading(reading, "date", text)
     except UnusedWordsError as error:
@@ -549,7 +549,7 @@ def time_written(
         return None
     if _HAS_WORD.search(text) and date_parts(text):  # any other form has a place for each of its numbers
         check_numbers(text, (number for time in times for number in _list_parts(time, text)), _TIME_EXAMPLE)
-    return times[0] if len(times) == 1 else _choose_time(text, times, choose)
+    return times[0] if len(times) == 1 else choose_time(text, times, choose)
 
 
 def _list_parts(time: str, text: str) -> Iterator[object]:
@@ -565,7 +565,7 @@ def _list_parts(time: str, text: str) -> Iterator[object]:
         yield days_ago
 
 
-def _choose_time(text: str, times: Sequence[str], choose: Choose) -> str:
+def choose_time(text: str, times: Sequence[str], choose: Choose) -> str:
     def describe(time: str) -> str:
         is_range = (":00:00" in time and has_range_of_hours(text)) or _RANGE_OF_CLOCKS.search(text) is not None
         return value_text(tagged(time, ["approximate"] * is_range)) if time.endswith(f":00{ZONE_SUFFIX}") else time

@@ -13,7 +13,7 @@ from node.text.i18n import language
 from protocol.codec import Value
 
 _CAPSULE: Final = re.compile(r"[ck]apsul")  # folded
-# People call a growing plant by its product too: «анаша 20 кустов», «кукнор 20 туп».
+# People call a growing plant by its product too: «анаша 20 кустов», «кукнар 20 туп».
 _PLANT_OF: Final = {"hashish": "cannabis", "opium": "poppy", "poppy_straw": "poppy"}
 
 

@@ -45,7 +45,8 @@ _NUMBER_BY_SEPARATOR: Final = {
 }
 _SLASHED_DATE: Final = re.compile(r"(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?!\d)(.*)", re.DOTALL)
 _SPAN: Final = re.compile(r"(.*[ ,]\d{1,2}:\d{2}) ?([-\u2013\u2014]) ?(\d{1,2}):\d{2}", re.DOTALL)
-_OTHER_ZONE: Final = re.compile(rf"\b(?:(?:utc|gmt)\b(?! ?\+ ?0?{int(ZONE_SUFFIX[:3])}\b)|мск\b|моск|msk\b)", re.I)
+_OWN_ZONE_HOURS: Final = int(ZONE_SUFFIX.partition(":")[0])
+_OTHER_ZONE: Final = re.compile(rf"\b(?:(?:utc|gmt)\b(?! ?\+ ?0?{_OWN_ZONE_HOURS}\b)|мск\b|моск|msk\b)", re.I)
 _ENDS_WITH_CLOCK: Final = re.compile(r"[ T]\d\d?:\d\d(?::\d\d)?$")
 _WEST_HOURS_MAX: Final = 12  # the most that a time zone is behind UTC
 _SCIENTIFIC: Final = re.compile(r"\d([.,]\d+)?E[+-]?\d+", re.IGNORECASE)  # a number that was too wide for its column

@@ -1,12 +1,13 @@
 """Gives rows the cells that its author sees: error texts, merged values, and the words of formats."""
 
+import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
-from node.app.tables.workbooks.layout import SheetLayout, cell_name
+from node.app.tables.workbooks.layout import WITHOUT_DAY, SheetLayout, cell_name
 from node.text.i18n import _
 
 
@@ -32,7 +33,11 @@ def shown_rows(rows: Iterable[Row], layout: SheetLayout, headers: Container[int]
         restored = layout.errors.get(row.line, {}) | {column: text for column, (_last, text) in open_merges.items()}
         cells = [*row.cells, *[""] * (max(restored, default=0) + 1 - len(row.cells))]
         for column, words in layout.format_words.items():
-            if row.line in words and column < len(cells) and isinstance(cells[column], NumberCell):
+            if row.line not in words or column >= len(cells):
+                continue
+            if words[row.line] == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
+                cells[column] = re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cells[column])
+            elif isinstance(cells[column], NumberCell):
                 number = cells[column] = FormattedNumber(cells[column])
                 number.word = words[row.line]
         for column, text in restored.items():

@@ -20,7 +20,8 @@ _ERROR_TEXTS: Final = {
 }  # fmt: skip
 UNKNOWN_ERROR: Final = "#VALUE!"
 SCALED: Final = "?"  # the word of a format that shows another number than the stored one, or a unit that depends on it
-BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%"}  # the others have no word (ECMA-376, part 1, section 18.8.30)
+WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's year, but not its day
+BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
 )
@@ -121,7 +122,7 @@ def error_text(code: int) -> str:
 
 
 def format_word(code: str) -> str:
-    """Return the word that a number format shows beside a positive number; "" if there is none, or it is for dates.
+    """Return the word that a number format shows beside a positive number; "" if there is none, or it is for days.
 
     >>> [format_word(code) for code in ('0.0" кг"', "0%", '0.0,"kg"', 'dd.mm.yyyy"г."', "#,##0.00;[Red]-0")]
     ['кг', '%', '?', '', '']
@@ -133,6 +134,8 @@ def format_word(code: str) -> str:
         elif len(words) == 1:
             signs += sign
         words[-1] += quoted + escaped + currency + (sign if sign == "%" or sign.isalpha() else "")
+    if "yy" in signs.lower() and "d" not in signs.lower():
+        return WITHOUT_DAY
     if not re.search("[0#?]|general", code, re.IGNORECASE) or re.search("[dy]|h.*m|m.*s", signs, re.IGNORECASE):
         return ""
     words = [" ".join(re.findall(r"[^\W\d_]+|%", word)) for word in words]

@@ -7,9 +7,17 @@ from xml.parsers import expat
 from zipfile import ZipFile
 
 from node.app.tables.limits import LINES_MAX, SPARE_CELLS_MAX
-from node.app.tables.workbooks.layout import SCALED, UNKNOWN_ERROR, BeyondLimitError, SheetLayout, parse_xml
+from node.app.tables.workbooks.layout import (
+    SCALED,
+    UNKNOWN_ERROR,
+    WITHOUT_DAY,
+    BeyondLimitError,
+    SheetLayout,
+    parse_xml,
+)
 
 _NUMBER_WITH_WORD: Final = re.compile(r"(\d[\d\s.,]{0,40}?)\s*([^\W\d_]{1,20}|%)\.?\s*")
+_MONTH_AND_YEAR: Final = re.compile(r"(?:\w+\W+)?(\d{4}|\d\d)(?: ?г\.?)?")
 
 
 def scan_ods(archive: ZipFile) -> list[SheetLayout]:
@@ -80,6 +88,9 @@ class _Scanner:
         if "office:value" in attributes:
             self._stored_number, self._shown_text = attributes["office:value"], ""
             self.parser.CharacterDataHandler = self._number_text
+        if attributes.get("office:date-value", "").endswith("-01"):
+            self._stored_number = attributes["office:date-value"]
+            self.parser.CharacterDataHandler = self._date_text
         if attributes.get("calcext:value-type") == "error":  # a formula is never written as repeated
             layout.add_error(line, column, UNKNOWN_ERROR)
             self.parser.CharacterDataHandler = self._error_text
@@ -92,11 +103,20 @@ class _Scanner:
         stored, digits = float(self._stored_number), re.sub(r"\D", "", match[1])
         decimal_counts = (0, len(re.split("[.,]", match[1].strip())[-1]))
         is_stored = any(abs(int(digits) - stored * 10**count) <= 1 for count in decimal_counts)
+        self._add_format_word(match[2] if is_stored or match[2] == "%" else SCALED)
+
+    def _date_text(self, text: str) -> None:
+        """Note a first of the month that is shown without its day."""
+        month = _MONTH_AND_YEAR.fullmatch(text[:100])
+        if month and self._stored_number.partition("-")[0].endswith(month[1]):
+            self._add_format_word(WITHOUT_DAY)
+
+    def _add_format_word(self, word: str) -> None:
         self._formatted_repeats += len(self._lines) * len(self._columns) - 1
         if self._formatted_repeats > SPARE_CELLS_MAX:
             raise ValueError("number-rows-repeated")
         for line, column in product(self._lines, self._columns):
-            self.layout.add_format_word(line, column, match[2] if is_stored or match[2] == "%" else SCALED)
+            self.layout.add_format_word(line, column, word)
 
     def _error_text(self, text: str) -> None:
         if text.startswith("#"):

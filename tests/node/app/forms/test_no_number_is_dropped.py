@@ -934,7 +934,7 @@ def test_fast_watch_does_not_cost_a_day_in_silence(capsys):
 
 @pytest.mark.parametrize("text", [
     "nasha 2 kg va 300 g urug'i", "гашиш 1 кг и 200 г масла", "марихуана 2 кг, 300 г смолы", "мак 2 кг 300 г соломки",
-    "гашиш 1 кг, 200 г белого порошка", "порошок 1 кг и 200 г гашиша", "кукнори 20 туп", "анаша 20 кустов",
+    "гашиш 1 кг, 200 г белого порошка", "порошок 1 кг и 200 г гашиша", "кукнар 20 туп", "анаша 20 кустов",
 ])  # fmt: skip
 def test_no_answer_signs_one_thing_as_another(text):
     assert read("items", text, agree) is None
@@ -1057,3 +1057,36 @@ def test_unit_of_a_header_may_stand_before_net_or_gross(header):
 @pytest.mark.parametrize("header", ["Вес с упаковкой", "Масса без упаковки", "Вес растений", "Масса таблеток"])
 def test_header_without_a_unit_does_not_count_packages(header):
     assert (match_name("seizure", header).field, split_unit(header)[1]) == ("items[0].amount", "")
+
+
+@pytest.mark.parametrize(("text", "clock"), [
+    ("в течение 2 ч 30 мин", "20:50"), ("через 2 часа 30 минут", "20:50"), ("2 soat 30 daqiqa ichida", "20:50"),
+    ("на полчаса", "18:50"), ("на 1.5 часа", "19:50"), ("до 18 ч 30 мин", "18:30"), ("на 19:00", "19:00"),
+    ("через 1:30", None), ("на 12-24 часа", None), ("через пятницу", None),
+])  # fmt: skip
+def test_length_of_time_is_not_read_as_a_time_of_day(text, clock):
+    assert parse_end(text, NOW, nobody) == (clock and f"2026-12-18T{clock}:00+05:00")
+
+
+@pytest.mark.parametrize(("text", "ends"), [
+    ("на 1 ч 30 мин", ["18T19:50", "19T01:30"]), ("2 ч 30 мин", ["18T20:50", "19T02:30"]),
+    ("в течение дня", ["19T18:20", "18T23:59"]),
+])  # fmt: skip
+def test_end_that_may_be_a_length_or_a_time_is_asked_about(text, ends):
+    assert [parse_end(text, NOW, lambda *_, answer=answer: answer)[8:16] for answer in (0, 1)] == ends
+
+
+@pytest.mark.parametrize("text", ["ок рангли героин кукуни 5,2 гр", "героин ок рангли 5 гр", "героин 5 гр ок пакетда"])
+def test_white_without_its_uzbek_letter_is_no_estimate(text):
+    assert "qualifiers" not in read("items", text)[0]
+
+
+@pytest.mark.parametrize("remark", ["амп.", "фл.", "пластинки", "р-р", "уколы"])
+def test_pieces_beside_an_unknown_remark_are_not_taken_for_tablets(remark):
+    drug = {"substance": f"трамадол ({remark})", "form": "unspecified", "amount": "10", "unit": "шт"}
+    assert read("items", [drug]) is None
+    assert read("items", [drug | {"substance": "трамадол"}])[0]["unit"] == "tablet"
+
+
+def test_poppy_is_one_drug_on_either_keyboard():
+    assert [drug["substance"] for drug in read("items", "кукнор 3 кг; кўкнор 2 кг")] == ["poppy", "poppy"]

@@ -1,10 +1,14 @@
 """A cell is not signed with a meaning that its header or its neighbour contradicts."""
 
+from datetime import date
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
+import xlsxwriter
 
 from tests.support.sealed_town import town as town
+from tests.support.workbooks import write_ods
 
 pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
@@ -50,3 +54,23 @@ def test_column_of_forms_may_name_a_product_of_the_drug(town):
     ]:  # fmt: skip
         output = preview(town, "Дата;Область;Вид;Форма;Вес, г", f"10.03.2026;Навои;{cells};5")
         assert drug in output.partition("sum of the new rows")[2]
+
+
+def test_month_in_a_workbook_is_not_signed_as_its_first_day(town):
+    for style, day, count in [("mmmm yyyy", 1, 0), (17, 1, 0), ("yyyy", 1, 0), ("mmm.yy", 9, 1), ("dd.mm.yyyy", 1, 1)]:
+        with xlsxwriter.Workbook("t.xlsx") as book:
+            sheet = book.add_worksheet()
+            sheet.write_row(0, 0, ["Область", "Вид", "Вес, г", "Дата"])
+            sheet.write_row(1, 0, ["Навои", "героин", 5])
+            sheet.write_datetime(1, 3, date(2026, 1, day), book.add_format({"num_format": style}))
+        assert f"new: {count}," in "".join(town.run("import t.xlsx --yes --dry-run", "Karimov")[1:]), style
+
+
+def test_month_in_an_open_document_is_not_signed_as_its_first_day(town):
+    write_ods(Path("plain.ods"), [["Область", "Вид", "Вес, г", "Дата"], ["Навои", "героин", "5", "DAY"]])
+    for shown, count in [("январь 2026 г.", 0), ("01.26", 0), ("01.01.26", 1), ("1 янв", 1)]:
+        cell = f'"date" office:date-value="2026-01-01"><text:p>{shown}'.encode()
+        with ZipFile("plain.ods") as plain, ZipFile("t.ods", "w") as dated:
+            for name in plain.namelist():
+                dated.writestr(name, plain.read(name).replace(b'"string"><text:p>DAY', cell))
+        assert f"new: {count}," in "".join(town.run("import t.ods --yes --dry-run", "Karimov")[1:]), shown
