@@ -20,6 +20,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
+from ledger.search.language.uzbek_letters import restore_uzbek_letters
 
 ValueKind: TypeAlias = Literal[
     "amount", "item", "date", "period", "after period", "phone", "drug", "remark", "header",
@@ -212,7 +213,7 @@ def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_V
 
 def fold_beside_amount(word: str) -> str:
     """Fold a word, but keep the Russian «нет» apart from the English "net"."""
-    return "ne" if word.casefold().strip(_PUNCTUATION) == "нет" else fold(word)
+    return "ne" if word.casefold().strip(_PUNCTUATION) == "нет" else fold(restore_uzbek_letters(word))
 
 
 def _bare(word: str) -> str:

@@ -11,6 +11,7 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from ledger.search.language.unused_words import denies
+from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
@@ -146,6 +147,7 @@ def split_plate_and_words(text: str) -> ValueWithWords:
         return ValueWithWords(text, "")
     before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
+    before, after = restore_uzbek_letters(before), restore_uzbek_letters(after)
     is_denied = any(map(denies, words_of(_NO_DENIAL.sub(" ", fold(f"{before} {after}")))))  # «не 01A123BC»
     is_denied = is_denied or re.search(r"dan boshqa|\bni pri|^\W*(?:\?|ga oxsha|boshqa)", fold(after)) is not None
     is_denied = is_denied or _DOUBT_BEFORE.search(fold(before)) is not None or fold(after).strip(" ,") in _OR

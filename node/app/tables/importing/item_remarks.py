@@ -13,6 +13,7 @@ from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_codes
 from ledger.search.language.unused_words import denies, meaningful_words
+from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
@@ -111,6 +112,7 @@ def _name_drug(clause: str) -> str:
 @lru_cache(1 << 10)
 def _denies_drug(clause: str) -> bool:
     """A lone «нет» may answer any question, such as whether somebody was detained."""
+    clause = restore_uzbek_letters(clause)
     words = split_words(clause)
     if _NOT_CONFIRMED.search(fold(clause)) or (len(words) > 1 and read_finding(clause) == "none"):
         return True

@@ -1090,3 +1090,17 @@ def test_pieces_beside_an_unknown_remark_are_not_taken_for_tablets(remark):
 
 def test_poppy_is_one_drug_on_either_keyboard():
     assert [drug["substance"] for drug in read("items", "кукнор 3 кг; кўкнор 2 кг")] == ["poppy", "poppy"]
+
+
+RUSSIAN_KEYBOARD = str.maketrans("ўқғҳ", "укгх")
+
+
+@pytest.mark.parametrize(("field", "text"), [
+    ("items", "героинга ўхшаш 5 гр"), ("items", "героин бўлиши мумкин 5 гр"), ("items", "героин қадоғи билан 5 гр"),
+    ("items", "героин 5 гр га яқин"), ("items", "героин 3 та қути жами 5 гр"), ("items", "героин ҳидли модда 5 гр"),
+    ("items", "героин 3 та ўрам жами 5 гр"), ("vehicles", "01A123BC йўқ"), ("vehicles", "01A123BC нотўғри"),
+    ("vehicles", "01A123BC дан бошқа"), ("vehicles", "01A123BC га ўхшаш"),
+])  # fmt: skip
+def test_uzbek_means_the_same_without_its_own_letters(field, text):
+    assert read(field, text.translate(RUSSIAN_KEYBOARD)) == read(field, text)
+    assert (read(field, text) is None) == (field == "vehicles")

@@ -1,0 +1,23 @@
+"""Restores ў, қ, ғ and ҳ in the Uzbek words that deny or qualify a value. A Russian keyboard lacks these letters."""
+
+import re
+from typing import Final
+
+_WITHOUT_OWN_LETTERS: Final = str.maketrans("ўқғҳ", "укгх")
+_STEMS: Final = {  # no usual Russian word begins like one of these
+    stem.translate(_WITHOUT_OWN_LETTERS): stem
+    for stem in (
+        "йўқ", "нотўғри", "бошқа", "ташқари", "тасдиқ", "аниқ", "ўхша", "бўлиш", "бўлса", "бўлган", "ҳидли", "яқин",
+        "ортиқ", "қадоқ", "қадоғ", "ўрам", "қути", "миқдор",
+    )
+}  # fmt: skip
+_STEM: Final = re.compile(rf"\b(?:{'|'.join(_STEMS)})", re.IGNORECASE)
+
+
+def restore_uzbek_letters(text: str) -> str:
+    """Return a text with these words as they are properly spelt.
+
+    >>> restore_uzbek_letters("героинга ухшаш, юк йук")
+    'героинга ўхшаш, юк йўқ'
+    """
+    return text if text.isascii() else _STEM.sub(lambda stem: _STEMS[stem[0].casefold()], text)
