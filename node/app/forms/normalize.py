@@ -23,9 +23,8 @@ from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.birth_dates import without_birth_words
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
-from ledger.search.language.gazetteer import country_of, substance_codes
+from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.moments import Tense
-from ledger.search.language.unused_words import meaningful_words
 from node.app.core.interaction import Choose, can_ask, choose
 from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
@@ -48,6 +47,7 @@ from node.app.forms.parse_values import (
     date_written,
     day_if_midnight,
     form_written,
+    has_unknown_remark,
     is_one_item,
     is_usually_in_tablets,
     item_of,
@@ -589,19 +589,13 @@ class _FieldPlan:
 def _form_to_count(drug: Mapping[str, Value], name: Value) -> str:
     """Return the form that says what «шт.» counts: the item's, or else the only usual one of its drug."""
     form = str(drug.get("form", "unspecified"))
-    if form == "unspecified" and _has_unknown_remark(str(name)):  # «трамадол (амп.)»
+    if form == "unspecified" and has_unknown_remark(str(name)):  # «трамадол (амп.)»
         return ""
     return (
         counted_form(str(drug.get("substance")), str(name))
         if form == "unspecified" or may_count_packages(str(name))
         else form
     )
-
-
-def _has_unknown_remark(name: str) -> bool:
-    """Return whether a drug's name has words that are not understood, apart from a strength and a country."""
-    reading = read_drug(re.sub(r"[\d.,]+ ?(?:мг|mg)\b(?!/)", " ", split_name_qualifiers(name).text))
-    return not all(map(country_of, meaningful_words(reading.unused, "drug")))
 
 
 def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:

@@ -25,7 +25,7 @@ from ledger.search.language.date_words import (
     says_night_before,
 )
 from ledger.search.language.folding import fold
-from ledger.search.language.gazetteer import substance_codes, substance_name, unit_of
+from ledger.search.language.gazetteer import country_of, substance_codes, substance_name, unit_of
 from ledger.search.language.moments import Tense, moments, typed_moments
 from ledger.search.language.unused_words import (
     UnusedWordsError,
@@ -317,12 +317,18 @@ def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_
 
 def _find_counted_unit(drug: NamedDrug, name: str) -> str:
     """Return what «шт.» counts by the forms in a drug's name, or else by its only usual form; "" if that is unclear."""
-    if _PART_OF_PIECE.search(fold(name)):
+    if _PART_OF_PIECE.search(fold(name)) or (not drug.forms and has_unknown_remark(name)):
         return ""
     if not drug.forms or may_count_packages(name):
         return counted_form(drug.code or "", name)
     counted = [form for form in COUNTED if form in drug.forms]
     return counted[0] if len(counted) == 1 else ""
+
+
+def has_unknown_remark(name: str) -> bool:
+    """Return whether a drug's name has words that are not understood, apart from a strength and a country."""
+    reading = read_drug(re.sub(r"[\d.,]+ ?(?:мг|mg)\b(?!/)", " ", split_name_qualifiers(name).text))
+    return reading.value.code is not None and not all(map(country_of, meaningful_words(reading.unused, "drug")))
 
 
 def _counts_tablets(digits: str, drug: NamedDrug) -> bool:

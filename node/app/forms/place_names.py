@@ -54,6 +54,11 @@ _HOUSE: Final = re.compile(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|
 _DISTANCE_FROM: Final = re.compile(  # as written: «в 40 км от Ташкента» may lie in another region
     r"(?:км|километр\w*|km)\.? (?:к \w+ |\w+ )?(?:от|from|of) .*|\b(?:севернее|южнее|западнее|восточнее) .*"
 )
+_NEIGHBOUR: Final = re.compile(  # as written: the region or district on the other side of a border
+    r"\b(?:границ\w+|border) (?:со?|with) \S+ (?:обл|район|region)\w*|\bграниц\w+ с Каракалпак\w+"
+    r"|(?<!\S)\S+ (?:(?:viloyati|tumani|вилояти|тумани) )?(?:bilan|билан) (?=chegara|чегара)",
+    re.IGNORECASE,
+)
 _REWORDED: Final = (  # into what the gazetteer and these rules know
     (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
     (re.compile(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
@@ -125,7 +130,7 @@ def read_place_names(place: str) -> list[PlaceName]:
     if denies(parts[-1]):  # «Бухара, ошибочно»
         return names
     for part, next_part in zip(parts, [*parts[1:], ""], strict=True):
-        words = _split_words(_DISTANCE_FROM.sub("", part))
+        words = _split_words(_NEIGHBOUR.sub("", _DISTANCE_FROM.sub("", part)))
         if any(map(_points_elsewhere, words)):
             continue
         is_street = _HOUSE.fullmatch(next_part) is not None  # «Навои, 12»

@@ -9,6 +9,7 @@ from keys.errors import UsageError
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.unused_words import changes_meaning
+from node.app.forms.amounts import is_piece_word
 from node.app.forms.normalize import fit
 from node.app.forms.value_readers import move_words_to_text
 from node.app.tables.rows.row_fields import UNPAIRED_BIRTHS
@@ -60,6 +61,8 @@ def _take_unclear_forms(fields: dict[str, Any], is_understood: Callable[[str, An
     items = fields["items"] = list(items)  # the row's own list stays as it is
     for index, item in enumerate(items):
         if isinstance(item, dict) and "form" in item and not is_understood("items", [{"form": item["form"]}]):
+            if is_piece_word(str(item.get("unit"))):  # «ампулы» says what is counted
+                continue
             lines.append(f"form: {item['form']}")
             items[index] = item | {"form": "unspecified"}
     return lines

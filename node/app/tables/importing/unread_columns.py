@@ -11,11 +11,12 @@ from ledger.search.language.unused_words import denies, meaningful_words
 from node.app.forms.amount_doubts import may_be_dose
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, find_phrases, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import read_amount, readings, split_words
-from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, USUAL_FORMS, may_count_packages
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
 from node.app.tables.headers.header_names import (
+    counts_pieces,
     drug_named,
     has_other_meaning,
     list_words,
@@ -115,6 +116,9 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return False
     if name.changes_row or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):
         return True
+    is_in_pieces = any(drug["is_in_pieces"] for drug in drugs)
+    if is_in_pieces and len(text.split()) <= 2 and may_count_packages(text):  # «ампулы» beside «15 шт»
+        return True
     if name.is_about_other and not name.is_result:
         return False
     if name.names_finding and not (_CONFIRMED_OR_PENDING.search(fold(text)) or known_substance(text)):
@@ -137,7 +141,9 @@ def _read_item(plans: Sequence[FieldPlan], cells: Sequence[str]) -> dict[str, Va
     number = decimal(next(iter(readings(reading.value.digits)), "")) if reading else None
     if amount.grams and (grams := decimal(_read_cell(amount.grams, cells))):
         number = (number or 0) + grams / 1000
+    unit_texts = (_read_cell(unit, cells), written.text, *amount.source.columns)
     return {
+        "is_in_pieces": any(map(counts_pieces, unit_texts)),
         "substance": known_substance(name.text) or "",
         "amount": "" if number is None else f"{number:f}",
         "unit": (reading.value.unit.code if reading else "") or unit_named(_read_cell(unit, cells)),

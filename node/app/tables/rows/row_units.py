@@ -9,7 +9,8 @@ from ledger.records.seized_items import GRAMS
 from node.app.core.interaction import Unranked, choose
 from node.app.forms.amount_phrases import split_name_qualifiers
 from node.app.forms.amounts import multiplied
-from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
+from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of, may_count_packages
+from node.app.forms.parse_values import has_unknown_remark
 from node.app.forms.substances import known_substance
 from node.app.tables.headers.header_names import unit_named
 from node.app.tables.read_workbook import FormattedNumber
@@ -88,7 +89,7 @@ class UnitChecker:
 
 
 def doubt_pieces(fields: dict[str, Value], columns: HeaderColumns) -> None:
-    """Give back the header's «шт.» to each item that cannot be tablets, so that it is read as if it were typed."""
+    """Give back the header's «шт.» to each item that may not be tablets, so that it is read as if it were typed."""
     items = fields["items"]
     for number, word in columns.items_in_pieces.items():
         drug = items[number] if isinstance(items, list) and number < len(items) else None
@@ -96,7 +97,8 @@ def doubt_pieces(fields: dict[str, Value], columns: HeaderColumns) -> None:
             form = form_of(str(drug.get("form", "")))
             name = split_name_qualifiers(str(drug.get("substance"))).text
             is_other_drug = form != "tablet" and known_substance(name) in NEVER_IN_TABLETS
-            if is_other_drug or form not in (None, "tablet", "unspecified"):
+            may_be_packs = may_count_packages(f"{name} {drug.get('form')}") or has_unknown_remark(name)
+            if is_other_drug or may_be_packs or form not in (None, "tablet", "unspecified"):
                 drug["unit"] = word
 
 

@@ -1104,3 +1104,16 @@ RUSSIAN_KEYBOARD = str.maketrans("ўқғҳ", "укгх")
 def test_uzbek_means_the_same_without_its_own_letters(field, text):
     assert read(field, text.translate(RUSSIAN_KEYBOARD)) == read(field, text)
     assert (read(field, text) is None) == (field == "vehicles")
+
+
+@pytest.mark.parametrize(("text", "region"), [
+    ("Бекабад, на границе с Сырдарьинской областью", "UZ-TO"), ("на границе с Наманганской областью", None),
+    ("Jizzax viloyati bilan chegaradagi post", None), ("Термез на границе с Афганистаном", "UZ-SU"),
+])  # fmt: skip
+def test_region_on_the_other_side_of_a_border_is_not_the_place(text, region):
+    assert read("region", text) == region
+
+
+@pytest.mark.parametrize("text", ["трамадол р-р 10 шт", "трамадол для инъекций 10 шт"])
+def test_typed_pieces_beside_unknown_words_are_asked_about(text):
+    assert read("items", text, lambda question, _options: int("of what" in question))[0]["unit"] == "package"

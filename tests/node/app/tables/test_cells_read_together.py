@@ -74,3 +74,12 @@ def test_month_in_an_open_document_is_not_signed_as_its_first_day(town):
             for name in plain.namelist():
                 dated.writestr(name, plain.read(name).replace(b'"string"><text:p>DAY', cell))
         assert f"new: {count}," in "".join(town.run("import t.ods --yes --dry-run", "Karimov")[1:]), shown
+
+
+def test_pieces_beside_packs_or_ampoules_are_not_signed_as_tablets(town):
+    for header, cells, is_signed in [
+        ("Упаковка;Количество, шт", "трамадол;ампулы;15", False), ("Форма;Количество, шт", "трамадол;ампулы;15", False),
+        ("Упаковка;Кол-во;Ед. изм.", "прегабалин;пачки;16;шт", False), ("Количество, шт", "трамадол (амп.);15", False),
+        ("Количество, шт", "трамадол в ампулах;15", False), ("Упаковка;Количество, таб.", "трамадол;пачки;15", True),
+    ]:  # fmt: skip
+        assert ("new: 1," in preview(town, f"Дата;Область;Вид;{header}", f"10.03.2026;Навои;{cells}")) == is_signed
