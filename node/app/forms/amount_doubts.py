@@ -21,6 +21,7 @@ from node.app.forms.amount_phrases import (
     is_per_package,
     labels_amount,
     split_amount_qualifiers,
+    with_digits,
 )
 from node.app.forms.amounts import NUMBER, PIECES, has_two_listed_masses, read_amount, read_unit, readings, split_words
 from node.app.forms.drug_forms import USUAL_FORMS, counted_form
@@ -62,7 +63,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
     rest, qualifiers, declared = split_amount_qualifiers(text)
     amount = amount_text(str(drug.get("amount")), str(drug.get("unit") or ""))
     try:
-        check_numbers(text, (rest, *declared), _EXAMPLE)
+        check_numbers(with_digits(text), (rest, *declared), _EXAMPLE)
         doubts = (
             "gross" in qualifiers and find_phrases("net label", text),
             _exceeds_gross_mass(drug, declared),

@@ -16,6 +16,9 @@ _TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d
 _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
 _COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
+_AND_A_HALF: Final = re.compile(  # "2 yarim kg"
+    r"(?<!\S)(\d{1,3}) (?:yarim|ярим)(?= (?:kg|kilo|gr|gramm|кг|кило|гр|грамм)\b(?!.?(?:lik|лик)))", re.IGNORECASE
+)
 _MASS: Final = r"(?:\d+ kg |\d{1,3} (?=\d{3}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
@@ -26,6 +29,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "likeness": kinds.LIKENESS,
     # Uzbek colours on a Russian keyboard. «ок рангли» is white, and not «около».
     "plain colour": f"(?:ok|kora|sarik|kizil|kuk|kungir)(?: (?:rang|tus)[a-z]*|(?= kukun| {kinds.CONTAINER}))",
+    "white": "ok",
     "wet": kinds.WET,
     "dry": kinds.DRY,
     "total": kinds.TOTAL,
@@ -104,7 +108,7 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     """
     if len(text) > LINE_CHARS_MAX:
         return QualifiedText(text)
-    text, gross_masses = _split_gross_from_net(detach_suffixes(_with_digits(text)))
+    text, gross_masses = _split_gross_from_net(detach_suffixes(with_digits(text)))
     qualified = _split_phrases(text, gross_masses)
     return QualifiedText(text, (), gross_masses) if _has_joined_amounts(text, qualified.text) else qualified
 
@@ -188,10 +192,10 @@ def is_per_package(text: str) -> bool:
     return bool(find_phrases("each", text))
 
 
-def _with_digits(text: str) -> str:
-    """Write the number in «два килограмма» in digits, unless the text has another."""
+def with_digits(text: str) -> str:
+    """Write the number in «два килограмма» in digits, unless the text has another; also the half in "2 yarim kg"."""
     if any(map(str.isdigit, text)):
-        return text
+        return _AND_A_HALF.sub(r"\1.5", text)
     if halves := find_phrases("one and a half", text):
         return f"{text[: halves[0].start]}1.5{text[halves[0].end :]}"
     numbers = find_phrases("number word", text)
@@ -231,6 +235,7 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
         return QualifiedText(text)
     text, qualifiers = cut_phrases(text, find_phrases("net", text)), []
     text = cut_phrases(text, find_phrases("plain colour", text))
+    text = cut_phrases(text, [word for word in find_phrases("white", text) if _is_white_drug(word, text)])
     text = cut_phrases(text, [*filter(_is_own_smell, find_phrases("own smell", text))])
     if likenesses := [*filter(_compares_with_drug, find_phrases("likeness", text))]:
         text, qualifiers = cut_phrases(text, likenesses), ["suspected"]
@@ -248,6 +253,11 @@ def _qualifies(phrase: _Phrase) -> bool:
         return False
     is_inner_container = all(re.fullmatch(kinds.CONTAINER, word) for word in (previous, phrase.last_word))
     return not (is_inner_container and concepts([following])) and not _doubts_amount(phrase)
+
+
+def _is_white_drug(word: _Phrase, text: str) -> bool:
+    """Return whether «ок» stands before a drug's name, and has no point that makes it an abbreviation."""
+    return bool(concepts(word.after[:1])) and not text.startswith(".", word.end)
 
 
 def _is_own_smell(smell: _Phrase) -> bool:

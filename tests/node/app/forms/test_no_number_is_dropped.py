@@ -1117,3 +1117,13 @@ def test_region_on_the_other_side_of_a_border_is_not_the_place(text, region):
 @pytest.mark.parametrize("text", ["трамадол р-р 10 шт", "трамадол для инъекций 10 шт"])
 def test_typed_pieces_beside_unknown_words_are_asked_about(text):
     assert read("items", text, lambda question, _options: int("of what" in question))[0]["unit"] == "package"
+
+
+@pytest.mark.parametrize(("text", "grams"), [
+    ("geroin 2 yarim kg", "2500"), ("героин 12 ярим гр", "12.5"), ("ок героин 5 гр", "5"),
+    ("geroin 2,5 yarim kg", None), ("geroin 2 ta yarim kg", None), ("geroin 2 yarim kg lik paket", None),
+    ("geroin 2 yarim kilolik", None),
+])  # fmt: skip
+def test_half_after_a_number_and_white_before_a_drug_are_read_exactly(text, grams):
+    drugs = read("items", text)
+    assert (drugs and (drugs[0]["mass_g"], drugs[0].get("qualifiers"))) == (grams and (grams, None))
