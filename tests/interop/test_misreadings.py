@@ -183,6 +183,7 @@ def fails(family: str) -> bool:
 
 @pytest.mark.interop
 @pytest.mark.slow
+@pytest.mark.usefixtures("_in_2026")  # as in the files whose tests this one calls
 def test_no_misreading_passes_in_python() -> None:
     assert [family for family in CHECKS if fails(family)] == []
     passing = []
