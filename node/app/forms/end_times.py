@@ -73,10 +73,11 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     def choose_as_typed(question: str, options: Sequence[str]) -> int:
         return choose(question.replace(plain_text, text), options)
 
-    if ends := _list_doubtful_ends(text, words, now_ms):
+    length = _read_length(words, now_ms)
+    if length and (ends := _list_doubtful_ends(text, words, length, now_ms)):
         return choose_time(text, ends, choose)
     end = time_written(text, choose, now_ms, "future", old_day)
-    end = end or _read_length(words, now_ms) or _read_period(words, now_ms)
+    end = end or length or _read_period(words, now_ms)
     if end is None and not _ONLY_LENGTH.search(fold(text)):
         end = time_written(plain_text, choose_as_typed, now_ms, "future", old_day)
     if end is None:
@@ -85,10 +86,8 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     return end if "T" in end else end_of_day(end)
 
 
-def _list_doubtful_ends(text: str, words: str, now_ms: int) -> list[str]:
+def _list_doubtful_ends(text: str, words: str, length: str, now_ms: int) -> list[str]:
     """Return the ends of a text that is either a length or a time, as «на 1 ч 30 мин» is; otherwise []."""
-    if (length := _read_length(words, now_ms)) is None:
-        return []
     if fold(text) in _DURING_THE_DAY:
         return [length, end_of_day(written(now_ms)[:10])]
     may_be_clock = len(re.findall(r"\d+", words)) > 1 and not _ONLY_LENGTH.search(fold(text))

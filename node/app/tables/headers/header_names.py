@@ -69,7 +69,7 @@ _OTHER_MEANINGS: Final = {
     "следовател инспектор свидетел понят xodim tergovchi guvoh officer witness investigator выдач berilgan issu "
     "оконча срок expir смерт death паспорт pasport passport документ hujjat document экспертиз ekspertiza суда_ "
     "приговор уничтож destr отправ назнач происхожд origin destination departure хранен storage отца матери father "
-    "mother ввода entry updat modif creat дежурн заявител служебн исполнител navbatchi",
+    "mother ввода entry updat modif creat дежурн заявител служебного служебной исполнител navbatchi",
     AMOUNT: "факт случа изъятий_ дел_ лиц человек задержанных подозреваемых протокол упаков тары_ брутто holat shaxs "
     "kishi fakt qadoq case seizures_ incident event person people suspect arrest packag gross денег сум_ usd price",
     SUBSTANCE: "транспорт деятельн преступл наруш упаков поста орган подраздел учрежд организ transport jinoyat "

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
-from node.app.tables.workbooks.layout import WITHOUT_DAY, SheetLayout, cell_name
+from node.app.tables.workbooks.layout import WITHOUT_DAY, WITHOUT_MONTH, SheetLayout, cell_name
 from node.text.i18n import _
 
 
@@ -37,6 +37,8 @@ def shown_rows(rows: Iterable[Row], layout: SheetLayout, headers: Container[int]
                 continue
             if words[row.line] == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
                 cells[column] = re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cells[column])
+            elif words[row.line] == WITHOUT_MONTH:
+                cells[column] = re.sub(r"^(\d{4})-\d\d-01$", r"\1", cells[column])
             elif isinstance(cells[column], NumberCell):
                 number = cells[column] = FormattedNumber(cells[column])
                 number.word = words[row.line]

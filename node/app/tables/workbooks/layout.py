@@ -20,7 +20,8 @@ _ERROR_TEXTS: Final = {
 }  # fmt: skip
 UNKNOWN_ERROR: Final = "#VALUE!"
 SCALED: Final = "?"  # the word of a format that shows another number than the stored one, or a unit that depends on it
-WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's year, but not its day
+WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's month and year, but not its day
+WITHOUT_MONTH: Final = "<year>"  # the word of a format that shows only the year
 BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
@@ -135,7 +136,7 @@ def format_word(code: str) -> str:
             signs += sign
         words[-1] += quoted + escaped + currency + (sign if sign == "%" or sign.isalpha() else "")
     if "yy" in signs.lower() and "d" not in signs.lower():
-        return WITHOUT_DAY
+        return WITHOUT_DAY if "m" in signs.lower() else WITHOUT_MONTH
     if not re.search("[0#?]|general", code, re.IGNORECASE) or re.search("[dy]|h.*m|m.*s", signs, re.IGNORECASE):
         return ""
     words = [" ".join(re.findall(r"[^\W\d_]+|%", word)) for word in words]

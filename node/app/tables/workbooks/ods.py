@@ -11,6 +11,7 @@ from node.app.tables.workbooks.layout import (
     SCALED,
     UNKNOWN_ERROR,
     WITHOUT_DAY,
+    WITHOUT_MONTH,
     BeyondLimitError,
     SheetLayout,
     parse_xml,
@@ -109,7 +110,7 @@ class _Scanner:
         """Note a first of the month that is shown without its day."""
         month = _MONTH_AND_YEAR.fullmatch(text[:100])
         if month and self._stored_number.partition("-")[0].endswith(month[1]):
-            self._add_format_word(WITHOUT_DAY)
+            self._add_format_word(WITHOUT_DAY if month.start(1) else WITHOUT_MONTH)
 
     def _add_format_word(self, word: str) -> None:
         self._formatted_repeats += len(self._lines) * len(self._columns) - 1

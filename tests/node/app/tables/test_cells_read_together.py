@@ -83,3 +83,20 @@ def test_pieces_beside_packs_or_ampoules_are_not_signed_as_tablets(town):
         ("Количество, шт", "трамадол в ампулах;15", False), ("Упаковка;Количество, таб.", "трамадол;пачки;15", True),
     ]:  # fmt: skip
         assert ("new: 1," in preview(town, f"Дата;Область;Вид;{header}", f"10.03.2026;Навои;{cells}")) == is_signed
+
+
+def test_year_of_birth_in_a_workbook_gains_no_month(town):
+    with xlsxwriter.Workbook("t.xlsx") as book:
+        sheet = book.add_worksheet()
+        sheet.write_row(0, 0, ["ФИО", "Дата рождения"])
+        sheet.write(1, 0, "Саидов Рустам")
+        sheet.write_datetime(1, 1, date(1982, 1, 1), book.add_format({"num_format": "yyyy"}))
+    assert town.run("import t.xlsx --type person --yes", "Karimov")[0] == 0
+    (record,) = town.run("find Саидов type:person --format ids", "Karimov")[1].split()
+    assert '"date_of_birth": "1982"' in town.run(f"show {record} --json", "Karimov")[1]
+
+
+def test_work_phone_of_a_person_stops_no_script(town):
+    Path("t.csv").write_text("ФИО;Телефон служебный\nНосиров Анвар;901234567\n")
+    status, output, error = town.run("import t.csv --type person --yes", "Karimov")
+    assert status == 0, output + error
