@@ -29,8 +29,7 @@ def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], reco
     alerts: list[CaseAlert] = [row for row in records if row["type"] == "alert"]
     alerts += find_sent_from(session, node, [*case_ids, *(row["id"] for row in records)])
     # An update need not repeat the link to the record from which the first alert was sent.
-    later_ids = [later["id"] for alert in alerts for later in alert.get("followed_by", ()) if later["binding"]]
-    alerts += load_linked(session, node, later_ids)
+    alerts += load_later_alerts(session, node, alerts)
     tied = [alert for alert in alerts if not alert.get("masked")]
     with open_discreet_search(session, node) as search:
         for is_secret in (False, True):
@@ -39,6 +38,12 @@ def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], reco
         gaps = search.list_gaps()
     in_force = {alert["id"]: alert for alert in alerts if is_in_force(alert) and not alert.get("masked")}
     return CaseAlerts(sorted(in_force.values(), key=lambda alert: (alert["time_ms"], alert["id"])), tied, gaps)
+
+
+def load_later_alerts(session: Session, node: Node, alerts: Sequence[CaseAlert]) -> list[StateRow]:
+    """Return the binding updates and cancellations of these alerts."""
+    later_ids = [later["id"] for alert in alerts for later in alert.get("followed_by", ()) if later["binding"]]
+    return load_linked(session, node, later_ids)
 
 
 def find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> Iterator[SearchMatch]:

@@ -12,7 +12,7 @@ from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.row_state import is_standing
 from node.api.wanted_alerts import read_wanted_alert
-from node.app.case_contents.alerts import CaseAlert
+from node.app.case_contents.alerts import CaseAlert, load_later_alerts
 from node.app.case_contents.contents import CaseContents
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
@@ -45,6 +45,8 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
         others = {alert["id"]: alert for alert in found_alerts if alert["id"] not in tied and _has_wanted(alert)}
         named = _select_named_targets(others.values(), records)
         wanting = [alert for alert in others.values() if not named.isdisjoint(_list_wanted(alert))]
+        updates = _load_updates(session, node, [alert for alert in wanting if named.issuperset(_list_wanted(alert))])
+        alerts = {alert["id"]: alert for alert in (*updates, *tied.values(), *wanting)}
         own_alerts = [*filter(_has_wanted, tied.values())]
         targets = named.union(*map(_list_wanted, own_alerts))
         # The records are searched by, and not the other alerts, whose further targets do not concern this case.
@@ -59,10 +61,17 @@ def load_pursuit(session: Session, node: Node, contents: CaseContents) -> Pursui
     }
     sightings |= {row["id"]: row for row in load_every_sighting(session, node, [*tied.values()])}
     return Pursuit(
-        alerts=[alert for alert in (*tied.values(), *wanting) if alert["id"] not in member_ids],
+        alerts=[alert for alert in alerts.values() if alert["id"] not in member_ids],
         sightings=join_sightings(sightings.values()),
         seizures=sorted(_select_naming(offered.values(), targets), key=lambda row: (-row["time_ms"], row["id"])),
     )
+
+
+def _load_updates(session: Session, node: Node, alerts: Sequence[CaseAlert]) -> list[CaseAlert]:
+    """An update may want a new plate instead. The story shows it, and an officer decides if it belongs in the case."""
+    with looking_aside(session):
+        later_alerts = load_later_alerts(session, node, alerts)
+    return [alert for alert in later_alerts if not alert.get("masked") and _has_wanted(alert)]
 
 
 def _has_wanted(alert: CaseAlert) -> bool:

@@ -169,3 +169,16 @@ def test_one_answer_at_a_handover_shares_no_red_record(town):
     add_to_case(KARIMOV.start_session(), person, case)
     with answering():
         assert "RED are left out" in town.ok(f"step {case} transfer to=scc-hq reason=inquiry", "Karimov")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_story_shows_the_update_that_gives_its_unlinked_alert_another_target(town, case, alert, protection):
+    own = send_another(**protection)
+    town.ok(f"alert send --update {alert} 'Other truck' --target {OTHER_PLATE} --yes {WHY}", "Karimov")
+    update = town.json(f"alert send --update {own} 'New plate' --target 30X555AA --yes {WHY}", "Karimov")["ids"][0]
+    TOSHEVA.step(update, "sighting", outcome="stopped", target="30X555AA", place="Qarshi")
+    story = read(town, f"show {case}")
+    assert [story.count(text) for text in ("New plate", "Other truck", "Qarshi")] == [1, 0, 0]
+    add_to_case(KARIMOV.start_session(), update, case)
+    assert "Qarshi" in read(town, f"show {case}")
