@@ -24,6 +24,7 @@ class _Sheet:
     rows: Rows
     hidden_lines: Collection[int] = ()
     hidden_columns: Collection[int] = ()
+    struck_lines: Collection[int] = ()
     merges: Collection[Merge] = ()
     stray: tuple[int, int] | None = None
 
@@ -44,6 +45,8 @@ def write_xlsx(path: Path, rows: Rows, **layout: Any) -> None:
         for at, cells in content.lines():
             for column, cell in cells:
                 sheet.write(at, column, *(("=Z9", None, cell) if cell == _ERROR else (cell,)))
+        for line in content.struck_lines:
+            sheet.write_row(line - 1, 0, rows[line - 1], book.add_format({"font_strikeout": True}))
         for line in content.hidden_lines:
             sheet.set_row(line - 1, None, None, {"hidden": True})
         for column in content.hidden_columns:
@@ -68,6 +71,7 @@ def write_ods(path: Path, rows: Rows, **layout: Any) -> None:
                 xml.append(f'<table:table-cell table:number-columns-repeated="{column - next_column}"/>')
             kind = '"string"' if isinstance(cell, str) else f'"float" office:value="{cell}"'
             kind += ' office:string-value="" calcext:value-type="error"' * (cell == _ERROR)
+            kind += ' table:style-name="struck"' * (at + 1 in content.struck_lines)
             kind += f' table:number-rows-spanned="{spans[at, column]}"' if (at, column) in spans else ""
             xml.append(
                 f"<table:table-cell office:value-type={kind}><text:p>{escape(str(cell))}</text:p></table:table-cell>"
@@ -76,14 +80,16 @@ def write_ods(path: Path, rows: Rows, **layout: Any) -> None:
         xml.append("</table:table-row>")
     names = " ".join(
         f'xmlns:{name}="urn:oasis:names:tc:opendocument:xmlns:{name}:1.0"'
-        for name in ("office", "table", "text", "calcext")
+        for name in ("office", "table", "text", "style", "calcext")
     )
     with zipfile.ZipFile(path, "w") as archive:
         archive.writestr("mimetype", "application/vnd.oasis.opendocument.spreadsheet")
         archive.writestr("META-INF/manifest.xml", "<manifest:manifest></manifest:manifest>")
         archive.writestr(
             "content.xml",
-            f'<office:document-content {names}><office:body><office:spreadsheet><table:table table:name="S">'
+            f'<office:document-content {names}><office:automatic-styles><style:style style:name="struck">'
+            '<style:text-properties style:text-line-through-style="solid"/></style:style></office:automatic-styles>'
+            '<office:body><office:spreadsheet><table:table table:name="S">'
             f"{''.join(xml)}</table:table></office:spreadsheet></office:body></office:document-content>",
         )
 
@@ -101,7 +107,7 @@ def write_xls(path: Path, rows: Rows, **layout: Any) -> None:
     for at, cells in content.lines():
         sheet.append(record(0x208, pack("<6HI", at, 0, 0, 255, 0, 0, 0x100 | 0x20 * (at + 1 in content.hidden_lines))))
         for column, cell in cells:
-            place = pack("<3H", at, column, 0)
+            place = pack("<3H", at, column, at + 1 in content.struck_lines)
             if cell == _ERROR:
                 sheet.append(record(0x205, place + bytes([_ERROR_CODE, 1])))
             elif isinstance(cell, str):
@@ -110,6 +116,9 @@ def write_xls(path: Path, rows: Rows, **layout: Any) -> None:
                 sheet.append(record(0x203, place + pack("<d", cell)))
     sheet += [record(0xE5, pack("<5H", 1, first - 1, last - 1, at, at)) for first, last, at in content.merges]
     head = start(5) + record(0x42, pack("<H", 1200))
+    if content.struck_lines:
+        head += b"".join(record(0x31, pack("<HH12x", 200, flags)) for flags in (0, 0, 0, 0, 8))
+        head += b"".join(record(0xE0, pack("<H18x", font)) for font in (0, 5))
     head += record(0x85, pack("<I4B", len(head) + 17, 0, 0, 1, 0) + b"S") + record(0x0A)
     stream = b"".join([head, *sheet, record(0x0A)]).ljust(4096, b"\0")
     sectors, end, free = -(-len(stream) // 512), 0xFFFFFFFE, 0xFFFFFFFF
@@ -154,7 +163,7 @@ def write_xlsb(path: Path, rows: Rows, **layout: Any) -> None:
     for at, cells in content.lines():
         sheet.append(record(0, pack("<IIH3BI", at, 0, 300, 0, 0x10 * (at + 1 in content.hidden_lines), 0, 0)))
         for column, cell in cells:
-            place = pack("<II", column, 0)
+            place = pack("<II", column, at + 1 in content.struck_lines)
             if cell == _ERROR:
                 sheet.append(record(3, place + bytes([_ERROR_CODE])))
             else:
@@ -175,5 +184,9 @@ def write_xlsb(path: Path, rows: Rows, **layout: Any) -> None:
             archive.writestr(
                 name, f'<Relationships><Relationship Id="rId1" Type="{base}/{kind}" Target="{target}"/></Relationships>'
             )
+        if content.struck_lines:
+            fonts = [record(43, pack("<HH21x", 200, flags)) for flags in (0, 8)]
+            styles = [record(47, pack("<4xH10x", font)) for font in (0, 1)]
+            archive.writestr("xl/styles.bin", b"".join([*fonts, record(617, pack("<I", 2)), *styles, record(618)]))
         archive.writestr("xl/workbook.bin", b"".join([*book, record(157, bytes(26)), record(132)]))
         archive.writestr("xl/worksheets/sheet1.bin", b"".join([*sheet, record(130)]))

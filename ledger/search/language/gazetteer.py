@@ -245,6 +245,8 @@ def region_of(text: str) -> str | None:
         return code
     if fold(text.strip()) in _UNKNOWN_REGION_WORDS:
         return UNKNOWN_REGION
+    if code.endswith((" V.", " В.", " V", " В")):  # «Тошкент в.»
+        text = f"{text.strip().rpartition(' ')[0]} viloyati"
     return _look_up_code("regions", text) or _look_up_region_adjective(text) or _look_up_short_region(text)
 
 

@@ -67,23 +67,23 @@ def split_at_commas(text: str) -> list[str]:
     """Split a list of short values. A year or date of birth stays with the name before it."""
     parts: list[str] = []
     for piece in text.split(","):
-        if parts and _WORD.search(parts[-1]) and not plates(parts[-1]) and _is_birth(piece):
+        if parts and _WORD.search(parts[-1]) and not plates(parts[-1]) and is_birth(piece):
             parts[-1] += f",{piece}"
         else:
             parts.append(piece)
     return [part.strip() for part in parts]
 
 
-def _is_birth(text: str) -> bool:
+def is_birth(text: str) -> bool:
     """Return whether a text only says when somebody was born, as «1985 г.р.» does."""
     folded = fold(text)
     if (birth := find_birth(folded)) is None:
         return False
     rest = f"{folded[: birth.start]} {folded[birth.end :]}"
-    return not _list_words(rest) and not re.search(r"\d", rest)
+    return not list_name_words(rest) and not re.search(r"\d", rest)
 
 
-def _list_words(text: str) -> list[str]:
+def list_name_words(text: str) -> list[str]:
     """Return the words of a text, apart from initials and those that go with a date of birth."""
     return [word for word in _WORD.findall(text) if not is_birth_word(word)]
 
@@ -104,22 +104,22 @@ def split_people(text: str, choose: Choose) -> list[str]:
     """Split a line into people. If it may name several, ask the officer whether it does."""
 
     def may_be_name(word: str) -> bool:
-        return word[0].isupper() or text.islower() or _has_surname([word])
+        return word[0].isupper() or text.islower() or has_surname([word])
 
     def name_words(piece: str) -> list[str]:
-        return [word for word in _list_words(piece) if may_be_name(word)]
+        return [word for word in list_name_words(piece) if may_be_name(word)]
 
     def is_next(so_far: str, separator: str, piece: str) -> bool:
         before, after = name_words(so_far), name_words(piece)
         is_one_word = bool(before) and separator == "," and _WORD.fullmatch(so_far.strip())
-        if is_one_word and _has_surname([*before, *after]):  # "Normatov, Sherzod"
-            return _has_surname(after) and (_has_surname(before) or len(after) > 1)
-        if _is_birth(piece):
+        if is_one_word and has_surname([*before, *after]):  # "Normatov, Sherzod"
+            return has_surname(after) and (has_surname(before) or len(after) > 1)
+        if is_birth(piece):
             return False
         if not _WORD.search(text):  # only initials
             return True
-        is_remark = len(after) == 1 < len(_list_words(piece)) and not _has_surname(after)  # «житель Термеза»
-        return bool(before and after) and not is_remark and not _describes_origin(piece)
+        is_remark = len(after) == 1 < len(list_name_words(piece)) and not has_surname(after)  # «житель Термеза»
+        return bool(before and after) and not is_remark and not describes_origin(piece)
 
     if _denies_name(_WORD.findall(text[:_CHARS_MAX])):
         raise UsageError("{text} is not a name; an example is Karimov Olim 1985", text=repr(text))
@@ -133,17 +133,17 @@ def split_people(text: str, choose: Choose) -> list[str]:
 def _denies_name(words: list[str]) -> bool:
     """Return whether words are like «не Каримов» or "Sobirov Anvar emas", and not like «не установлен»."""
     for index, word in enumerate(map(fold, words)):
-        if word in ("ne", "not") and _has_surname([name for name in words[index + 1 :][:1] if name.istitle()]):
+        if word in ("ne", "not") and has_surname([name for name in words[index + 1 :][:1] if name.istitle()]):
             return True
-        if word == "emas" and _has_surname(words[:index]) and words[index - 1].istitle():
+        if word == "emas" and has_surname(words[:index]) and words[index - 1].istitle():
             return True
     return False
 
 
-def _describes_origin(piece: str) -> bool:
+def describes_origin(piece: str) -> bool:
     """Return whether a piece only says where somebody is from, as «гражданин Республики Таджикистан» does."""
-    words = _list_words(piece)
-    if _has_surname([word for word in words if not concepts(fold(word))]):
+    words = list_name_words(piece)
+    if has_surname([word for word in words if not concepts(fold(word))]):
         return False
     descriptions = [word for word in words if _DESCRIPTION.fullmatch(fold(word))]
     is_title = len(descriptions) == 1 and fold(descriptions[0]).startswith(("grajdan", "citizen", "fuqaro"))
@@ -153,7 +153,7 @@ def _describes_origin(piece: str) -> bool:
     return bool(descriptions) or (bool(words) and country_written(" ".join(words)) is not None and len(words) > 1)
 
 
-def _has_surname(words: list[str]) -> bool:
+def has_surname(words: list[str]) -> bool:
     return any(_SURNAME.search(fold(word)) for word in words)
 
 

@@ -127,6 +127,8 @@ class _Proposer:
             self._join_date()
             self._take_drug_columns()
             self._add_amount_candidates()
+        elif self._type == "person":
+            self._join_date_of_birth()
         for field in names_by_field(self._type):
             if field not in self._sources:
                 self._choose_column(field)
@@ -232,6 +234,12 @@ class _Proposer:
         if len(births) == 1 and (source := self._sources.get("suspects")):
             self._sources["suspects"] = replace(source, columns=(*source.columns, self._column(births[0])))
             self.used.update(births)
+
+    def _join_date_of_birth(self) -> None:
+        """Join a day, a month and a year that stand under a title such as «Дата рождения»."""
+        indexes = [self._parts[part] for part in ("day", "month", "year") if part in self._parts]
+        if len(indexes) == 3 and all(is_birth_column(self._names[index].partition(" / ")[0]) for index in indexes):
+            self._take("date_of_birth", *indexes, joined=".")
 
     def _join_date(self) -> None:
         """Join a day with its time, or a day, a month and a year."""

@@ -7,7 +7,7 @@ from typing import Final
 from keys.translatable import translatable
 from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, HTML_CELLS_MAX
 from node.app.tables.read_workbook import NumberCell
-from node.app.tables.workbooks.layout import BeyondLimitError, SheetLayout, long_cell_message
+from node.app.tables.workbooks.layout import STRUCK_OR_RAISED, BeyondLimitError, SheetLayout, long_cell_message
 
 _HIDDEN: Final = re.compile(r"display\s*:\s*none", re.IGNORECASE)
 _STORED_NUMBER: Final = re.compile(r"\d{1,15}(\.\d{1,15})?", re.ASCII)
@@ -29,7 +29,7 @@ class HtmlTables(HTMLParser):
         self._stored_number = ""  # Excel keeps it beside the rounded one that is shown
         self._column = self._next_column = self._cell_count = 0
         self._covered_until: dict[int, int] = {}  # column -> the last line of a cell that spans rows
-        self._is_code = False
+        self._is_code = self._is_row_struck = False
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         if tag in ("table", "tr", "td", "th"):  # end tags may be left out
@@ -45,6 +45,11 @@ class HtmlTables(HTMLParser):
             self._start_cell(dict(attrs))
         elif tag in ("br", "p", "div", "li") and self._texts is not None:
             self._texts.append("\n")
+        is_struck = tag in ("s", "strike", "del", "sup") or "line-through" in (dict(attrs).get("style") or "")
+        if tag == "tr":
+            self._is_row_struck = is_struck
+        elif (is_struck or self._is_row_struck) and self._texts is not None:
+            self.layout.add_format_word(len(self.rows), self._column, STRUCK_OR_RAISED)
         self._is_code = tag in ("script", "style")
 
     def handle_endtag(self, tag: str) -> None:

@@ -18,7 +18,8 @@ from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
 from node.app.tables.rows.header_columns import HeaderColumns, missing_columns_error
 from node.app.tables.rows.header_finder import matching_columns
-from node.app.tables.rows.row_fields import FieldPlan, cell_at, read_fields, see_time
+from node.app.tables.rows.misleading_cells import find_misleading_cells
+from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
 from node.app.tables.rows.row_regions import RegionFinder
 from node.app.tables.rows.row_sorter import RowSorter
@@ -288,8 +289,12 @@ class Table:
         """Convert a row to its fields, or to the reason why it has none."""
         row, cells, _merged_columns = shown
         imported = ImportedRow(row.line, with_format_words(cells, columns) if self.layout.format_words else cells)
+        may_mislead = self.layout.format_words or row.line in self.layout.wide_cells
         if row.problem or columns.problem:
             imported.problem = row.problem or columns.problem
+        elif may_mislead and (problems := dict(find_misleading_cells(shown, columns, self.layout))):
+            imported.problem = problems[min(problems)]
+            imported.cells = [TO_BE_FIXED + cell if i in problems else cell for i, cell in enumerate(imported.cells)]
         elif len(cells) > len(columns.names) and any(map(str.strip, row.cells[len(columns.names) :])):
             message = _(
                 "the row has {count} cells but the header has {columns}; put quotation marks around text that "
@@ -346,11 +351,12 @@ def unclear_header_problem() -> str:
 
 
 def _continues(shown: ShownRow, columns: HeaderColumns) -> bool:
-    """Return whether merged cells make a row part of the one above: it shares its amount, or adds a drug."""
-    if any(cell_at(shown.cells, index) for index in columns.anchors & shown.merged_columns):
-        return True
+    """Return whether merged cells make a row part of the one above: it shares its amount or number, or adds a drug."""
     own_columns = {index for index, cell in enumerate(shown.row.cells) if cell.strip()} - shown.merged_columns
-    return own_columns <= columns.of_items
+    if any(cell_at(shown.cells, index) for index in columns.anchors & shown.merged_columns):
+        return own_columns.isdisjoint(columns.of_own_name)  # brothers may share the cell with their surname
+    is_numbered_as_one = columns.numbers_seizures and {0, *columns.of_field("seized_at")} <= shown.merged_columns
+    return is_numbered_as_one or own_columns <= columns.of_items
 
 
 def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged: bool) -> str:

@@ -24,6 +24,7 @@ from protocol.schema import type_schema
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
 FROM: Final = "hamkor: row"
 UNCLEAR_MARK: Final = "? "  # begins the reason there, if the row may be no record at all
+_RUNNING_NUMBER: Final = re.compile(r"(?:[№#n]|no\.?)(?: ?п[/.]?п\.?)?|т/р|t/r")
 _MARKING_NAME: Final = re.compile(
     r"(?i)\b(?:handling(?:\.|$| ?code)|tlp\b|гриф\b|секретн|maxfiy|махфий|конфиденц|confident)"
 )
@@ -140,6 +141,17 @@ class HeaderColumns:
     @cached_property
     def of_items(self) -> frozenset[int]:
         return frozenset(self.of_field("items["))
+
+    @cached_property
+    def of_own_name(self) -> frozenset[int]:
+        """The columns with the parts of one name, in a table of persons."""
+        plans = (plan for plan in self.plans if plan.has_name_parts and self.type == "person")
+        return frozenset(index for plan in plans for index in plan.indexes)
+
+    @cached_property
+    def numbers_seizures(self) -> bool:
+        """Whether the first column has the running numbers of seizures."""
+        return self.type == "seizure" and _RUNNING_NUMBER.fullmatch(same_name(cell_at(self.names, 0))) is not None
 
 
 def missing_columns_error(file_name: str, missing: Sequence[str], names: Sequence[str]) -> UsageError:

@@ -20,6 +20,7 @@ from node.app.forms.split_answers import split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
+from node.app.tables.rows.wrapped_lines import several_names_error, unwrap
 from node.app.tables.workbooks.layout import SCALED, cell_name
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
@@ -36,6 +37,11 @@ _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes 
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
 )
+TO_BE_FIXED: Final = (
+    "#FIX! "  # before a cell that was refused for its look, which a table of refused rows does not keep
+)
+_YEAR_AS_DAYS: Final = re.compile(r"\b(?:1905-\d\d-\d\d|\d\d?[./]\d\d?[./]1905)\b")  # 1987 days after 1 January 1900
+_NO_PATRONYMIC: Final = ("XXX", "ХХХ")  # as a passport says it
 _FOOTNOTE_MARKS: Final = ("*", "*)", "¹", "²", "³")
 _NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая", "прочие", "boshqa")))
 NO_MARKING: Final = re.compile(r"(?i)(?:tlp\W?)?(?:green|clear|white)|не ?секретно|открыто|ochiq|unclassified|no|0")
@@ -78,6 +84,11 @@ class FieldPlan:
     has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
     has_other_times: bool = False  # unless it also has times such as 13:45 or 9.05
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
+
+    @property
+    def has_name_parts(self) -> bool:
+        """Whether its columns together make one name."""
+        return self.kind == "name" and self.source.joined == " " and len(self.indexes) - self.ends_with_birth > 1
 
     @property
     def item_index(self) -> int:
@@ -238,7 +249,7 @@ def _cached_cell_value(plan: FieldPlan, cells: Sequence[str], line: int) -> str:
 def _pair_with_births(plan: FieldPlan, cells: Sequence[str], line: int) -> tuple[Value, str]:
     """Return a row's persons with their dates of birth, and that cell's text if it is not clear whose they are."""
     *name_texts, birth_text = (_cell_value(plan, cells, index, line) for index in plan.indexes)
-    persons = cast("list[Value]", _split(plan, plan.source.of(name_texts)))
+    persons = cast("list[Value]", _split(plan, _join_cells(plan, name_texts)))
     if year := _YEAR_AS_NUMBER.fullmatch(birth_text):
         birth_text = year[1] + year[2]
     births = [_MIDNIGHT.sub("", part.strip()) for part in _splitter(",;").split(birth_text) if part.strip()]
@@ -269,7 +280,7 @@ def _field_value(plan: FieldPlan, cells: Sequence[str], line: int) -> Value:
         texts = [_cell_value(plan, cells, index, line) for index in plan.indexes]
         if plan.column is not None and len(texts) > 1 and any(texts):
             return _joined_date(plan, plan.column, texts)
-        text, has_value = plan.source.of(texts), any(texts)
+        text, has_value = _join_cells(plan, texts), any(texts)
     if plan.column is not None and has_value:
         if isinstance(text, FormattedNumber) and plan.column.kind == "number":
             text = _formatted_number(plan, text, line)
@@ -280,6 +291,18 @@ def _field_value(plan: FieldPlan, cells: Sequence[str], line: int) -> Value:
     if plan.factor > 1 and text:  # the map has replaced the cell
         return _multiply_cell(plan, text, line)
     return _split(plan, text) if plan.is_list else str(text)
+
+
+def _join_cells(plan: FieldPlan, texts: Sequence[str]) -> str:
+    """Return the text of a field's cells. Raises UsageError if they hold the parts of several names."""
+    if not plan.has_name_parts:
+        return plan.source.of(texts)
+    parts = [text for text in texts if text and text not in _NO_PATRONYMIC]
+    text = plan.source.of(parts)
+    is_split = plan.is_list and len(parts) > 1 and len(cast("list[str]", _split(plan, text))) > 1
+    if is_split or sum(_splitter(",;").search(part) is not None for part in parts) > 1:
+        raise several_names_error(" / ".join(parts))
+    return text
 
 
 def _multiply_cell(plan: FieldPlan, text: str, line: int) -> str:
@@ -333,7 +356,7 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     text = cleaned(cells[index]) if index < len(cells) else ""
     if not text or text in plan.source.values:
         return text
-    if text[0] == "#" and _ERROR_CELL.fullmatch(text):
+    if text[0] == "#" and (_ERROR_CELL.fullmatch(text) or text.startswith(TO_BE_FIXED)):
         raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
     if plan.source.field == "handling.tlp":
         text = _TLP.sub("", text)
@@ -355,6 +378,14 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
             cell=cell_name(line, index),
             text=text[:60],
         )
+    if (plan.ends_with_birth or plan.source.field == "date_of_birth") and _YEAR_AS_DAYS.search(text):
+        raise UsageError(
+            "cell {cell} shows {text}, as a year does in the format of a date; give it a plain format",
+            cell=cell_name(line, index),
+            text=text[:60],
+        )
+    if "\n" in text and not (plan.ends_with_birth and index == plan.indexes[-1]):
+        return text if plan.has_name_parts else unwrap(plan.source.field, text)
     return text
 
 
@@ -375,6 +406,8 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
         day = ("." if day_parts[1].isdecimal() else " ").join(day_parts)
     elif len(day_parts) == 1 and day_parts[0] and (match or not clock):
         day = column.read(day_parts[0])
+    elif len(day_parts) == 3 and day_parts[0] and day_parts[2] and not day_parts[1]:
+        return f"{day_parts[0]}.?.{day_parts[2]}"  # or its day would be read as a month
     else:
         return source.of(texts)
     clock = f"{match[1]}:{match[2]}{match[3] or ''}" if match else clock

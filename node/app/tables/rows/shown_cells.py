@@ -7,8 +7,14 @@ from typing import NamedTuple
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
-from node.app.tables.workbooks.layout import WITHOUT_DAY, WITHOUT_MONTH, SheetLayout, cell_name
+from node.app.tables.workbooks.layout import STRUCK_OR_RAISED, WITHOUT_DAY, WITHOUT_MONTH, SheetLayout, cell_name
 from node.text.i18n import _
+
+
+class StruckText(str):
+    """The text of a cell in which something is struck out or raised."""
+
+    __slots__ = ()
 
 
 class ShownRow(NamedTuple):
@@ -35,7 +41,9 @@ def shown_rows(rows: Iterable[Row], layout: SheetLayout, headers: Container[int]
         for column, words in layout.format_words.items():
             if row.line not in words or column >= len(cells):
                 continue
-            if words[row.line] == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
+            if words[row.line] == STRUCK_OR_RAISED:
+                cells[column] = StruckText(cells[column])
+            elif words[row.line] == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
                 cells[column] = re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cells[column])
             elif words[row.line] == WITHOUT_MONTH:
                 cells[column] = re.sub(r"^(\d{4})-\d\d-01$", r"\1", cells[column])

@@ -22,6 +22,7 @@ UNKNOWN_ERROR: Final = "#VALUE!"
 SCALED: Final = "?"  # the word of a format that shows another number than the stored one, or a unit that depends on it
 WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's month and year, but not its day
 WITHOUT_MONTH: Final = "<year>"  # the word of a format that shows only the year
+STRUCK_OR_RAISED: Final = "<font>"  # in place of a word: the cell has text that is struck out, or raised as a footnote
 BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
@@ -54,6 +55,7 @@ class SheetLayout:
     errors: dict[int, dict[int, str]] = field(default_factory=dict)  # line -> column -> a text such as "#REF!"
     merges: list[Merge] = field(default_factory=list)
     spans: dict[int, range] = field(default_factory=dict)  # line -> the columns of its widest merged cell
+    wide_cells: dict[int, dict[int, int]] = field(default_factory=dict)  # line -> first column -> last column
     format_words: dict[int, dict[int, str]] = field(default_factory=dict)  # column -> line -> see `format_word`
     problem: str = ""  # why the sheet must not be loaded
     _farthest: tuple[int, int, int] = (0, 1, 0)  # the cell that enlarged the rectangle most: by how much, line, column
@@ -85,7 +87,8 @@ class SheetLayout:
         self.errors.setdefault(line, {})[column] = text
 
     def add_merge(self, first_line: int, last_line: int, column: int, last_column: int) -> None:
-        """Note merged cells. Those within one line, such as a title, hide no value."""
+        if last_column > column:
+            self.wide_cells.setdefault(first_line, {})[column] = last_column
         columns = range(column, min(last_column + 1, COLUMNS_MAX))
         if len(columns) > max(1, len(self.spans.get(first_line, ()))):
             self.spans[first_line] = columns
@@ -93,7 +96,9 @@ class SheetLayout:
             self.merges.append(Merge(first_line, last_line, column))
 
     def add_format_word(self, line: int, column: int, word: str) -> None:
-        self.format_words.setdefault(column, {})[line] = word
+        words = self.format_words.setdefault(column, {})
+        if words.get(line) != STRUCK_OR_RAISED:
+            words[line] = word
 
     def hide_columns(self, first: int, last: int) -> None:
         self.hidden_columns.update(range(first, min(last + 1, COLUMNS_MAX)))
@@ -120,6 +125,11 @@ class SheetLayout:
 def error_text(code: int) -> str:
     """Return the text of an error in xls or xlsb."""
     return _ERROR_TEXTS.get(code, UNKNOWN_ERROR)
+
+
+def strikes_or_raises(record: bytes | memoryview, *, script_offset: int) -> bool:
+    """Return whether a font of xls or xlsb strikes its text out, or raises it."""
+    return bool(record[2] & 0x08) or record[script_offset] == 1
 
 
 def format_word(code: str) -> str:

@@ -6,9 +6,10 @@ from typing import Final
 from xml.parsers import expat
 from zipfile import ZipFile
 
-from node.app.tables.limits import LINES_MAX, SPARE_CELLS_MAX
+from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
     SCALED,
+    STRUCK_OR_RAISED,
     UNKNOWN_ERROR,
     WITHOUT_DAY,
     WITHOUT_MONTH,
@@ -25,6 +26,10 @@ def scan_ods(archive: ZipFile) -> list[SheetLayout]:
     """Return the layout of each sheet. The scan ends at the first sheet that exceeds a limit."""
     scanner = _Scanner()
     try:
+        if "styles.xml" in archive.namelist():
+            parser = expat.ParserCreate()
+            parser.StartElementHandler = scanner.see_style
+            parse_xml(archive, "styles.xml", parser, lambda: (parser.CurrentByteIndex, 0))
         parse_xml(archive, "content.xml", scanner.parser, scanner.position)
     except BeyondLimitError as error:
         scanner.layout.problem = error.args[0]
@@ -48,6 +53,23 @@ class _Scanner:
         self._is_row_hidden = False
         self._preamble_elements = self._formatted_repeats = 0
         self._stored_number = self._shown_text = ""  # of the current cell
+        self._style = ""  # that is being defined
+        self._struck_styles: set[str] = set()  # and those that raise their text
+        self._struck_columns: set[int] = set()  # whose cells have such a style by default
+        self._row_style: str | None = None  # that the cells of the current row have by default
+
+    def see_style(self, tag: str, attributes: dict[str, str]) -> None:
+        """Follow the definitions of styles."""
+        if "style:name" in attributes or tag == "style:default-style":
+            self._style = attributes.get("style:name", "")
+            if attributes.get("style:parent-style-name") in self._struck_styles:
+                self._struck_styles.add(self._style)
+        elif tag == "style:text-properties":
+            stroke = attributes.get("style:text-line-through-style", attributes.get("style:text-line-through-type"))
+            if stroke not in (None, "none") or re.match("super|[1-9]", attributes.get("style:text-position", "")):
+                self._struck_styles.add(self._style)
+            elif stroke:
+                self._struck_styles.discard(self._style)
 
     def position(self) -> tuple[int, int]:
         return (self._lines.start, self._columns.start) if self.layouts else (self._preamble_elements, 0)
@@ -57,7 +79,10 @@ class _Scanner:
             self._start_cell(attributes)
         elif tag == "text:p":  # a comment's paragraphs come before the cell's own
             self._shown_text = ""
+        elif tag == "text:span" and attributes.get("text:style-name") in self._struck_styles:
+            self._add_format_word(STRUCK_OR_RAISED)
         elif tag == "table:table-row":
+            self._row_style = attributes.get("table:default-cell-style-name")
             self._lines = _after(self._lines.stop, attributes.get("table:number-rows-repeated"))
             self._columns = range(0)
             self._is_row_hidden = _is_hidden(attributes)
@@ -66,12 +91,16 @@ class _Scanner:
             self._declared_columns = columns.stop
             if _is_hidden(attributes):
                 self.layout.hide_columns(columns.start, columns.stop - 1)
+            if attributes.get("table:default-cell-style-name") in self._struck_styles:
+                self._struck_columns.update(range(columns.start, min(columns.stop, COLUMNS_MAX)))
         elif tag == "table:table":
             self.layout = SheetLayout(attributes.get("table:name", ""))
             self.layouts.append(self.layout)
             self._lines, self._declared_columns = range(1, 1), 0
+            self._struck_columns.clear()
         elif not self.layouts:
             self._preamble_elements += 1
+            self.see_style(tag, attributes)
 
     def _start_cell(self, attributes: dict[str, str]) -> None:
         self.parser.CharacterDataHandler = None
@@ -86,6 +115,8 @@ class _Scanner:
         if "table:number-rows-spanned" in attributes or "table:number-columns-spanned" in attributes:
             height, width = (int(attributes.get(f"table:number-{way}-spanned", 1)) for way in ("rows", "columns"))
             layout.add_merge(line, line + height - 1, column, column + width - 1)
+        if self._struck_styles and self._is_struck(attributes.get("table:style-name", self._row_style)):
+            self._add_format_word(STRUCK_OR_RAISED)
         if "office:value" in attributes:
             self._stored_number, self._shown_text = attributes["office:value"], ""
             self.parser.CharacterDataHandler = self._number_text
@@ -95,6 +126,9 @@ class _Scanner:
         if attributes.get("calcext:value-type") == "error":  # a formula is never written as repeated
             layout.add_error(line, column, UNKNOWN_ERROR)
             self.parser.CharacterDataHandler = self._error_text
+
+    def _is_struck(self, style: str | None) -> bool:
+        return style in self._struck_styles if style else self._columns.start in self._struck_columns
 
     def _number_text(self, text: str) -> None:
         """Note the word that a number is shown with. The file has each cell's text as its format shows it."""

@@ -23,7 +23,7 @@ from node.app.tables.workbooks.layout import CELL_BYTES_MAX, BeyondLimitError, S
 from node.app.tables.workbooks.ods import scan_ods
 from node.app.tables.workbooks.xls import EncryptedError, scan_xls
 from node.app.tables.workbooks.xlsb import binary_sheet_members, scan_binary_sheet
-from node.app.tables.workbooks.xlsx import scan_sheet, sheet_members, workbook_member
+from node.app.tables.workbooks.xlsx import find_struck_texts, scan_sheet, sheet_members, workbook_member
 
 ZIP_MAGIC: Final = b"PK\x03\x04"  # xlsx, xlsb and ods
 COMPOUND_MAGIC: Final = b"\xd0\xcf\x11\xe0"  # xls, and any workbook with a password
@@ -46,6 +46,7 @@ class WorkbookScan:
         self.is_xlsx = False
         self.loads_all_sheets = False  # as soon as it is opened
         self.shared_text_bytes = 0  # that cells of an xlsx or xlsb file refer to
+        self._struck_texts: set[str] = set()
         self._scanners: list[Callable[[], SheetLayout]] = []
         with self._reporting_damage(), path.open("rb") as file:
             self.unpacked_bytes = path.stat().st_size
@@ -89,10 +90,13 @@ class WorkbookScan:
                 self.shared_text_bytes += member.file_size
             if member.filename.lower().endswith("sharedstrings.xml"):
                 self._check_shared_texts(archive, member.filename)
+                self._struck_texts = find_struck_texts(archive, member.filename)
 
     def _scan_member(self, name: str, member: str) -> SheetLayout:
         with ZipFile(self._path) as archive:
-            return (scan_sheet if self.is_xlsx else scan_binary_sheet)(archive, name, member)
+            if self.is_xlsx:
+                return scan_sheet(archive, name, member, self._struck_texts)
+            return scan_binary_sheet(archive, name, member)
 
     def _keep_all(self, layouts: list[SheetLayout]) -> None:
         self.loads_all_sheets = True

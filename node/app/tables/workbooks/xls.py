@@ -1,17 +1,27 @@
 """Scans the sheets of an xls workbook ([MS-XLS] 2.4), which is a stream in a compound file ([MS-CFB] 2)."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
+from itertools import dropwhile, takewhile
 from struct import iter_unpack, unpack_from
 from typing import Final
 
-from node.app.tables.workbooks.layout import BUILT_IN_FORMATS, SheetLayout, error_text, format_word
+from node.app.tables.workbooks.layout import (
+    BUILT_IN_FORMATS,
+    STRUCK_OR_RAISED,
+    SheetLayout,
+    error_text,
+    format_word,
+    strikes_or_raises,
+)
+from node.app.tables.workbooks.xls_texts import find_texts_with_fonts
 
 _LAST_SECTOR: Final = 0xFFFFFFFA  # greater numbers end a chain, or mark a free sector
 _DIRECTORY_ENTRY_BYTES: Final = 128
 _MINI_SECTOR_BYTES: Final = 64
 _BOF, _EOF, _BOUND_SHEET, _ROW, _COLUMN_INFO, _MERGE_CELLS = 0x809, 0x0A, 0x85, 0x208, 0x7D, 0xE5
 _FORMULA, _BOOL_OR_ERROR, _MULTIPLE_NUMBERS, _FILE_PASS = 0x06, 0x205, 0xBD, 0x2F
-_FORMAT, _STYLE = 0x41E, 0xE0
+_FONT, _FORMAT, _STYLE = 0x31, 0x41E, 0xE0
+_SHARED_TEXTS, _CONTINUE, _SHARED_TEXT_CELL = 0xFC, 0x3C, 0xFD
 _VALUES: Final = frozenset({_FORMULA, _BOOL_OR_ERROR, 0x203, 0x27E, 0xFD, 0x204, 0xD6})  # also numbers and texts
 
 
@@ -23,6 +33,7 @@ def scan_xls(content: bytes) -> list[SheetLayout]:
     """Return the layout of each sheet. Their names are left to calamine, which knows the old code pages."""
     stream = _CompoundFile(content).workbook()
     starts, codes, styles = [], dict(BUILT_IN_FORMATS), []
+    is_struck: dict[int, bool] = {}  # by the index of a font
     for kind, record in _records(stream, 0):
         if kind == _FILE_PASS:
             raise EncryptedError
@@ -30,14 +41,25 @@ def scan_xls(content: bytes) -> list[SheetLayout]:
             starts.append(unpack_from("<I", record)[0])
         elif kind == _FORMAT:
             codes[unpack_from("<H", record)[0]] = _format_code(record)
+        elif kind == _FONT:
+            index = len(is_struck) + (len(is_struck) >= 4)  # no font has the index 4
+            is_struck[index] = strikes_or_raises(record, script_offset=8)
         elif kind == _STYLE:
-            styles.append(unpack_from("<H", record, 2)[0])
-    words = {index: word for index, style in enumerate(styles) if (word := format_word(codes.get(style, "")))}
+            styles.append(unpack_from("<HH", record))
+    all_words = (STRUCK_OR_RAISED if is_struck.get(font) else format_word(codes.get(code, "")) for font, code in styles)
+    words = {index: word for index, word in enumerate(all_words) if word}
     if len(set(starts)) < len(starts):
         raise ValueError("BoundSheet8")
     ordered = sorted(starts)
     ends = dict(zip(ordered, [*ordered[1:], len(stream)], strict=False))
-    return [_scan_sheet(stream[: ends[start]], start, words) for start in starts]
+    struck_texts = _find_struck_texts(stream, {font for font in is_struck if is_struck[font]})
+    return [_scan_sheet(stream[: ends[start]], start, words, struck_texts) for start in starts]
+
+
+def _find_struck_texts(stream: memoryview, fonts: set[int]) -> set[int]:
+    later = dropwhile(lambda pair: pair[0] != _SHARED_TEXTS, _records(stream, 0))
+    records = [record for _kind, record in takewhile(lambda pair: pair[0] in (_SHARED_TEXTS, _CONTINUE), later)]
+    return {*find_texts_with_fonts(records, fonts)} if fonts and records else set()
 
 
 def _format_code(record: memoryview) -> str:
@@ -60,13 +82,15 @@ def _records(stream: memoryview, start: int) -> Iterator[tuple[int, memoryview]]
         start += 4 + size
 
 
-def _scan_sheet(stream: memoryview, start: int, words: Mapping[int, str]) -> SheetLayout:
+def _scan_sheet(stream: memoryview, start: int, words: Mapping[int, str], struck_texts: Container[int]) -> SheetLayout:
     layout = SheetLayout()
     with layout.scanning():
         for kind, record in _records(stream, start):
             if kind in _VALUES:
                 row, column, style = unpack_from("<3H", record)
                 layout.add_value(row + 1, column, words.get(style), _error_in(kind, record))
+                if kind == _SHARED_TEXT_CELL and unpack_from("<I", record, 6)[0] in struck_texts:
+                    layout.add_format_word(row + 1, column, STRUCK_OR_RAISED)
             elif kind == _MULTIPLE_NUMBERS:
                 row, first_column = unpack_from("<HH", record)
                 layout.add_value(row + 1, unpack_from("<H", record, len(record) - 2)[0])

@@ -6,11 +6,19 @@ from struct import unpack_from
 from typing import IO, Final
 from zipfile import ZipFile
 
-from node.app.tables.workbooks.layout import BUILT_IN_FORMATS, CELL_BYTES_MAX, SheetLayout, error_text, format_word
+from node.app.tables.workbooks.layout import (
+    BUILT_IN_FORMATS,
+    CELL_BYTES_MAX,
+    STRUCK_OR_RAISED,
+    SheetLayout,
+    error_text,
+    format_word,
+    strikes_or_raises,
+)
 from node.app.tables.workbooks.xlsx import relationships, styles_member
 
 _ROW, _COLUMN_INFO, _BUNDLE_SHEET, _MERGE_CELL = 0, 60, 156, 176
-_FORMAT, _STYLE, _BEGIN_CELL_STYLES, _END_CELL_STYLES = 44, 47, 617, 618
+_FONT, _FORMAT, _STYLE, _BEGIN_CELL_STYLES, _END_CELL_STYLES = 43, 44, 47, 617, 618
 _VALUES: Final = frozenset({*range(2, 12), 62})
 _ERRORS: Final = (3, 11)
 
@@ -48,13 +56,17 @@ def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
 def _format_words(archive: ZipFile) -> dict[int, str]:
     """Return the word of each cell style's number format, by the style's index."""
     codes, words, is_in_styles = dict(BUILT_IN_FORMATS), dict[int, str](), False
+    is_struck: dict[int, bool] = {}  # by the index of a font
     for kind, record in _records(archive, member) if (member := styles_member(archive)) else ():
         if kind == _FORMAT:
             codes[unpack_from("<H", record)[0]] = _text(record, 2)[0]
+        elif kind == _FONT:
+            is_struck[len(is_struck)] = strikes_or_raises(record, script_offset=6)
         elif kind in (_BEGIN_CELL_STYLES, _END_CELL_STYLES):
             is_in_styles = kind == _BEGIN_CELL_STYLES
         elif kind == _STYLE and is_in_styles:
-            words[len(words)] = format_word(codes.get(unpack_from("<H", record, 2)[0], ""))
+            code, font = unpack_from("<HH", record, 2)
+            words[len(words)] = STRUCK_OR_RAISED if is_struck.get(font) else format_word(codes.get(code, ""))
     return words
 
 

@@ -2,14 +2,18 @@
 
 import posixpath
 from collections.abc import Mapping
+from collections.abc import Set as AbstractSet
+from itertools import chain, pairwise
 from typing import Final
 from xml.parsers import expat
 from zipfile import ZipFile
 
 from node.app.tables.workbooks.layout import (
     BUILT_IN_FORMATS,
+    STRUCK_OR_RAISED,
     UNKNOWN_ERROR,
     SheetLayout,
+    blocks_of,
     column_index,
     format_word,
     parse_xml,
@@ -83,17 +87,24 @@ def _format_words(archive: ZipFile) -> dict[str, str]:
     """Return the word of each cell style's number format, by the style's index. Most styles have none."""
     codes = {str(number): code for number, code in BUILT_IN_FORMATS.items()}
     words: dict[str, str] = {}
-    section, style_count = "", 0
+    struck_fonts: set[str] = set()
+    section, style_count, font_count = "", 0, 0
 
     def start(name: str, attributes: dict[str, str]) -> None:
-        nonlocal section, style_count
+        nonlocal section, style_count, font_count
         tag = name.rpartition(":")[2]
-        if tag in ("numFmts", "cellStyleXfs", "cellXfs", "dxfs"):
+        if tag in ("numFmts", "fonts", "cellStyleXfs", "cellXfs", "dxfs"):
             section = tag
         elif (section, tag) == ("numFmts", "numFmt"):
             codes[attributes.get("numFmtId", "")] = attributes.get("formatCode", "")
+        elif (section, tag) == ("fonts", "font"):
+            font_count += 1
+        elif section == "fonts" and _strikes_or_raises(tag, attributes):
+            struck_fonts.add(str(font_count - 1))
         elif (section, tag) == ("cellXfs", "xf"):
-            if word := format_word(codes.get(attributes.get("numFmtId", ""), "")):
+            if attributes.get("fontId") in struck_fonts:
+                words[str(style_count)] = STRUCK_OR_RAISED
+            elif word := format_word(codes.get(attributes.get("numFmtId", ""), "")):
                 words[str(style_count)] = word
             style_count += 1
 
@@ -104,9 +115,34 @@ def _format_words(archive: ZipFile) -> dict[str, str]:
     return words
 
 
-def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
+def _strikes_or_raises(tag: str, attributes: Mapping[str, str]) -> bool:
+    value = attributes.get("val", "1")
+    return (tag == "strike" and value in _TRUE) or (tag, value) == ("vertAlign", "superscript")
+
+
+def find_struck_texts(archive: ZipFile, member: str) -> set[str]:
+    """Return the indexes of the shared texts in the file `member` that have a struck-out or raised part."""
+    indexes: set[str] = set()
+    text_count = 0
+
+    def start(name: str, attributes: dict[str, str]) -> None:
+        nonlocal text_count
+        tag = name.rpartition(":")[2]
+        text_count += tag == "si"
+        if _strikes_or_raises(tag, attributes):
+            indexes.add(str(text_count - 1))
+
+    overlapping_blocks = map(b"".join, pairwise(chain([b""], blocks_of(archive, member))))
+    if any(b"strike" in block or b"superscript" in block for block in overlapping_blocks):  # most files need no parser
+        parser = expat.ParserCreate()
+        parser.StartElementHandler = start
+        parse_xml(archive, member, parser, lambda: (text_count, 0))
+    return indexes
+
+
+def scan_sheet(archive: ZipFile, name: str, member: str, struck_texts: AbstractSet[str]) -> SheetLayout:
     """Return the layout of the sheet in the archive's file `member`."""
-    scanner = _Scanner(SheetLayout(name), _format_words(archive))
+    scanner = _Scanner(SheetLayout(name), _format_words(archive), struck_texts)
     if member:
         with scanner.layout.scanning():
             parse_xml(archive, member, scanner.parser, scanner.position)
@@ -116,13 +152,14 @@ def scan_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
 class _Scanner:
     """Follows the elements of a sheet. A row or cell that does not say where it is comes after the previous one."""
 
-    def __init__(self, layout: SheetLayout, format_words: Mapping[str, str]) -> None:
-        self.layout, self._format_words = layout, format_words
+    def __init__(self, layout: SheetLayout, format_words: Mapping[str, str], struck_texts: AbstractSet[str]) -> None:
+        self.layout, self._format_words, self._struck_texts = layout, format_words, struck_texts
+        self._text_index = ""  # of the current cell's shared text, as far as it has been read
         self._word: str | None = None  # of the current cell's format
         self.parser = expat.ParserCreate()
         self.parser.StartElementHandler = self._start
         self._line, self._column = 0, -1
-        self._is_error = False
+        self._is_error = self._is_in_text = False
         self._merge_count = 0
 
     def position(self) -> tuple[int, int]:
@@ -132,15 +169,7 @@ class _Scanner:
         if ":" in tag:
             tag = tag.rpartition(":")[2]
         if tag == "c":
-            if reference := attributes.get("r"):
-                self._line, self._column = _parse_reference(reference)
-            else:
-                self._column += 1
-            if self._is_error:
-                self.parser.CharacterDataHandler = None
-            self._is_error = attributes.get("t") == "e"
-            if self._format_words:
-                self._word = self._format_words.get(attributes.get("s", "0"))
+            self._start_cell(attributes)
         elif tag in ("v", "is"):
             self.layout.add_value(self._line, self._column, self._word, UNKNOWN_ERROR if self._is_error else "")
             if self._is_error:
@@ -155,6 +184,34 @@ class _Scanner:
             (first_line, column), (last_line, last_column) = map(_parse_reference, attributes["ref"].split(":", 1))
             self.layout.add_merge(first_line, last_line, column, last_column)
             self._merge_count += 1
+        elif tag in ("rPr", "font"):  # the font of a conditional format is that of no cell
+            self._is_in_text = tag == "rPr"
+        elif self._is_in_text and _strikes_or_raises(tag, attributes):
+            self.layout.add_format_word(self._line, self._column, STRUCK_OR_RAISED)
+
+    def _start_cell(self, attributes: dict[str, str]) -> None:
+        if reference := attributes.get("r"):
+            self._line, self._column = _parse_reference(reference)
+        else:
+            self._column += 1
+        if self._is_error:
+            self.parser.CharacterDataHandler = None
+        self._is_error = attributes.get("t") == "e"
+        if self._struck_texts and attributes.get("t") == "s":
+            self.parser.CharacterDataHandler = self._add_to_text_index
+            self.parser.EndElementHandler = self._check_text_index
+        if self._format_words:
+            self._word = self._format_words.get(attributes.get("s", "0"))
+
+    def _add_to_text_index(self, text: str) -> None:
+        self._text_index += text
+
+    def _check_text_index(self, _tag: str) -> None:
+        if self._text_index.strip() in self._struck_texts:
+            self.layout.add_format_word(self._line, self._column, STRUCK_OR_RAISED)
+        self._text_index = ""
+        self.parser.CharacterDataHandler = None
+        self.parser.EndElementHandler = None
 
     def _error_text(self, text: str) -> None:
         if self._is_error and text.startswith("#"):

@@ -1,0 +1,22 @@
+"""Finds the cells whose look says something else than their text."""
+
+from collections.abc import Iterator
+
+from node.app.tables.rows.header_columns import HeaderColumns
+from node.app.tables.rows.shown_cells import ShownRow, StruckText
+from node.app.tables.workbooks.layout import SheetLayout, cell_name
+from node.text.i18n import _
+
+
+def find_misleading_cells(shown: ShownRow, columns: HeaderColumns, layout: SheetLayout) -> Iterator[tuple[int, str]]:
+    """Yield the column of each such cell that the map reads, and what to do about it."""
+    wide_cells = layout.wide_cells.get(shown.row.line, {})
+    for index, cell in enumerate(shown.cells):
+        if isinstance(cell, StruckText):
+            text = _("cell {cell} has text that is struck out or raised; delete what does not count")
+        elif index in wide_cells and sum(index <= anchor <= wide_cells[index] for anchor in columns.anchors) > 1:
+            text = _("cell {cell} is merged across several columns; put its value into one of them")
+        else:
+            continue
+        if index in columns.read and cell.strip():
+            yield index, text.format(cell=cell_name(shown.row.line, index))
