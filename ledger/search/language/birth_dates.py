@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from ledger.search.language.date_words import date_parts
+from ledger.search.language.date_words import date_parts, month_number
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import MONTH
 
@@ -25,6 +25,9 @@ _DATE: Final = re.compile(
     rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z])(?!{_GIVEN_NAME}))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
     rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
     rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
+)
+_NAMED_MONTH_AND_SHORT_YEAR: Final = re.compile(
+    rf"(\d\d?)[ -]([a-z]+)\.?[ -](\d\d) ?(?:{_YEAR_WORD})? ?(?:{_BORN_WORD})?"
 )
 _AFTER: Final = re.compile(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r\.|gr(?![a-z])\.?)|{_YEAR_WORD})")
 _BEFORE: Final = re.compile(
@@ -105,6 +108,8 @@ def is_certain_birth(folded: str, birth: BirthDate) -> bool:
 def without_birth_words(text: str) -> str:
     """Return the folded date in «09.11.1982 г.р.» or "born 1985". Any other text is returned as it is."""
     folded = fold(text).strip(" ,()")
+    if (short := _NAMED_MONTH_AND_SHORT_YEAR.fullmatch(folded)) and (month := month_number(short[2])):
+        return f"{short[1]}.{month:02}.{short[3]}"
     birth, date = find_birth(folded), _DATE.search(folded)
     is_whole = birth is not None and birth.is_stated and (birth.start, birth.end) == (0, len(folded))
     return date[0] if date and is_whole else text

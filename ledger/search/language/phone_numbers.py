@@ -25,7 +25,8 @@ _LENGTHS: Final = {  # of a country's numbers, with its code
     "86": 13,
 }
 _CODE: Final = re.compile("|".join(_LENGTHS))
-_NINE_DIGIT_CODES: Final = (HOME_CODE, "992", "996", "93")
+_NINE_DIGIT_NEIGHBOURS: Final = {"TJ": "992", "KG": "996", "AF": "93"}
+_NINE_DIGIT_CODES: Final = (HOME_CODE, *_NINE_DIGIT_NEIGHBOURS.values())
 _FORMER_AREA_CODE: Final = re.compile(r"8?(?:3(6[125679]|7[1-6])|436)(\d{7})")  # 371 is 71 now, and 436 is 79
 _FULL_RANGES: Final = re.compile(rf"\+{HOME_CODE}(?:20|33|50|55|7[0178]|8[078]|9[0-57-9])\d{{7}}")  # all are assigned
 _NEW_HOME_NUMBER: Final = re.compile(r"8?([2-9]\d{8})")
@@ -104,6 +105,14 @@ def possible_phones(text: str) -> PhoneReadings:
     if unlisted is None or not is_possible_phone(unlisted):
         return PhoneReadings(numbers)
     return PhoneReadings((*numbers, unlisted), is_certain=not numbers)
+
+
+def find_foreign_double(e164: str, country: str) -> str | None:
+    """Return the number of that country which is written like this Uzbek one without a code, if it exists."""
+    if country not in _NINE_DIGIT_NEIGHBOURS or not e164.startswith(f"+{HOME_CODE}"):
+        return None
+    double = f"+{_NINE_DIGIT_NEIGHBOURS[country]}{e164[-NATIONAL_DIGITS:]}"
+    return double if phone_exists(double) else None
 
 
 def is_possible_phone(e164: str) -> bool:

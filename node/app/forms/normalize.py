@@ -23,7 +23,7 @@ from ledger.records.seized_items import GRAMS, without_calculated_mass
 from ledger.search.language.birth_dates import without_birth_words
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
-from ledger.search.language.gazetteer import substance_codes
+from ledger.search.language.gazetteer import substance_codes, substance_name
 from ledger.search.language.moments import Tense
 from node.app.core.interaction import Choose, can_ask, choose
 from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
@@ -423,7 +423,7 @@ class _FieldPlan:
         self._parts: dict[str, _FieldPlan] = {}  # of an object
         self._amount_names: set[str] = set()  # the parts that are amounts
         self._has_unit = resolved.get("properties", {}).get("unit", {}).get("words") == "unit"
-        self._units: dict[tuple[str, str], WrittenUnit | None] = {}  # by the word and the form
+        self._units: dict[tuple[str, str, str], WrittenUnit | None] = {}  # by the word, the form and the drug
         self._items: list[_FieldPlan] = []  # of a list, by index
 
     def value(self, value: Value) -> Value:
@@ -490,7 +490,7 @@ class _FieldPlan:
         if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):
             drug["unit"] = "kg"
             return kilograms
-        written = self._fit_unit(unit, _form_to_count(drug, name))
+        written = self._fit_unit(unit, drug, name)
         drug["unit"] = written.code if written else unit
         return written.factor if written else 1
 
@@ -529,7 +529,7 @@ class _FieldPlan:
             return
         number, code = amount
         if code == PIECES:
-            counted = self._fit_unit(split_words(text)[-1], _form_to_count(drug, name))
+            counted = self._fit_unit(split_words(text)[-1], drug, name)
             code = counted.code if counted else code
         drug["amount"] = multiplied(number, 1 if is_own else factor)
         if code:
@@ -553,16 +553,19 @@ class _FieldPlan:
             self._parts[name] = plan
         return plan
 
-    def _fit_unit(self, word: str, form: str) -> WrittenUnit | None:
+    def _fit_unit(self, word: str, drug: dict[str, Value], name: Value) -> WrittenUnit | None:
         """Return the unit that a word means, or None if it is unknown.
 
         The answer is cached, since it may be asked for.
         """
-        if (word, form) not in self._units:
+        form, code = _form_to_count(drug, name), str(drug.get("substance") or "")
+        key = word, form, code
+        if key not in self._units:
             if len(self._units) == _TEXTS_MAX:
                 self._units.clear()
-            self._units[word, form] = unit_in_field(word, form, self._context.about(f"{self._where}.unit"))
-        return self._units[word, form]
+            choose = self._context.about(f"{self._where}.unit")
+            self._units[key] = unit_in_field(word, form, choose, code and substance_name(code, language()))
+        return self._units[key]
 
     def _choose_people(self, question: str, options: Sequence[str]) -> int:
         """Ask whether a text names one person or several. In a script or a file, it names several."""

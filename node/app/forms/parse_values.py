@@ -133,7 +133,7 @@ def _ask_code(question: str, codes: Sequence[str], choose: Choose) -> str | None
         return None
 
 
-def unit_in_field(text: str, form: str, choose: Choose) -> WrittenUnit | None:
+def unit_in_field(text: str, form: str, choose: Choose, drug_name: str = "") -> WrittenUnit | None:
     """Return the unit that a field names, asking if it is unknown. Return None if nobody can be asked.
 
     "Pieces" takes its unit from the form if it can. Raises UnusedWordsError for other words beside a unit.
@@ -145,7 +145,8 @@ def unit_in_field(text: str, form: str, choose: Choose) -> WrittenUnit | None:
     unit = accept_reading(reading, "amount", text)
     if unit.code != PIECES:
         return unit
-    return unit._replace(code=form if form in COUNTED else _ask_counted_unit(text, choose))
+    subject = f"{drug_name}, {text}" if drug_name else text  # an import gives one answer to equal questions
+    return unit._replace(code=form if form in COUNTED else _ask_counted_unit(subject, choose))
 
 
 def _ask_counted_unit(text: str, choose: Choose) -> str:

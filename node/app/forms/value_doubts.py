@@ -6,7 +6,7 @@ from typing import Final
 
 from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
-from ledger.search.language.phone_numbers import phone_exists
+from ledger.search.language.phone_numbers import find_foreign_double, phone_exists
 from node.app.core.session import Session
 from node.app.forms.amounts import COUNTED, LIKE_THOUSANDS
 from node.app.forms.countries import is_country_code
@@ -39,6 +39,9 @@ class ValueDoubts:
                 sentence = self._doubt_text(kind, text)
                 if sentence and text not in list_field_texts((before or {}).get(name)):
                     yield sentence.format(text=text)
+        if "citizenship" in fields:
+            known_doubts = [*_doubt_phones_of_foreigner(before or {})]
+            yield from (doubt for doubt in _doubt_phones_of_foreigner(fields) if doubt not in known_doubts)
         for drug in list_drugs(fields):
             if drug not in list_drugs(before or {}):
                 yield from _doubt_drug(drug)
@@ -86,6 +89,14 @@ def _doubt_drug(drug: dict[str, Value]) -> Iterator[str]:
         yield describe_fraction(amount)
     if decimal(drug.get("amount")) == 0:
         yield _("{text}: the amount is zero").format(text=describe_item(drug))
+
+
+def _doubt_phones_of_foreigner(fields: Mapping[str, Value]) -> Iterator[str]:
+    """Nine digits without a code are read as Uzbek, but three neighbours write their numbers so too."""
+    for phone in list_field_texts(fields.get("phones")):
+        if double := find_foreign_double(phone, str(fields.get("citizenship"))):
+            text = _("{text} is an Uzbek number, but the person is a foreigner; if {other} is meant, write that")
+            yield text.format(text=phone, other=double)
 
 
 def _doubt_kept_region(place: str, region: str) -> Iterator[str]:

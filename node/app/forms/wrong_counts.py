@@ -26,7 +26,9 @@ def has_wrong_count(drug: Mapping[str, Value]) -> bool:
 def describe_wrong_count(text: str, drug: Mapping[str, Value]) -> str:
     """Return the untranslated message for such an item."""
     if drug["unit"] == "tablet":
-        return _describe_capsules(text)
+        return translatable(
+            "{text}: this drug does not come in tablets; its pieces or capsules are packages", text=text
+        )
     substance = str(drug["substance"])
     return translatable(
         "{text}: {product} is not counted in plants; for growing plants, write: {plant}",

@@ -1,0 +1,40 @@
+"""What a record says elsewhere can give a value a second meaning."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+from node.app.forms.normalize import fit
+from protocol.schema import type_schema
+from tests.support.sealed_town import town as town
+
+NOW_MS = 1_773_500_000_000
+
+
+@pytest.mark.parametrize(
+    ("country", "phone", "others"),
+    [
+        ("TJ", "935551123", ["+992935551123"]),
+        ("KG", "555123457", ["+996555123457"]),
+        ("UZ", "935551123", []),
+        ("TJ", "+992935551123", []),
+    ],
+)
+def test_phone_that_fits_a_foreigners_own_country_too_is_doubted(town, country, phone, others):
+    Path("t.csv").write_text(f"ФИО;Гражданство;Телефон\nШарипов Фируз;{country};{phone}\n")
+    for line in (f"add person names=Umed citizenship={country} phones={phone}", "import t.csv --yes --dry-run"):
+        assert re.findall(r"if\s(\S+)\sis\smeant", town.ok(line, "Karimov")) == others
+
+
+@pytest.mark.parametrize(("text", "day"), [("7 мая 84 г.р.", "1984-05-07"), ("12 марта 02", "2002-03-12")])
+def test_birth_with_a_named_month_may_have_a_short_year(text, day):
+    assert fit(type_schema("person"), {"date_of_birth": text}, NOW_MS)["date_of_birth"] == day
+
+
+def test_pieces_of_each_drug_get_a_question_of_their_own():
+    items = [{"substance": name, "amount": "2", "unit": "шт"} for name in ("марихуана", "гашиш")]
+    fitted = fit(
+        type_schema("seizure"), {"items": items}, NOW_MS, lambda question, _options: 1 if "hashish" in question else 2
+    )
+    assert [drug["unit"] for drug in fitted["items"]] == ["plant", "package"]
