@@ -174,6 +174,7 @@ def test_what_a_node_writes_by_itself(case: Case, tmp_path: Path) -> None:
 
     with pytest.MonkeyPatch.context() as patch, closing(Projection(home.search_path)) as index:
         patch.setattr(clock, "time", SimpleNamespace(time_ns=wall_ns, monotonic_ns=wall_ns))
+        patch.setattr(clock, "machine_ms", lambda: wall_ns() // 1_000_000)  # a calling test may have moved it
         patch.setattr(trio.to_thread, "run_sync", in_this_thread)
         patch.setattr(trio.from_thread, "run_sync", lambda work, *arguments: work(*arguments))
         if error := trio.run(run, clock=time):
