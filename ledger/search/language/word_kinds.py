@@ -233,7 +233,8 @@ PRODUCT_WORDS: Final = {  # beside the name of a drug, they may name another
     "straw": _kind(nouns="солом соломк", uzbek="poya somon ko‘sak ko‘sag", fixed="straw"),
     "seeds": _kind(nouns="семен", uzbek="urug‘", english="seed"),
     "base": _kind(nouns="основани паст", uzbek="asos", fixed="base freebase paste crack"),
-    "acetylated": _kind(adjectives="ацетилированн экстракционн", fixed="atsetillangan ekstraksion acetylated"),
+    "acetylated": _kind(adjectives="ацетилированн", fixed="atsetillangan acetylated"),
+    "extracted": _kind(adjectives="экстракционн", fixed="ekstraksion"),
     "synthetic": f"{SYNTHETIC}|sintetika",
     "derivative": _kind(adjectives="производн", nouns="аналог экстракт", uzbek="hosila", english="derivative extract"),
 }

@@ -34,7 +34,8 @@ USUAL_FORMS: Final = {  # the default if no form was typed
 }
 NEVER_IN_TABLETS: Final = frozenset({
     "cannabis", "cannabis_oil", "cannabis_seeds", "hashish", "poppy", "poppy_straw", "poppy_seeds", "opium",
-    "acetylated_opium", "heroin", "cocaine", "cocaine_base", "basuco", "coca_leaf", "khat", "ephedra", "lsd",
+    "acetylated_opium", "poppy_straw_extract",
+    "heroin", "cocaine", "cocaine_base", "basuco", "coca_leaf", "khat", "ephedra", "lsd",
 })  # fmt: skip
 _ONLY_IN_TABLETS: Final = frozenset({
     "tramadol", "mdma", "pregabalin", "gabapentin", "tapentadol", "trihexyphenidyl", "alprazolam", "clonazepam",

@@ -54,6 +54,7 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
     ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",
     ("poppy", "straw"): "poppy_straw", ("poppy", "seeds"): "poppy_seeds", ("cocaine", "base"): "cocaine_base",
+    ("opium", "extracted"): "poppy_straw_extract",
     ("opium", "acetylated"): "acetylated_opium", ("cathinone", "synthetic"): "synthetic_cathinone",
 }  # fmt: skip
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}

@@ -21,6 +21,7 @@ from node.app.tables.headers.header_names import (
     known_headers,
     list_words,
     match_name,
+    may_have_surname,
     names_by_field,
     normalize,
     part_named,
@@ -132,6 +133,7 @@ class _Proposer:
         for field in names_by_field(self._type):
             if field not in self._sources:
                 self._choose_column(field)
+        self._doubt_name_without_surname()
         if self._type == "seizure":
             self._imply_seizure_fields()
             self._join_birth()
@@ -227,6 +229,16 @@ class _Proposer:
             self._take(field, *indexes)
         else:
             self._candidates[field] = {i: match for i, match in self._candidates[field].items() if i not in indexes}
+
+    def _doubt_name_without_surname(self) -> None:
+        """Note a guess if a name would be only a patronymic, or if its surname may be in an unread column."""
+        source = self._sources.get(_FULL_NAME_FIELDS.get(self._type, ""))
+        if source is None or "surname" in self._parts:
+            return
+        parts = {*map(part_named, source.columns)}
+        unread = (name for index, name in enumerate(self._names) if index not in self.used)
+        if parts == {"patronymic"} or ("given name" in parts and any(map(may_have_surname, unread))):
+            self.guesses.append(Guess(source.field, source.columns[:1], "other_meaning"))
 
     def _join_birth(self) -> None:
         """Join the suspects with the one column that says when they were born."""

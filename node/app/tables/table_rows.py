@@ -19,7 +19,7 @@ from node.app.tables.column_maps import FieldSource, Map, position_of
 from node.app.tables.rows.header_columns import HeaderColumns, missing_columns_error
 from node.app.tables.rows.header_finder import matching_columns
 from node.app.tables.rows.misleading_cells import find_misleading_cells
-from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time
+from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time, see_weight
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
 from node.app.tables.rows.row_regions import RegionFinder
 from node.app.tables.rows.row_sorter import RowSorter
@@ -114,6 +114,8 @@ class Table:
                     plan.column.see(text)
                 if plan.column is not None and len(plan.indexes) in (2, 4):
                     see_time(plan, row.cells)
+                if plan.grams is not None:
+                    see_weight(plan, plan.grams, row.cells)
         self._kept_rows = kept_rows if room >= 0 else None
 
     def _find_stamps(self) -> list[Stamp]:

@@ -35,10 +35,12 @@ _FACTOR: Final = re.compile(
     rf"(?:(?<![^\W_])(?:в|in) )?(?<![^\W_])({_THOUSAND.pattern}|[^\W\d_]+)(?![^\W_])\.?", re.IGNORECASE
 )
 _MASS_NAME: Final = re.compile(r"\b(?:ves|massa|netto|vazni?|ogirli[gk]i?|weight)\b")  # folded
+_OF_THE_SUSPECT: Final = re.compile(fold(" (?:задержанного|подозреваемого|нарушителя|лица)$"))
 _PARTS: Final = {  # the columns that together make one field
-    "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, lastname, family name",
+    "surname": "фамилия, familiya, familiyasi, фамилияси, surname, last name, lastname, family name, familya, "
+    "familyasi, фамилия имя, фамилия и имя, familiyasi ismi, familiyasi va ismi",
     "given name": "имя, имя отчество, ism, ismi, ismi sharifi, исми, name, first name, given name, given names, "
-    "first names, firstname, forename, forenames",
+    "first names, firstname, forename, forenames, и о, инициалы, имя и отчество",
     "patronymic": "отчество, otasining ismi, sharifi, отасининг исми, patronymic, middle name, father's name",
     "day": "день, число, kun, kuni, day",
     "month": "месяц, oy, oyi, month",
@@ -218,7 +220,13 @@ def part_named(column: str) -> str:
     """Return the part of a field that a column holds, such as "surname" or "time"; "" for any other column."""
     name = normalize(column.rpartition(" / ")[2])
     is_time = _parts_by_name().get(_OF_THE_EVENT.sub("", name, 1)) == "time"
-    return "time" if is_time else _parts_by_name().get(name, "")
+    return "time" if is_time else _parts_by_name().get(_OF_THE_SUSPECT.sub("", name), "")
+
+
+def may_have_surname(column: str) -> bool:
+    """Return whether a column may have the surname of the person whom its row is about."""
+    words = list_words(column)
+    return any(word.startswith(("famili", "familya", "surname")) for word in words) and not has_other_meaning("", words)
 
 
 @cache

@@ -83,6 +83,7 @@ class FieldPlan:
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
     has_other_times: bool = False  # unless it also has times such as 13:45 or 9.05
+    repeats_weight: bool = False  # in some row, its kilograms and its grams cannot be two parts of one weight
     known_cells: dict[str, str] = field(default_factory=dict)  # the value of each cell so far, while they are few
 
     @property
@@ -119,6 +120,14 @@ def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
     plan.has_day_fractions |= _DAY_FRACTION.fullmatch(text) is not None
     plan.has_other_times |= "-" not in text and any(map(str.isdigit, text))
     plan.has_dashed_minutes |= "-" in text and _CLOCK.fullmatch(text) is not None and not _may_be_range(text)
+
+
+def see_weight(kilograms: FieldPlan, grams: FieldPlan, cells: Sequence[str]) -> None:
+    """Note whether the two columns of a weight both give all of it."""
+    texts = (cell_at(cells, index) for index in (*kilograms.indexes[:1], *grams.indexes))
+    numbers = [decimal(text.replace(",", ".").replace(" ", "")) or 0 for text in texts]
+    if all(numbers):
+        kilograms.repeats_weight |= numbers[0] != int(numbers[0]) or numbers[-1] >= 1000
 
 
 def _may_be_range(clock: str) -> bool:
@@ -186,7 +195,7 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
         if not plan.indexes:
             value = _split(plan, plan.source.value)
         elif plan.grams is not None:
-            value = _combine_weight(_field_value(plan, cells, line), _field_value(plan.grams, cells, line))
+            value = _combine_weight(plan, _field_value(plan, cells, line), _field_value(plan.grams, cells, line))
         elif plan.ends_with_birth:
             value, unpaired = _pair_with_births(plan, cells, line)
             fields |= {UNPAIRED_BIRTHS: unpaired} if unpaired else {}
@@ -423,7 +432,7 @@ def _splitter(separators: str) -> re.Pattern[str]:
     return re.compile(f"[{re.escape(separators)}\n]")
 
 
-def _combine_weight(kilograms: Value, grams: Value) -> str:
+def _combine_weight(plan: FieldPlan, kilograms: Value, grams: Value) -> str:
     """Return a weight in kilograms from two columns. Raises UsageError if they do not form one weight.
 
     They may hold its two parts (2 and 350), only one of them, or the same weight twice (2.35 and 2350).
@@ -434,7 +443,8 @@ def _combine_weight(kilograms: Value, grams: Value) -> str:
     if kg is not None and g is not None and min(kg, g) >= 0:
         if g in (0, kg * 1000):
             return f"{kg:f}"
-        if not kg or (kg == int(kg) and g < 1000):
+        may_be_rounded = plan.repeats_weight and abs(kg * 1000 - g) <= 500
+        if not kg or (kg == int(kg) and g < 1000 and not may_be_rounded):
             return f"{kg + g.scaleb(-3):f}"
     raise UsageError(
         "{kilograms} kg and {grams} g cannot be combined into one weight; write the weight in one column",

@@ -60,6 +60,7 @@ def test_a_line_is_read_with_its_qualifiers(line: str, item: str) -> None:
 @pytest.mark.parametrize(("name", "code"), [
     ("гашиш (масло)", "cannabis_oil"), ("marixuana (moyi)", "cannabis_oil"), ("hashish (oil)", "cannabis_oil"),
     ("марихуана (семена)", "cannabis_seeds"), ("каннабис (синтетический)", "synthetic_cannabinoid"),
+    ("экстракт маковой соломы", "poppy_straw_extract"), ("опий (экстракционный)", "poppy_straw_extract"),
     ("опий (ацетилированный)", "acetylated_opium"), ("cocaine (base)", "cocaine_base"),
     ("мефедрон (синтетический наркотик)", "mephedrone"),
 ])  # fmt: skip

@@ -100,3 +100,28 @@ def test_work_phone_of_a_person_stops_no_script(town):
     Path("t.csv").write_text("ФИО;Телефон служебный\nНосиров Анвар;901234567\n")
     status, output, error = town.run("import t.csv --type person --yes", "Karimov")
     assert status == 0, output + error
+
+
+def test_name_is_not_signed_without_its_surname(town):
+    for header, cells, message in [
+        ("Фамилия, имя;Отчество", "Эргашев Али;Олимович", "Эргашев Али Олимович"),
+        ("Familiyasi, ismi;Otasining ismi", "Ergashev Ali;Olimovich", "Ergashev Ali Olimovich"),
+        ("Фамилия задержанного;Имя задержанного", "Эргашев;Али", "Эргашев Али"),
+        ("Familyasi;Ismi", "Ergashev;Ali", "Ergashev Ali"), ("Фамилия;И.О.", "Эргашев;А.О.", "Эргашев А.О."),
+        ("Фамилия латиницей;Имя;Отчество", "Ergashev;Али;Олимович", "something else"),
+        ("Кто;Отчество", "Эргашев Али;Олимович", "something else"),
+    ]:  # fmt: skip
+        assert message in preview(town, f"{header};Год рождения", f"{cells};1983"), header
+        assert message in preview_heroin(town, f"Дата;Область;{header}", f"10.03.2026;Навои;{cells}"), header
+
+
+def test_persons_phones_and_plates_have_the_headers_that_a_seizures_have(town):
+    output = preview(town, "ФИО;Тел.;Номер авто", "Эргашев Али;90 777 66 55;01 A 123 BC")
+    assert "+998907776655" in output
+    assert "01A123BC" in output
+
+
+def test_rounded_kilograms_are_not_added_to_the_grams_that_they_repeat(town):
+    header, row = "Дата;Область;Вид;Вес, г;Вес, кг", "10.03.2026;Навои;гашиш;"
+    assert "cannot be combined" in preview(town, header, f"{row}998;1", f"{row}500;0,5")
+    assert "4 kg 498 g" in preview(town, header, f"{row}998;1", f"{row}500;2")
