@@ -37,7 +37,7 @@ _NEW_YEAR_SLACK: Final = timedelta(days=31)  # a corrected date may cross the ne
 _NAMED_DAY_SLACK: Final = timedelta(days=1)  # after midnight, people mistake the date
 _RECENT_DAY_SLACK: Final = timedelta(days=31)
 _DAY_CHARS: Final = len("2026-03-14")
-_WESTERN_HOURS_MAX: Final = 12  # no zone lies further behind UTC
+WESTERN_HOURS_MAX: Final = 12  # no zone lies further behind UTC
 _AGO: Final = {"d": 86_400_000, "h": 3_600_000}
 
 
@@ -266,10 +266,11 @@ def moments(text: str) -> list[str]:
         return [moment for parts in dated_parts if (moment := _complete_parts(parts, local(0), "past"))]
     days, zones = _list_possible_days(match), [match["zone"] or ""]
     # "10:00-12:00" may be a range of hours, not a time with an offset.
-    if zones[0][:1] == "-" and match["second"] is None and match["gap"] not in "Tt":
-        if int(zones[0][1:3]) > _WESTERN_HOURS_MAX:
+    if zones[0][:1] == "-" and match["gap"] not in "Tt":
+        if int(zones[0][1:3]) > WESTERN_HOURS_MAX:
             return []
-        zones.insert(0, "")
+        if match["second"] is None:
+            zones.insert(0, "")
     readings = [_format_moment(day, match, zone) for day in days for zone in zones]
     return list(dict.fromkeys(reading for reading in readings if reading))
 

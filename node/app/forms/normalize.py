@@ -8,6 +8,7 @@ check reports it. A derived value keeps its source: a mass in grams beside the a
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import timedelta
 from decimal import Decimal
 from functools import cache, partial
 from itertools import chain, repeat, zip_longest
@@ -24,7 +25,7 @@ from ledger.search.language.birth_dates import without_birth_words
 from ledger.search.language.findings import read_finding
 from ledger.search.language.folding import Remembered, fold
 from ledger.search.language.gazetteer import substance_codes, substance_name
-from ledger.search.language.moments import Tense
+from ledger.search.language.moments import WESTERN_HOURS_MAX, Tense
 from node.app.core.interaction import Choose, can_ask, choose
 from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
@@ -735,4 +736,8 @@ def local_time(
         return text
     if len(text) <= 10:
         return text  # a day is no time
+    offset = moment.utcoffset() or timedelta()
+    is_by_program = "T" in text or _FRACTION.match(text)
+    if offset < timedelta(hours=-WESTERN_HOURS_MAX if is_by_program else 0):
+        return text  # "22:10-22:40" is a span, and has no zone
     return (moment if moment.tzinfo is not None else moment.replace(tzinfo=ZONE)).isoformat()

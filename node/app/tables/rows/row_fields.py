@@ -47,6 +47,7 @@ _NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая
 NO_MARKING: Final = re.compile(r"(?i)(?:tlp\W?)?(?:green|clear|white)|не ?секретно|открыто|ochiq|unclassified|no|0")
 _TLP: Final = re.compile(r"^TLP[ :_-]*(?=\w)", re.IGNORECASE)
 _CLOCK: Final = re.compile(r"(\d{1,2})[:.-](\d\d)(:\d\d)?")
+_HOUR_24: Final = "1 day, 0:"  # a workbook stores 24:00 as a length of time
 _NUMBER: Final = re.compile(r"\d+(?:[.,]\d+)?")
 _DAY_FRACTION: Final = re.compile(r"0[.,]\d{3,}")
 _PLAIN_NUMBER: Final = re.compile(r"\d{1,30}(?:\.\d{1,30})?", re.ASCII)
@@ -79,6 +80,7 @@ class FieldPlan:
     ends_with_birth: bool = False  # its last column says when the persons in the others were born
     qualifiers: tuple[str, ...] = ()  # that the name of its column gives each amount, as «Вес брутто» does
     has_hours: bool = False  # its column of times has numbers from 1 up, so 0.30 is no fraction of a day
+    has_solid_times: bool = False  # it has numbers such as 2240, so 15 may be 00:15
     has_day_fractions: bool = False  # it has texts such as 0.9444, so 0.5 may be noon
     has_decimal_hours: bool = False  # it has numbers such as 22.75, so 22.5 may be half past
     has_dashed_minutes: bool = False  # it has times such as 13-45, so 10-11 is no range of hours
@@ -117,6 +119,7 @@ def see_time(plan: FieldPlan, cells: Sequence[str]) -> None:
     if _NUMBER.fullmatch(text := cell_at(cells, plan.indexes[-1])) and not text.startswith(("0.", "0,")):
         plan.has_hours = True
         plan.has_decimal_hours |= not text.isdigit() and not clock_time(text) and len(text.split(".")[0]) < 3
+    plan.has_solid_times |= text.isdigit() and len(text) in (3, 4)
     plan.has_day_fractions |= _DAY_FRACTION.fullmatch(text) is not None
     plan.has_other_times |= "-" not in text and any(map(str.isdigit, text))
     plan.has_dashed_minutes |= "-" in text and _CLOCK.fullmatch(text) is not None and not _may_be_range(text)
@@ -402,6 +405,10 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     """Return the date in several columns: a day and its time; or a day, a month, a year and perhaps a time."""
     source = plan.source
     *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
+    if clock.startswith(_HOUR_24):
+        clock = clock.replace(_HOUR_24, "24:").removesuffix(":00")
+    if plan.has_solid_times and re.fullmatch(r"[1-9]\d?", clock):
+        raise _unclear_clock_error(clock)
     if _may_be_range(clock) and (plan.has_other_times or not plan.has_dashed_minutes):
         raise _unclear_clock_error(clock)
     if _NUMBER.fullmatch(clock):

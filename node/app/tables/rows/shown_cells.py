@@ -7,7 +7,14 @@ from typing import NamedTuple
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
-from node.app.tables.workbooks.layout import STRUCK_OR_RAISED, WITHOUT_DAY, WITHOUT_MONTH, SheetLayout, cell_name
+from node.app.tables.workbooks.layout import (
+    DIALLING_CODE,
+    STRUCK_OR_RAISED,
+    WITHOUT_DAY,
+    WITHOUT_MONTH,
+    SheetLayout,
+    cell_name,
+)
 from node.text.i18n import _
 
 
@@ -39,23 +46,29 @@ def shown_rows(rows: Iterable[Row], layout: SheetLayout, headers: Container[int]
         restored = layout.errors.get(row.line, {}) | {column: text for column, (_last, text) in open_merges.items()}
         cells = [*row.cells, *[""] * (max(restored, default=0) + 1 - len(row.cells))]
         for column, words in layout.format_words.items():
-            if row.line not in words or column >= len(cells):
-                continue
-            if words[row.line] == STRUCK_OR_RAISED:
-                cells[column] = StruckText(cells[column])
-            elif words[row.line] == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
-                cells[column] = re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cells[column])
-            elif words[row.line] == WITHOUT_MONTH:
-                cells[column] = re.sub(r"^(\d{4})-\d\d-01$", r"\1", cells[column])
-            elif isinstance(cells[column], NumberCell):
-                number = cells[column] = FormattedNumber(cells[column])
-                number.word = words[row.line]
+            if row.line in words and column < len(cells):
+                cells[column] = _apply_format(cells[column], words[row.line])
         for column, text in restored.items():
             cells[column] = text
         yield ShownRow(row, cells, frozenset(open_merges))
         for column, last_line in starts.get(row.line, ()) if row.line not in headers else ():
             if column < len(cells):
                 open_merges[column] = (last_line, cells[column])
+
+
+def _apply_format(cell: str, word: str) -> str:
+    if word == STRUCK_OR_RAISED:
+        return StruckText(cell)
+    if word == WITHOUT_DAY:  # a spreadsheet adds the first day to a month that is typed
+        return re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cell)
+    if word == WITHOUT_MONTH:
+        return re.sub(r"^(\d{4})-\d\d-01$", r"\1", cell)
+    if DIALLING_CODE.match(word):
+        return word + cell if re.fullmatch(r"\d{8,10}", cell) else cell
+    if isinstance(cell, NumberCell):
+        cell = FormattedNumber(cell)
+        cell.word = word
+    return cell
 
 
 def without_dittos(shown: ShownRow, above: Sequence[str]) -> ShownRow:

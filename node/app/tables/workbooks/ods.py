@@ -8,6 +8,7 @@ from zipfile import ZipFile
 
 from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
+    DIALLING_CODE,
     SCALED,
     STRUCK_OR_RAISED,
     UNKNOWN_ERROR,
@@ -133,6 +134,9 @@ class _Scanner:
     def _number_text(self, text: str) -> None:
         """Note the word that a number is shown with. The file has each cell's text as its format shows it."""
         self._shown_text = (self._shown_text + text)[:100]
+        code = DIALLING_CODE.match(self._shown_text.replace("(", ""))
+        if code and "+" + re.sub(r"\D", "", self._shown_text) == code[0] + self._stored_number:
+            self._add_format_word(code[0])
         if text[-1].isdigit() or (match := _NUMBER_WITH_WORD.fullmatch(self._shown_text)) is None:
             return
         stored, digits = float(self._stored_number), re.sub(r"\D", "", match[1])

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from node.app.forms.normalize import fit
+from node.app.forms.normalize import fit, local_time
 from protocol.schema import type_schema
 from tests.support.sealed_town import town as town
 
@@ -38,3 +38,9 @@ def test_pieces_of_each_drug_get_a_question_of_their_own():
         type_schema("seizure"), {"items": items}, NOW_MS, lambda question, _options: 1 if "hashish" in question else 2
     )
     assert [drug["unit"] for drug in fitted["items"]] == ["plant", "package"]
+
+
+@pytest.mark.parametrize("span", ["22:10-22:40", "14:00-15:00", "22:10:00-22:40", "22:10-23", "2210-2240", "0910-0940"])
+def test_end_of_a_span_is_no_time_zone(span):
+    text = f"2026-03-11 {span}"
+    assert local_time(text, NOW_MS) == text

@@ -186,3 +186,27 @@ def test_struck_out_or_raised_digits_in_an_open_document_join_no_number(tmp_path
             text = plain.read(name).decode().replace('line-through-style="solid"', look)
             changed.writestr(name, text.replace("DIGIT", '<text:span text:style-name="struck">1</text:span>'))
     assert "struck out" in read_file(tmp_path / "t")[0]
+
+
+def test_small_number_among_times_without_a_colon_is_no_hour(read):
+    early, late = read([[*HEADER, "Время"], [*ROW, 15], [*ROW, 2240]])
+    assert "with a colon" in early
+    assert late["seized_at"].endswith(" 22:40")
+
+
+@pytest.mark.parametrize(
+    ("name", "number", "style", "text"),
+    [
+        ("Время", 1, "[h]:mm", " 24:00"),
+        ("Телефон", 931234512, '"+992 "0', "+992931234512"),
+        ("Телефон", 931234512, r"\+\9\9\2\ 00\ 000\ 0000", "+992931234512"),
+        ("Телефон", 992931234512, r"\+000\ 00\ 000\ 0000", "'992931234512"),
+    ],
+)
+def test_time_or_phone_is_read_as_its_format_shows_it(tmp_path, name, number, style, text):
+    with xlsxwriter.Workbook(tmp_path / "t.xlsx") as book:
+        sheet = book.add_worksheet()
+        sheet.write_row(0, 0, [*HEADER, name])
+        sheet.write_row(1, 0, ROW)
+        sheet.write(1, len(ROW), number, book.add_format({"num_format": style}))
+    assert text in str(read_file(tmp_path / "t.xlsx"))
