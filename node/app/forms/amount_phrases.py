@@ -6,6 +6,7 @@ from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final, NamedTuple
 
+from ledger.records.seized_items import GRAMS
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_of
@@ -19,7 +20,8 @@ _COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
 _AND_A_HALF: Final = re.compile(  # "2 yarim kg"
     r"(?<!\S)(\d{1,3}) (?:yarim|ярим)(?= (?:kg|kilo|gr|gramm|кг|кило|гр|грамм)\b(?!.?(?:lik|лик)))", re.IGNORECASE
 )
-_MASS: Final = r"(?:\d+ kg |\d{1,3} (?=\d{3}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
+_FIRST_OF_TWO_UNITS: Final = r"\d+ (?:kg|kilo[a-z]*|(?:gr?|gram[a-z]*)(?= \d+ mg))"
+_MASS: Final = rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
     "net": kinds.NET,
     "gross": kinds.GROSS,
@@ -212,6 +214,8 @@ def _split_gross_from_net(text: str) -> tuple[str, tuple[str, ...]]:
     first_label = min(net_labels[0], gross_labels[0])
     after_mass, before_mass = find_phrases("mass, then gross", text), find_phrases("gross, then its mass", text)
     masses = (after_mass or before_mass) if _follows_amount(first_label) else (before_mass or after_mass)
+    if any(_list_units(mass.before) & GRAMS.keys() and _list_units(mass.after) & GRAMS.keys() for mass in masses):
+        return text, ()  # what stands on its two sides would be read as one mass
     rest = cut_phrases(text, masses)
     if not any(map(str.isdigit, rest)) or not find_phrases("net label", rest):
         return text, ()

@@ -41,7 +41,7 @@ _AREA: Final = re.compile(
 _DITTOS: Final = (
     r"[-–—]* ?(?:[\"“”„«»〃″]{1,2}|''|,,|//|\\\\|\|\|) ?[-–—]*|то ?же(?: самое)?\.?|там же|ditto|do\."
     rf"|same(?: as above)?|as above|(?:xuddi )?(?:shu|o{_APOSTROPHE}sha)|(?:худди )?(?:шу|ўша)"
-    r"|yuqoridagi(?:dek)?|юқоридаги(?:дек)?"
+    r"|yuqoridagi(?:dek)?|юқоридаги(?:дек)?|(?:он|она|они|тот|та|те|у него|у не[её]|тогда) же"
 )
 _DITTO: Final = re.compile(_DITTOS, re.IGNORECASE)
 # These three search a whole row at once: its cells in lower case, each between two unit separators.

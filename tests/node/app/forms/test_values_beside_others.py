@@ -1,10 +1,12 @@
 """What a record says elsewhere can give a value a second meaning."""
 
 import re
+from decimal import Decimal
 from pathlib import Path
 
 import pytest
 
+from keys.errors import UsageError
 from node.app.forms.normalize import fit, local_time
 from protocol.schema import type_schema
 from tests.support.sealed_town import town as town
@@ -44,3 +46,17 @@ def test_pieces_of_each_drug_get_a_question_of_their_own():
 def test_end_of_a_span_is_no_time_zone(span):
     text = f"2026-03-11 {span}"
     assert local_time(text, NOW_MS) == text
+
+
+@pytest.mark.parametrize("layout", ["нетто {}, брутто {}", "{1} брутто {0} нетто", "чистый вес {}, с упаковкой {}"])
+@pytest.mark.parametrize(
+    ("net", "gross"),
+    [("4 г", "5 г 200 мг"), ("950 г", "1 кило 100 г"), ("4 г", "5 г и 200 мг"), ("2 кг", "3 кг, 200 г")],
+)
+def test_no_part_of_a_gross_mass_joins_the_net_one(layout, net, gross):
+    try:
+        fitted = fit(type_schema("seizure"), {"items": f"героин {layout.format(net, gross)}"}, NOW_MS, lambda *_: 0)
+    except UsageError:
+        assert gross not in ("5 г 200 мг", "1 кило 100 г")
+    else:
+        assert [Decimal(drug["amount"]) for drug in fitted["items"]] == [Decimal(net.split()[0])]

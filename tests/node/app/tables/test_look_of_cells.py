@@ -210,3 +210,9 @@ def test_time_or_phone_is_read_as_its_format_shows_it(tmp_path, name, number, st
         sheet.write_row(1, 0, ROW)
         sheet.write(1, len(ROW), number, book.add_format({"num_format": style}))
     assert text in str(read_file(tmp_path / "t.xlsx"))
+
+
+def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
+    cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся"]
+    records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
+    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 5
