@@ -34,7 +34,7 @@ _RULES: Final = tuple(  # on folded words: (the declined form, its plain forms)
         # Uzbek, in both alphabets.
         (r"(.+)(?:ning|ni|niki|gacha|ga|dagi|dan|da)", "{0}"),
         (r"(.+[kq])[kq]a(?:cha)?", "{0}"),  # Otabekka
-        (r"(.+(?:[oe]v|in)a?)lar(?:ning|ni|ga|dan|da)?", "{0}"),  # Karimovlar, as Каримовы above
+        (r"(.+(?:[oe]va?|ina?|vich|vna))lar(?:ning|ni|ga|dan|da)?", "{0}"),  # Karimovlar, as Каримовы above
     )
 )
 _ADJECTIVE: Final = re.compile(r"(.{3,})(?<![oe]v)(?:im|om|(?<=[hj])em)")  # Белым, Толстом; but not Карим

@@ -323,6 +323,9 @@ def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: P
 
 def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVerdict:
     """Compare a text that has no two names, such as a nickname or a surname with initials, with any other."""
+    may_have_ending = part.initial and len(part.words) == 1 and not name_words.is_surname(part.words[0])
+    if may_have_ending and fits_initial(whole, part.words[0], part.initial):  # "Sh. Mirzayevdan"
+        return PersonVerdict(Sameness.POSSIBLY, "part_of_name")
     if not 0 < len(part.words) <= _PARTIAL_WORDS_MAX or not all(_is_among(word, whole.words) for word in part.words):
         return DIFFERENT
     if not whole.readings and len(part.words) == len(whole.words) and part.initial == whole.initial:

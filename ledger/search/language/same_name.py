@@ -51,7 +51,10 @@ def compare_names(sought: Sequence[str], written: Sequence[str]) -> NameAgreemen
 
 def word_keys(word: str) -> list[str]:
     """Return the keys under which a folded word is indexed: those of its spellings and of its possible plain forms."""
-    return [*dict.fromkeys(key for form in (word, *plain_forms(word)) for key in spelling_keys(form))]
+    forms = [word, *plain_forms(word)]
+    # An Uzbek list gives its last name the plural: "Olim va Shuhratlar".
+    forms += [form.removesuffix("lar") for form in forms if form.endswith("lar") and len(form) > 5]
+    return [*dict.fromkeys(key for form in forms for key in spelling_keys(form))]
 
 
 def sought_keys(word: str) -> list[str]:

@@ -20,6 +20,7 @@ _COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
 _AND_A_HALF: Final = re.compile(  # "2 yarim kg"
     r"(?<!\S)(\d{1,3}) (?:yarim|ярим)(?= (?:kg|kilo|gr|gramm|кг|кило|гр|грамм)\b(?!.?(?:lik|лик)))", re.IGNORECASE
 )
+_SHORT_QUANTITY: Final = re.compile(r"(?<=\bв )кол-ве\b", re.IGNORECASE)
 _FIRST_OF_TWO_UNITS: Final = r"\d+ (?:kg|kilo[a-z]*|(?:gr?|gram[a-z]*)(?= \d+ mg))"
 _MASS: Final = rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them
@@ -60,6 +61,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "one and a half": "(?<!on )(?:poltora|bir yarim)(?= (?:kg|kilo|gram|litr))",
+    "half": "yarim(?= (?:kg|kilo|kilogramm?)$)",
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
     "mass, then gross": f"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS})",
@@ -110,6 +112,7 @@ def split_amount_qualifiers(text: str) -> QualifiedText:
     """
     if len(text) > LINE_CHARS_MAX:
         return QualifiedText(text)
+    text = _SHORT_QUANTITY.sub("количестве", text)
     text, gross_masses = _split_gross_from_net(detach_suffixes(with_digits(text)))
     qualified = _split_phrases(text, gross_masses)
     return QualifiedText(text, (), gross_masses) if _has_joined_amounts(text, qualified.text) else qualified
@@ -201,6 +204,8 @@ def with_digits(text: str) -> str:
     if halves := find_phrases("one and a half", text):
         return f"{text[: halves[0].start]}1.5{text[halves[0].end :]}"
     numbers = find_phrases("number word", text)
+    if (halves := find_phrases("half", text)) and not numbers and not _list_units(halves[0].before):
+        return f"{text[: halves[0].start]}0.5{text[halves[0].end :]}"
     if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
         return text
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"

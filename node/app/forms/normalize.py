@@ -53,6 +53,7 @@ from node.app.forms.parse_values import (
     is_usually_in_tablets,
     item_of,
     names_only_day,
+    names_part_of_piece,
     notify_of_kept_words,
     qualifiers_of_time,
     read_qualified,
@@ -462,7 +463,7 @@ class _FieldPlan:
             elif name.endswith("_pct") and value.endswith("%"):
                 fitted[name] = (self._parse_amount(name, value.rstrip("% "), "") or (value,))[0]
             elif name == "amount":
-                self._fit_qualified_amount(fitted, value, factor, fields.get("substance"))
+                self._fit_qualified_amount(fitted, value, factor, fields)
             elif amount := self._parse_amount(name, value, "g" if name.endswith("_g") else ""):
                 fitted[name] = value if amount[1] and not name.endswith("_g") else rounded(amount[0])
         drug_name = fields.get("substance") if self._has_unit else None
@@ -491,22 +492,24 @@ class _FieldPlan:
         if (kilograms := kilograms_in(unit)) and not _may_be_tablets(unit, drug):
             drug["unit"] = "kg"
             return kilograms
-        written = self._fit_unit(unit, drug, name)
+        written = self._fit_unit(unit, drug, fields)
         drug["unit"] = written.code if written else unit
         return written.factor if written else 1
 
-    def _fit_qualified_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int, name: Value) -> None:
+    def _fit_qualified_amount(
+        self, drug: dict[str, Value], text: str, factor: Decimal | int, fields: Mapping[str, Value]
+    ) -> None:
         """Do `_fit_amount` for a text that may have qualifiers, or unknown words that a person confirms."""
         if not self._has_unit or _NUMBER_AND_WORD.fullmatch(text):
-            self._fit_amount(drug, text, factor, name)
+            self._fit_amount(drug, text, factor, fields)
             return
 
-        if not name and is_one_item(text):
+        if not fields.get("substance") and is_one_item(text):
             raise UsageError("{text}: put the drug and its amount into two columns or fields", text=text)
 
         def read(words: str) -> dict[str, Value]:
             fitted = dict(drug)
-            self._fit_amount(fitted, words, factor, name)
+            self._fit_amount(fitted, words, factor, fields)
             return fitted
 
         choose = self._context.about(f"{self._where}.amount")
@@ -514,7 +517,9 @@ class _FieldPlan:
         if split_amount_qualifiers(text).qualifiers:
             self._context.keep(text)
 
-    def _fit_amount(self, drug: dict[str, Value], text: str, factor: Decimal | int, name: Value) -> None:
+    def _fit_amount(
+        self, drug: dict[str, Value], text: str, factor: Decimal | int, fields: Mapping[str, Value]
+    ) -> None:
         """Set an item's amount from a text that may name a unit. Such a unit wins over the item's `factor`."""
         unit = str(drug.get("unit") or "")
         reading = read_amount(text)
@@ -530,7 +535,7 @@ class _FieldPlan:
             return
         number, code = amount
         if code == PIECES:
-            counted = self._fit_unit(split_words(text)[-1], drug, name)
+            counted = self._fit_unit(split_words(text)[-1], drug, fields)
             code = counted.code if counted else code
         drug["amount"] = multiplied(number, 1 if is_own else factor)
         if code:
@@ -554,12 +559,12 @@ class _FieldPlan:
             self._parts[name] = plan
         return plan
 
-    def _fit_unit(self, word: str, drug: dict[str, Value], name: Value) -> WrittenUnit | None:
+    def _fit_unit(self, word: str, drug: dict[str, Value], fields: Mapping[str, Value]) -> WrittenUnit | None:
         """Return the unit that a word means, or None if it is unknown.
 
         The answer is cached, since it may be asked for.
         """
-        form, code = _form_to_count(drug, name), str(drug.get("substance") or "")
+        form, code = _form_to_count(drug, fields), str(drug.get("substance") or "")
         key = word, form, code
         if key not in self._units:
             if len(self._units) == _TEXTS_MAX:
@@ -590,16 +595,15 @@ class _FieldPlan:
         return self.value({required_names[0]: value} if len(required_names) == 1 else value)
 
 
-def _form_to_count(drug: Mapping[str, Value], name: Value) -> str:
+def _form_to_count(drug: Mapping[str, Value], fields: Mapping[str, Value]) -> str:
     """Return the form that says what «шт.» counts: the item's, or else the only usual one of its drug."""
     form = str(drug.get("form", "unspecified"))
-    if form == "unspecified" and has_unknown_remark(str(name)):  # «трамадол (амп.)»
+    name = split_name_qualifiers(str(fields.get("substance")).strip()).text
+    if names_part_of_piece(f"{name} {fields.get('form')}"):
         return ""
-    return (
-        counted_form(str(drug.get("substance")), str(name))
-        if form == "unspecified" or may_count_packages(str(name))
-        else form
-    )
+    if form == "unspecified" and has_unknown_remark(name):  # «трамадол (амп.)»
+        return ""
+    return counted_form(str(drug.get("substance")), name) if form == "unspecified" or may_count_packages(name) else form
 
 
 def _may_be_tablets(unit: str, drug: Mapping[str, Value]) -> bool:

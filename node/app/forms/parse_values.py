@@ -318,12 +318,17 @@ def _find_stray_words(unused: Sequence[str], after_amount: Sequence[str], *, is_
 
 def _find_counted_unit(drug: NamedDrug, name: str) -> str:
     """Return what «шт.» counts by the forms in a drug's name, or else by its only usual form; "" if that is unclear."""
-    if _PART_OF_PIECE.search(fold(name)) or (not drug.forms and has_unknown_remark(name)):
+    if names_part_of_piece(name) or (not drug.forms and has_unknown_remark(name)):
         return ""
     if not drug.forms or may_count_packages(name):
         return counted_form(drug.code or "", name)
     counted = [form for form in COUNTED if form in drug.forms]
     return counted[0] if len(counted) == 1 else ""
+
+
+def names_part_of_piece(words: str) -> bool:
+    """Return whether «шт.» beside these words may count less than a whole plant or tablet."""
+    return _PART_OF_PIECE.search(fold(words)) is not None
 
 
 def has_unknown_remark(name: str) -> bool:

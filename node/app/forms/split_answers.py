@@ -21,6 +21,8 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
     r"((?:,(?!\d)|(?<!\d),)(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+]) )", re.IGNORECASE
 )
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
+_NUMBER_IN_LIST: Final = re.compile(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
+_NAME_WITH_INITIALS: Final = re.compile(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
 _HEADING: Final = re.compile(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
 _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
@@ -123,11 +125,22 @@ def split_people(text: str, choose: Choose) -> list[str]:
 
     if _denies_name(_WORD.findall(text[:_CHARS_MAX])):
         raise UsageError("{text} is not a name; an example is Karimov Olim 1985", text=repr(text))
-    parts = _split_where(text, is_next)
+    parts = [part for piece in _split_without_separators(text) for part in _split_where(piece, is_next)]
     if len(parts) == 1:
         return [text]
     question = _("One person or two?") if len(parts) == 2 else _("One person or several?")
     return parts if choose(question, Unranked([_("one person"), " + ".join(parts)])) else [text]
+
+
+def _split_without_separators(text: str) -> list[str]:
+    """Split a line that numbers its people from 1, or that has only surnames with initials."""
+    if len(text) > _CHARS_MAX:
+        return [text]
+    start, *rest = _NUMBER_IN_LIST.split(text)
+    if not start and len(rest) > 2 and all(int(label) == number for number, label in enumerate(rest[::2], 1)):
+        return [piece.strip(" ,") for piece in rest[1::2]]
+    names = _NAME_WITH_INITIALS.findall(text)
+    return names if names and " ".join(names) == text else [text]
 
 
 def _denies_name(words: list[str]) -> bool:

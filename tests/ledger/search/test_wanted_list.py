@@ -275,3 +275,10 @@ def test_number_or_companion_is_wanted_however_it_is_typed(target, fields):
 )
 def test_country_that_one_side_leaves_out_is_a_doubt_and_hides_no_alert(target, fields):
     assert verdict(WantedAlert("alert", [target]), **fields) == ["country"]
+
+
+@pytest.mark.parametrize("name", ["Mirzayev Shuhrat", "Sh.Mirzayev", "Mirzayev Shuhrat Olimovich", "Shuhrat Mirzayev"])
+@pytest.mark.parametrize("ending", ["lar", "lardan", "dan"])
+def test_plural_at_the_end_of_an_uzbek_list_hides_nobody(name, ending):
+    wanted = WantedList([WantedAlert("a", ["Мирзаев Шухрат Олимович 1991"])])
+    assert wanted.compare(list_all_sought({"suspects": [name + ending]}))

@@ -45,7 +45,7 @@ _NOBODY: Final = re.compile(  # in a column of names
     r"(?:(?:лицо|лица|личность|владелец) )?(?:не ?(?:задержан|установлен|выявлен)\w*(?: лиц[оа])?"
     r"|скрыл(?:ся|ась|ось|ись))"
     r"|бесхоз\w*|не имеет|(?:(?:shaxsi?|egasi) )?(?:aniqlan|ushlan)ma(?:di|gan)|egasiz|qochgan"
-    r"|(?:(?:шахси?|эгаси) )?(?:ани[қк]лан|ушлан)ма(?:ди|ган)|эгасиз|nobody|unidentified",
+    r"|(?:(?:шахси?|эгаси) )?(?:ани[қк]лан|ушлан)ма(?:ди|ган)|эгасиз|неизвестн(?:ое|ые) лиц[оа]|nobody|unidentified",
     re.IGNORECASE,
 )
 _NO_PATRONYMIC: Final = ("XXX", "ХХХ")  # as a passport says it
@@ -59,7 +59,7 @@ _NUMBER: Final = re.compile(r"\d+(?:[.,]\d+)?")
 _DAY_FRACTION: Final = re.compile(r"0[.,]\d{3,}")
 _PLAIN_NUMBER: Final = re.compile(r"\d{1,30}(?:\.\d{1,30})?", re.ASCII)
 _MAY_BE_SEVERAL: Final = re.compile(
-    r",| (?:[^\W\d]{1,5}|[&+]) "
+    r",|\. |\d[.)]| (?:[^\W\d]{1,5}|[&+]) "
 )  # a quick test that spares most cells the reader of lists
 _MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
 _YEAR: Final = re.compile(r"(?:19|20)\d\d")

@@ -60,3 +60,29 @@ def test_no_part_of_a_gross_mass_joins_the_net_one(layout, net, gross):
         assert gross not in ("5 г 200 мг", "1 кило 100 г")
     else:
         assert [Decimal(drug["amount"]) for drug in fitted["items"]] == [Decimal(net.split()[0])]
+
+
+@pytest.mark.parametrize("drug", [{"substance": "листья конопли"}, {"substance": "марихуана", "form": "трава"}])
+@pytest.mark.parametrize("count", [{"amount": "5 шт"}, {"amount": "5", "unit": "шт"}])
+def test_pieces_of_herb_are_no_plants(drug, count):
+    with pytest.raises(UsageError, match="of what"):
+        fit(type_schema("seizure"), {"items": [drug | count]}, NOW_MS, typed=False)
+
+
+@pytest.mark.parametrize(("text", "unit"), [("героин в кол-ве 0,5гр", "g"), ("qoradori yarim kilo", "kg")])
+def test_everyday_words_for_half_a_unit_are_read(text, unit):
+    (drug,) = fit(type_schema("seizure"), {"items": text}, NOW_MS)["items"]
+    assert (drug["amount"], drug["unit"]) == ("0.5", unit)
+
+
+@pytest.mark.parametrize(
+    ("text", "people"),
+    [
+        ("1. Хакимов Олим, 1980 г.р. 2. Мирзаев Шухрат, 1991", ["Хакимов Олим, 1980 г.р.", "Мирзаев Шухрат, 1991"]),
+        ("1) Ким Олег 2) Пак Иван", ["Ким Олег", "Пак Иван"]),
+        ("Хакимов О.А. Мирзаев Ш.Б.", ["Хакимов О.А.", "Мирзаев Ш.Б."]),
+        ("Ким Олег кв. 2. Водитель", ["Ким Олег кв. 2. Водитель"]),
+    ],
+)
+def test_numbers_or_initials_separate_people(text, people):
+    assert fit(type_schema("seizure"), {"suspects": text}, NOW_MS)["suspects"] == people

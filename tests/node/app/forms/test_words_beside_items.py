@@ -151,8 +151,8 @@ def test_code_that_no_country_has_is_warned_of(town):
 
 def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
     for columns, cells, message in [
-        ("Кукнар, туп", "40", "not counted in plants"), ("Героин, капсул", "9", "does not come in tablets"),
-        ("Вид;Кол-во;Ед. изм.", "героин;73;капсулы", "does not come in tablets"), ("Вид;Кол-во", "Лирика;300 мг", "the strength"),
+        ("Кукнар, туп", "40", "not counted in plants"), ("Героин, капсул", "9", "are packages"),
+        ("Вид;Кол-во;Ед. изм.", "героин;73;капсулы", "are packages"), ("Вид;Кол-во", "Лирика;300 мг", "the strength"),
     ]:  # fmt: skip
         Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
         assert message in town.refused("import t.csv", "Karimov"), columns

@@ -213,6 +213,6 @@ def test_time_or_phone_is_read_as_its_format_shows_it(tmp_path, name, number, st
 
 
 def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
-    cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся"]
+    cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся", "неизвестное лицо"]
     records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
-    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 5
+    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 6
