@@ -64,7 +64,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "half": "yarim(?= (?:kg|kilo|kilogramm?)$)",
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
-    "mass, then gross": f"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS})",
+    "mass, then gross": rf"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS}|\( (?:{kinds.GROSS}) \)(?! [\d:]))",
     # «сверток 1 250 г» may be the first packet, and «120 150 г» two masses
     "two numbers": rf"(?:{kinds.CONTAINER}|{kinds.PORTION}|ob[a-z]?ekt|obrazes)(?: :)? \d{{1,3}} \d{{3}}\S*"
     r"|\d{3} \d{3} gr?(?:amm[a-z]*)?",

@@ -12,6 +12,7 @@ from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, add_qualifiers
 from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
+from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
@@ -20,7 +21,7 @@ from node.app.forms.split_answers import split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
-from node.app.tables.rows.wrapped_lines import several_names_error, unwrap
+from node.app.tables.rows.wrapped_lines import several_names_error, unwrap, unwrap_own_name
 from node.app.tables.workbooks.layout import SCALED, cell_name
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
@@ -340,7 +341,9 @@ def _formatted_number(plan: FieldPlan, number: FormattedNumber, line: int) -> st
     """Return a number as its format means it: 0.35 that is shown as 35% is a purity of 35. Raises UsageError."""
     if number.word == "%" and plan.source.field.endswith("_pct"):
         return NumberCell(f"{Decimal(number).scaleb(2):f}")
-    if number.word in ("%", SCALED):
+    other_words = read_unit(split_words(number.word)).unused
+    is_qualified = split_amount_qualifiers(number.word).qualifiers or any(map(changes_meaning, other_words))
+    if number.word in ("%", SCALED) or is_qualified:
         raise UsageError(
             "cell {cell} holds {number}, but its format shows something else; give it a plain format",
             cell=cell_name(line, plan.indexes[0]),
@@ -399,12 +402,19 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
             cell=cell_name(line, index),
             text=text[:60],
         )
+    return _unwrap_cell(plan, text, index, line)
+
+
+def _unwrap_cell(plan: FieldPlan, text: str, index: int, line: int) -> str:
+    """Return a cell with each name, plate or phone on one line. Raises UsageError for a doubtful name or birth."""
     if (plan.ends_with_birth or plan.source.field == "date_of_birth") and _YEAR_AS_DAYS.search(text):
         raise UsageError(
             "cell {cell} shows {text}, as a year does in the format of a date; give it a plain format",
             cell=cell_name(line, index),
             text=text[:60],
         )
+    if plan.source.field == "names[0].name" and not plan.has_name_parts:
+        return unwrap_own_name(text)
     if "\n" in text and not (plan.ends_with_birth and index == plan.indexes[-1]):
         return text if plan.has_name_parts else unwrap(plan.source.field, text)
     return text

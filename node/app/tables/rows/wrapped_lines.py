@@ -14,14 +14,13 @@ from node.app.tables.column_formats import is_empty
 from protocol.field_meanings import fields_holding
 
 _PATRONYMIC: Final = re.compile(r"\S+(?:vich|vna|ichna|[ -](?:[ou]gli|[qk]izi|uu?l[iu]))$")  # folded
+_BETWEEN_NAMES: Final = re.compile("[,;\n]| (?:и|va|ва|and) ")
 _INITIAL: Final = re.compile(r"\b[A-ZА-ЯЁЎҚҒҲ]h?\.")
 
 
 def unwrap(field: str, text: str) -> str:
     """Return a cell's text with each element on one line. Raises UsageError if that would be a guess."""
     find_joint: Callable[[str, str], str | None]
-    if field == "names[0].name":
-        return _unwrap_own_name(text)
     if field in PEOPLE_FIELDS:
         find_joint = _find_joint_of_name
     elif field in fields_holding("plate", "phone"):
@@ -40,12 +39,17 @@ def unwrap(field: str, text: str) -> str:
     return "\n".join(lines)
 
 
-def _unwrap_own_name(text: str) -> str:
-    """Return the name of a row's one person. Raises UsageError if several lines have a whole name."""
-    lines = (list_name_words(line) for line in text.split("\n"))
-    if sum(len(words) > 1 and has_surname(words) for words in lines) > 1:
+def unwrap_own_name(text: str) -> str:
+    """Return the name of a row's one person. Raises UsageError if the text lists several whole names."""
+    pieces = _BETWEEN_NAMES.split(text.partition("(")[0])  # a former name may stand in brackets
+    if len(pieces) > 1 and sum(map(_is_whole_name, pieces)) > 1:
         raise several_names_error(text)
-    return " ".join(text.split())
+    return " ".join(text.split()) if "\n" in text else text
+
+
+def _is_whole_name(text: str) -> bool:
+    words = list_name_words(text)
+    return has_surname(words) and (len(words) > 1 or _INITIAL.search(text) is not None)
 
 
 def several_names_error(text: str) -> UsageError:

@@ -24,6 +24,7 @@ WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's month
 WITHOUT_MONTH: Final = "<year>"  # the word of a format that shows only the year
 STRUCK_OR_RAISED: Final = "<font>"  # in place of a word: the cell has text that is struck out, or raised as a footnote
 DIALLING_CODE: Final = re.compile(r"\+(?:99[2-8]|93|7)")  # the word of a format that shows it before a phone
+QUALIFYING_SIGN: Final = re.compile("[~≈<>≤≥±?]")
 BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
@@ -147,6 +148,8 @@ def format_word(code: str) -> str:
             words.append("")
         elif len(words) == 1:
             signs += sign
+            if QUALIFYING_SIGN.search(quoted + escaped + sign.strip("?")):  # a bare "?" stands for a digit
+                return SCALED
         words[-1] += quoted + escaped + currency + (sign if sign == "%" or sign.isalpha() else "")
     if "yy" in signs.lower() and "d" not in signs.lower():
         return WITHOUT_DAY if "m" in signs.lower() else WITHOUT_MONTH

@@ -9,6 +9,7 @@ from zipfile import ZipFile
 from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
     DIALLING_CODE,
+    QUALIFYING_SIGN,
     SCALED,
     STRUCK_OR_RAISED,
     UNKNOWN_ERROR,
@@ -20,6 +21,7 @@ from node.app.tables.workbooks.layout import (
 )
 
 _NUMBER_WITH_WORD: Final = re.compile(r"(\d[\d\s.,]{0,40}?)\s*([^\W\d_]{1,20}|%)\.?\s*")
+_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _MONTH_AND_YEAR: Final = re.compile(r"(?:\w+\W+)?(\d{4}|\d\d)(?: ?г\.?)?")
 
 
@@ -138,6 +140,8 @@ class _Scanner:
         if code and "+" + re.sub(r"\D", "", self._shown_text) == code[0] + self._stored_number:
             self._add_format_word(code[0])
         if text[-1].isdigit() or (match := _NUMBER_WITH_WORD.fullmatch(self._shown_text)) is None:
+            if QUALIFYING_SIGN.search(text) or _WORD.search(text):
+                self._add_format_word(SCALED)
             return
         stored, digits = float(self._stored_number), re.sub(r"\D", "", match[1])
         decimal_counts = (0, len(re.split("[.,]", match[1].strip())[-1]))

@@ -48,7 +48,10 @@ def test_end_of_a_span_is_no_time_zone(span):
     assert local_time(text, NOW_MS) == text
 
 
-@pytest.mark.parametrize("layout", ["нетто {}, брутто {}", "{1} брутто {0} нетто", "чистый вес {}, с упаковкой {}"])
+@pytest.mark.parametrize(
+    "layout",
+    ["нетто {}, брутто {}", "{1} брутто {0} нетто", "{} (нетто), {} (брутто)", "чистый вес {}, с упаковкой {}"],
+)
 @pytest.mark.parametrize(
     ("net", "gross"),
     [("4 г", "5 г 200 мг"), ("950 г", "1 кило 100 г"), ("4 г", "5 г и 200 мг"), ("2 кг", "3 кг, 200 г")],

@@ -216,3 +216,23 @@ def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
     cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся", "неизвестное лицо"]
     records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
     assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 6
+
+
+@pytest.mark.parametrize("style", ['"≈"0', r"\<0", "~0", '0" брутто"', '"менее "0', '0"?"'])
+def test_qualifier_in_the_format_of_an_amount_is_not_dropped(tmp_path, style):
+    with xlsxwriter.Workbook(tmp_path / "t.xlsx") as book:
+        sheet = book.add_worksheet()
+        sheet.write_row(0, 0, HEADER)
+        sheet.write_row(1, 0, ROW, book.add_format({"num_format": style}))
+    assert "plain format" in read_file(tmp_path / "t.xlsx")[0]
+
+
+def test_two_whole_names_on_one_line_are_not_one_person(read):
+    names = [
+        "Турсунов Илхом, Мирзаев Шухрат",
+        "Турсунов Илхом; Мирзаев Ш.",
+        "Турсунов, Илхом",
+        "Алиева Зухра (Каримова Зухра)",
+    ]
+    records = read([["ФИО", "Год рождения"], *([name, 1980] for name in names)], type_name="person")
+    assert ["several names" in record for record in records] == [True, True, False, False]
