@@ -56,6 +56,9 @@ def parse_phone(text: str, choose: Choose) -> str | None:
     """
     if not (digits := accept_reading(read_dialled_digits(text), "phone", text)):
         return None
+    first, *others = re.split(r"(?<=\d) ?[/\\(,]", text)
+    if re.search(r"\d", "".join(others)) and possible_phones(first).is_certain:  # "93 701-22-33/34" is no Afghan number
+        raise UsageError("{text}: write each phone in full, with a semicolon between them", text=text)
     numbers, is_certain = possible_phones(text)
     if is_certain:
         return numbers[0]

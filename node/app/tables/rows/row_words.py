@@ -4,6 +4,7 @@ import re
 from itertools import pairwise
 from typing import Final, Literal
 
+from ledger.search.language.birth_dates import is_birth_word
 from ledger.search.language.gazetteer import region_of
 from ledger.search.language.unused_words import multiplier_of
 from node.app.forms.amounts import read_unit, split_words
@@ -150,7 +151,11 @@ def is_like_a_name(text: str) -> bool:
     words = text[:_TEXT_CHARS_MAX].split()
     if len(words) > _NAME_WORDS_MAX or ":" in text:
         return False
-    return all(not word[0].islower() or _PARTICLES.fullmatch(word) for word in words)
+    return all(not word[0].islower() or _PARTICLES.fullmatch(word) or _is_after_birth(word, text) for word in words)
+
+
+def _is_after_birth(word: str, text: str) -> bool:
+    return has_surname(text) and has_digit(text) and is_birth_word(word)
 
 
 def has_surname(text: str) -> bool:

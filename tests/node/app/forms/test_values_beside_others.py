@@ -89,3 +89,9 @@ def test_everyday_words_for_half_a_unit_are_read(text, unit):
 )
 def test_numbers_or_initials_separate_people(text, people):
     assert fit(type_schema("seizure"), {"suspects": text}, NOW_MS)["suspects"] == people
+
+
+@pytest.mark.parametrize("text", ["93 701-22-33/34", "77 123-44-55 / 56", "71 233-44-55 (12)", "тел. 93 701-22-33/34."])
+def test_short_second_phone_makes_no_foreign_number(text):
+    with pytest.raises(UsageError, match="each phone in full"):
+        fit(type_schema("seizure"), {"phones": text}, NOW_MS)

@@ -236,3 +236,12 @@ def test_two_whole_names_on_one_line_are_not_one_person(read):
     ]
     records = read([["ФИО", "Год рождения"], *([name, 1980] for name in names)], type_name="person")
     assert ["several names" in record for record in records] == [True, True, False, False]
+
+
+def test_name_with_a_year_of_birth_is_no_heading(read):
+    rows = [
+        ["ФИО", "Год рождения", "Телефон"],
+        ["Абдуев Али", 1980, "901110001"],
+        ["Холов Бек 1977 г.р.", None, "90 123-45-67"],
+    ]
+    assert "phones" in read(rows, type_name="person")[1]
