@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 from ledger.search.language.case_endings import plain_forms
@@ -64,6 +65,8 @@ _REWORDED: Final = (  # into what the gazetteer and these rules know
     (re.compile(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
     (re.compile(r"^ ?s\. ?"), "selo "),
     (re.compile(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)|^ ?(?=amudarya$)"), "reka "),
+    (re.compile(r"\ba/d\b"), "avtodoroga"),
+    (re.compile(r"\b(?:po puti|(?:posilk|otpravk|dostavk|sledova)[a-z]*) (?:vo?|do)\b"), "towards"),
     (re.compile(r"\br-n[aeu]?\b"), "rayon"),
     (re.compile(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
 )
@@ -173,10 +176,21 @@ def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:
     elif not any(map(_NAMESAKE.fullmatch, other_words)):
         own_words = [word for word in other_words if word and not _is_kind_in_any_case(word)]
         has_unknown_word = not all(_OF_A_TOWN.fullmatch(word) or _POST.fullmatch(word) for word in own_words)
+        if has_unknown_word and _has_route(spans):
+            return
         # No list has everything that is named after a region, so beside an unknown word such a name is none.
         yield from (name for name in bare_names if not (has_unknown_word and name.is_bare_region))
         if not spans and (alike := _find_spelt_like(own_words)):
             yield PlaceName(alike, is_stated=False)
+
+
+def _has_route(spans: Sequence[tuple[int, int, Sequence[str]]]) -> bool:
+    """Return whether two names of different regions follow each other, as in «автобус Термез-Ташкент»."""
+    for (_start, end, first), (start, _end, second) in pairwise(spans):
+        origins, goals = ({name.partition("/")[0] for name in names if name[0].isupper()} for names in (first, second))
+        if end == start and origins and goals and origins.isdisjoint(goals):
+            return True
+    return False
 
 
 def _is_stated(words: Sequence[str], start: int, end: int) -> bool:

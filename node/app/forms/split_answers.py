@@ -23,6 +23,13 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _NUMBER_IN_LIST: Final = re.compile(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
 _NAME_WITH_INITIALS: Final = re.compile(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
+NOBODY: Final = re.compile(  # in place of a name
+    r"(?:(?:лицо|лица|личность|владелец) )?(?:не ?(?:задержан|установлен|выявлен)\w*(?: лиц[оа])?"
+    r"|скрыл(?:ся|ась|ось|ись))"
+    r"|бесхоз\w*|не имеет|(?:(?:shaxsi?|egasi) )?(?:aniqlan|ushlan)ma(?:di|gan)|egasiz|qochgan"
+    r"|(?:(?:шахси?|эгаси) )?(?:ани[қк]лан|ушлан)ма(?:ди|ган)|эгасиз|неизвестн(?:ое|ые) лиц[оа]|nobody|unidentified",
+    re.IGNORECASE,
+)
 _HEADING: Final = re.compile(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
 _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name

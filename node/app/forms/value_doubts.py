@@ -13,13 +13,14 @@ from node.app.forms.countries import is_country_code
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.plates import names_a_make
 from node.app.forms.regions import find_regions, is_abroad
+from node.app.forms.split_answers import NOBODY
 from node.app.forms.wrong_counts import describe_wrong_count, has_wrong_count
 from node.text.i18n import _, language, translate
 from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
 
-_DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency", "country")
+_DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency", "country", "person")
 _CODES_LIKE_NOTHING: Final = ("NA", "NO")
 _OUTSIDE_KM_MAX: Final = 50  # the borders are not authoritative, and a pursuit may end in the next region
 
@@ -61,6 +62,8 @@ class ValueDoubts:
     def _doubt_text(self, kind: FieldKind, text: str) -> str:
         if kind == "phone" and not phone_exists(text):
             return _("{text}: this operator code is not known; check the digits")
+        if kind == "person" and NOBODY.fullmatch(text):
+            return _("{text} is not a name; leave it empty if nobody is known")
         if kind == "plate" and names_a_make(text):
             return _("{text} looks like a make or a model, and not like a plate")
         if kind == "country" and not is_country_code(text):

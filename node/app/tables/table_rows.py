@@ -291,7 +291,7 @@ class Table:
         """Convert a row to its fields, or to the reason why it has none."""
         row, cells, _merged_columns = shown
         imported = ImportedRow(row.line, with_format_words(cells, columns) if self.layout.format_words else cells)
-        may_mislead = self.layout.format_words or row.line in self.layout.wide_cells
+        may_mislead = self.layout.format_words or row.line in self.layout.wide_cells or self.sorter.has_dittos
         if row.problem or columns.problem:
             imported.problem = row.problem or columns.problem
         elif may_mislead and (problems := dict(find_misleading_cells(shown, columns, self.layout))):

@@ -17,7 +17,7 @@ from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qu
 from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
-from node.app.forms.split_answers import split_texts
+from node.app.forms.split_answers import NOBODY, split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
@@ -42,13 +42,6 @@ TO_BE_FIXED: Final = (
     "#FIX! "  # before a cell that was refused for its look, which a table of refused rows does not keep
 )
 _YEAR_AS_DAYS: Final = re.compile(r"\b(?:1905-\d\d-\d\d|\d\d?[./]\d\d?[./]1905)\b")  # 1987 days after 1 January 1900
-_NOBODY: Final = re.compile(  # in a column of names
-    r"(?:(?:лицо|лица|личность|владелец) )?(?:не ?(?:задержан|установлен|выявлен)\w*(?: лиц[оа])?"
-    r"|скрыл(?:ся|ась|ось|ись))"
-    r"|бесхоз\w*|не имеет|(?:(?:shaxsi?|egasi) )?(?:aniqlan|ushlan)ma(?:di|gan)|egasiz|qochgan"
-    r"|(?:(?:шахси?|эгаси) )?(?:ани[қк]лан|ушлан)ма(?:ди|ган)|эгасиз|неизвестн(?:ое|ые) лиц[оа]|nobody|unidentified",
-    re.IGNORECASE,
-)
 _NO_PATRONYMIC: Final = ("XXX", "ХХХ")  # as a passport says it
 _FOOTNOTE_MARKS: Final = ("*", "*)", "¹", "²", "³")
 _NO_COUNTRY: Final = frozenset(map(fold, ("other", "другое", "другая", "прочие", "boshqa")))
@@ -394,7 +387,7 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
         return ""
     if plan.kind == "name" and plan.is_copied and not any(map(str.isalnum, text)):
         return ""  # a rule or a row of dots
-    if plan.kind == "name" and _NOBODY.fullmatch(text):
+    if plan.kind == "name" and NOBODY.fullmatch(text):
         return ""
     if plan.kind and has_lost_letter(text):
         raise UsageError(

@@ -8,6 +8,7 @@ import pytest
 
 from keys.errors import UsageError
 from node.app.forms.normalize import fit, local_time
+from node.app.forms.regions import find_regions
 from protocol.schema import type_schema
 from tests.support.sealed_town import town as town
 
@@ -95,3 +96,24 @@ def test_numbers_or_initials_separate_people(text, people):
 def test_short_second_phone_makes_no_foreign_number(text):
     with pytest.raises(UsageError, match="each phone in full"):
         fit(type_schema("seizure"), {"phones": text}, NOW_MS)
+
+
+@pytest.mark.parametrize(
+    "place",
+    [
+        "а/д Ташкент-Термез, 120 км",
+        "М-39 Ташкент-Термез",
+        "автобус Термез-Ташкент",
+        "Toshkent-Urganch avtobusi",
+        "по пути в Ургенч",
+        "посылка в Коканд",
+    ],
+)
+def test_end_of_a_route_is_not_the_place(place):
+    assert not find_regions(place)
+    assert [*find_regions(f"г. Карши, {place}")] == ["UZ-QA"]
+
+
+def test_word_for_nobody_is_doubted_as_a_name(town):
+    line = "add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'suspects=не установлен'"
+    assert "is not a name" in town.ok(line, "Karimov")

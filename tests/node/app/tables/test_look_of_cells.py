@@ -245,3 +245,10 @@ def test_name_with_a_year_of_birth_is_no_heading(read):
         ["Холов Бек 1977 г.р.", None, "90 123-45-67"],
     ]
     assert "phones" in read(rows, type_name="person")[1]
+
+
+def test_second_suspects_row_of_dittos_does_not_double_the_seizure(read):
+    rows = [[*ROW, "Ким Олег"], [*["-//-"] * 4, "Пак Иван"], [*["-//-"] * 3, 7, "Ли Ян"]]
+    _first, second, third = read([[*HEADER, "ФИО"], *rows])
+    assert "D3 repeats" in second
+    assert third["items"][0]["amount"] == "7"
