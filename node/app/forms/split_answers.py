@@ -23,13 +23,15 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _NUMBER_IN_LIST: Final = re.compile(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
 _NAME_WITH_INITIALS: Final = re.compile(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
+_SOMEBODY: Final = r"(?:лиц[оа]|личность|владелец|shaxs(?:i|lar)?|шахс(?:и|лар)?|egasi|эгаси|persons?)"
 NOBODY: Final = re.compile(  # in place of a name
-    r"(?:(?:лицо|лица|личность|владелец) )?(?:не ?(?:задержан|установлен|выявлен)\w*(?: лиц[оа])?"
-    r"|скрыл(?:ся|ась|ось|ись))"
-    r"|бесхоз\w*|не имеет|(?:(?:shaxsi?|egasi) )?(?:aniqlan|ushlan)ma(?:di|gan)|egasiz|qochgan"
-    r"|(?:(?:шахси?|эгаси) )?(?:ани[қк]лан|ушлан)ма(?:ди|ган)|эгасиз|неизвестн(?:ое|ые) лиц[оа]|nobody|unidentified",
+    rf"(?:{_SOMEBODY} )?(?:не ?(?:задержан|установлен|выявлен|извест)\w*|устанавлива\w+|скрыл(?:ся|ась|ось|ись)"
+    r"|бесхоз\w*|не имеет|(?:aniqlan|ushlan)m(?:adi|agan|oqda)|noma.?lum|egasiz|qochgan"
+    r"|(?:ани[қк]лан|ушлан)м(?:ади|аган|о[қк]да)|нома.?лум|эгасиз"
+    rf"|nobody|unidentified|unknown)(?: {_SOMEBODY})?\.?",
     re.IGNORECASE,
 )
+_SLASH_BETWEEN_PHONES: Final = re.compile(r"((?:\d[ ()-]{0,2}){9})/(?=[ +(]{0,3}(?:\d[ ()-]{0,2}){9})")
 _HEADING: Final = re.compile(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
 _SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
 _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
@@ -68,8 +70,13 @@ def _without_numbering(parts: list[str]) -> list[str]:
 
 def split_texts(name: str, text: str, choose: Choose) -> list[str]:
     """Split the text of the list field `name`, whose elements are texts, whether it was typed or is a cell."""
-    parts = split_list(name, text, choose)
+    parts = split_list(name, separate_phones(name, text), choose)
     return parts if name in PEOPLE_FIELDS else [piece for part in parts for piece in split_at_commas(part)]
+
+
+def separate_phones(name: str, text: str) -> str:
+    """Return the text of the list field `name` with a semicolon for each slash between two whole phones."""
+    return _SLASH_BETWEEN_PHONES.sub(r"\1;", text) if name == "phones" and "/" in text else text
 
 
 def split_at_commas(text: str) -> list[str]:

@@ -17,7 +17,7 @@ from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qu
 from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
-from node.app.forms.split_answers import NOBODY, split_texts
+from node.app.forms.split_answers import NOBODY, separate_phones, split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
@@ -351,6 +351,7 @@ def _split(plan: FieldPlan, text: str) -> Value:
     """Return the elements in the text of a list field, or the text of any other field."""
     if not plan.is_list:
         return text
+    text = text if plan.source.split else separate_phones(plan.source.field, text)
     if plan.source.field in _PLATE_FIELDS and "," in text and not plan.source.split:  # «Нексия, белая, 01 A 123 BC»
         vehicles = (", ".join(split_codes(part, ",")) for part in _splitter(";").split(text))
         return [part for vehicle in vehicles if vehicle for part in split_plates(vehicle)]

@@ -117,3 +117,8 @@ def test_end_of_a_route_is_not_the_place(place):
 def test_word_for_nobody_is_doubted_as_a_name(town):
     line = "add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'suspects=не установлен'"
     assert "is not a name" in town.ok(line, "Karimov")
+
+
+@pytest.mark.parametrize(("text", "count"), [("90 111-22-33/+998 91 444-55-66", 2), ("+998/90 111-22-33", 1)])
+def test_slash_separates_only_whole_phones(text, count):
+    assert fit(type_schema("seizure"), {"phones": text}, NOW_MS)["phones"] == ["+998901112233", "+998914445566"][:count]

@@ -214,8 +214,9 @@ def test_time_or_phone_is_read_as_its_format_shows_it(tmp_path, name, number, st
 
 def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
     cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся", "неизвестное лицо"]
+    cells += ["noma'lum shaxs", "Номаълум шахслар", "устанавливается", "aniqlanmoqda", "неизвестный"]
     records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
-    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 6
+    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 11
 
 
 @pytest.mark.parametrize("style", ['"≈"0', r"\<0", "~0", '0" брутто"', '"менее "0', '0"?"'])
@@ -252,3 +253,8 @@ def test_second_suspects_row_of_dittos_does_not_double_the_seizure(read):
     _first, second, third = read([[*HEADER, "ФИО"], *rows])
     assert "D3 repeats" in second
     assert third["items"][0]["amount"] == "7"
+
+
+def test_slash_separates_whole_phones(read):
+    (fields,) = read([[*HEADER, "Телефон"], [*ROW, "90 111-22-33 / 91 444-55-66"]])
+    assert fields["phones"] == ["90 111-22-33", "91 444-55-66"]
