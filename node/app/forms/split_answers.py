@@ -23,7 +23,10 @@ _SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
 _WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
 _NUMBER_IN_LIST: Final = re.compile(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
 _NAME_WITH_INITIALS: Final = re.compile(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
-_SOMEBODY: Final = r"(?:лиц[оа]|личность|владелец|shaxs(?:i|lar)?|шахс(?:и|лар)?|egasi|эгаси|persons?)"
+_SOMEBODY: Final = (  # not any word, since «Неизвестный Эрнст» is a name
+    r"(?:лиц[оа]|личность|владелец|водитель|shaxs(?:i|lar)?|шахс(?:и|лар)?|egasi|эгаси|haydovchi|[ҳх]айдовчи"
+    r"|мужчина|женщина|пассажир|отправитель|получатель|курьер|гражданин|erkak|ayol|kishi|fuqaro|эркак|аёл|persons?|man)"
+)
 NOBODY: Final = re.compile(  # in place of a name
     rf"(?:{_SOMEBODY} )?(?:не ?(?:задержан|установлен|выявлен|извест)\w*|устанавлива\w+|скрыл(?:ся|ась|ось|ись)"
     r"|бесхоз\w*|не имеет|(?:aniqlan|ushlan)m(?:adi|agan|oqda)|noma.?lum|egasiz|qochgan"
@@ -126,6 +129,8 @@ def split_people(text: str, choose: Choose) -> list[str]:
         return [word for word in list_name_words(piece) if may_be_name(word)]
 
     def is_next(so_far: str, separator: str, piece: str) -> bool:
+        if separator != "," and any(NOBODY.fullmatch(side.strip()) for side in (so_far, piece)):
+            return True
         before, after = name_words(so_far), name_words(piece)
         is_one_word = bool(before) and separator == "," and _WORD.fullmatch(so_far.strip())
         if is_one_word and has_surname([*before, *after]):  # "Normatov, Sherzod"

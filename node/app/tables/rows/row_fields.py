@@ -358,7 +358,7 @@ def _split(plan: FieldPlan, text: str) -> Value:
     if plan.has_codes or plan.source.split or not _MAY_BE_SEVERAL.search(text):
         return [*split_codes(text, plan.source.split or (",;" if plan.has_codes else ";"), has_codes=plan.has_codes)]
     parts = split_texts(plan.source.field, text, lambda _question, _options: 1)  # as in a script, they are several
-    return [part for part in parts if not is_empty(part)]
+    return [part for part in parts if not is_empty(part) and not (plan.kind == "name" and NOBODY.fullmatch(part))]
 
 
 def split_codes(text: str, separators: str = ",;", *, has_codes: bool = True) -> list[str]:

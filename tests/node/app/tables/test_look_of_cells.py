@@ -57,6 +57,7 @@ def read(tmp_path):
         ("О. Ким\nИ. Сафаров", "О. Ким|И. Сафаров"),
         ("Ким Олег, водитель\nСафаров", "Ким Олег, водитель|Сафаров"),
         ("Ким Олег\nАбрамович Р.", "Ким Олег|Абрамович Р."),
+        ("Karimov Anvar va noma'lum shaxs", "Karimov Anvar"),
         ("Ким;\nПак", "Ким|Пак"),
     ],
 )
@@ -215,8 +216,9 @@ def test_time_or_phone_is_read_as_its_format_shows_it(tmp_path, name, number, st
 def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
     cells = ["Ким Олег", "он же", "aniqlanmadi", "egasiz", "Бесхоз", "не задержан", "скрылся", "неизвестное лицо"]
     cells += ["noma'lum shaxs", "Номаълум шахслар", "устанавливается", "aniqlanmoqda", "неизвестный"]
+    cells += ["неизвестный мужчина", "noma'lum haydovchi", "водитель скрылся"]
     records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
-    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 11
+    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 14
 
 
 @pytest.mark.parametrize("style", ['"≈"0', r"\<0", "~0", '0" брутто"', '"менее "0', '0"?"'])
