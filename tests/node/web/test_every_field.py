@@ -15,7 +15,7 @@ pytestmark = pytest.mark.live
 TYPED = {
     "text": ("Lochin", "Burgut"), "narrative": ("Seen at night", "Seen by day"), "unit": ("oct", "imt-4"),
     "agency": ("scc", "mia"), "time": ("14.03.2025 22:40", "15.03.2025 21:10"), "date": ("2019-05-17", "2020-06-18"),
-    "region": ("Buxoro", "Andijon"), "country": ("Tajikistan", "Kazakhstan"), "amount": ("250", "260"),
+    "region": ("Buxoro", "Andijon"), "country": ("Turkmenistan", "Kazakhstan"), "amount": ("250", "260"),
     "phone": ("90 123 45 67", "91 765 43 21"), "plate": ("01 A 777 BC", "30 K 923 EN"), "count": ("0", "50"),
     "position": ("39.77, 64.42", "Asaka"), "radius_m": ("2000", "3000"), "counts": ("cars 40", "cars 41"),
     "valid_until": ("+5h", "+6h"), "due_at": ("+5h", "+6h"), "officer": ("Karimov", "Tosheva"),
