@@ -56,6 +56,7 @@ class ImportedRow:
     unless_known: str = ""  # why it is refused if it was not imported before
     is_unclear: bool = False  # it may be no record at all, and is refused for that
     header: Sequence[str] = ()  # that it stands under
+    later_rows: list[list[str]] | None = None  # the cells of its record's other rows
 
 
 class Table:
@@ -258,6 +259,8 @@ class Table:
             name = "" if columns.group is None else cell_at(shown_row.cells, columns.group)
             is_in_group = columns.group is not None and name in ("", group)
             is_continued = is_in_group or (shown_row.merged_columns and _continues(shown_row, columns))
+            if pending and columns.row_id is not None:
+                is_continued = is_continued or columns.were_one_record(pending.cells, shown_row.cells)
             if pending and is_continued and columns is pending_columns and shown_row.row.line not in self.sorter.kinds:
                 self._join(pending, shown_row, columns, is_merged=not is_in_group)
                 self.sorter.left_out_keys += filter(None, [columns.key_of(shown_row.row.cells)])
@@ -335,17 +338,23 @@ class Table:
 
     def _join(self, first: ImportedRow, shown: ShownRow, columns: HeaderColumns, *, is_merged: bool) -> None:
         """Add one more of its rows to a record. A hidden row is left out with all the others."""
-        if first.problem:
-            return
-        first.is_hidden = first.is_hidden or shown.row.line in self.hidden_lines
-        plans = columns.plans
-        if self.type == "seizure" and not columns.anchors.isdisjoint(shown.merged_columns):
-            if any(cell_at(shown.row.cells, index) for index in columns.of_items - shown.merged_columns):
-                first.problem = _("one merged amount covers several drugs; give each drug its own amount")
-                return
+        plans, problem = columns.plans, ""
+        counted_above = columns.anchors & shown.merged_columns if self.type == "seizure" else frozenset()
+        has_own_item = any(cell_at(shown.row.cells, index) for index in columns.of_items - shown.merged_columns)
+        if not has_own_item and (counted_above or columns.row_id is not None):
             plans = [plan for plan in plans if not plan.source.field.startswith("items")]
+            counted_above = columns.of_items
+        elif counted_above:
+            problem = _("one merged amount covers several drugs; give each drug its own amount")
         later = self._converted(shown, columns, plans)
-        first.problem = later.problem or _add_fields(first.fields, later.fields, is_merged=is_merged)
+        first.is_hidden = first.is_hidden or shown.row.line in self.hidden_lines
+        first.later_rows = first.later_rows or []
+        if len(first.later_rows) < _GROUP_ELEMENTS_MAX:
+            first.later_rows.append(["" if index in counted_above else cell for index, cell in enumerate(later.cells)])
+        else:  # so that a part of the record is not imported from a table of refused rows
+            first.later_rows[-1] = [TO_BE_FIXED + cell for cell in later.cells]
+        problem = first.problem or problem or later.problem
+        first.problem = problem or _add_fields(first.fields, later.fields, is_merged=is_merged)
 
 
 def unclear_header_problem() -> str:

@@ -20,7 +20,7 @@ class RefusedRow(NamedTuple):
     line: int
     cells: list[str]
     known_as: str
-    reason: str
+    reason: str  # only the first row of a record has one
     header: Sequence[str] = ()  # that it stands under
 
 
@@ -43,7 +43,7 @@ def save_refused_rows(
                         append(cells)
             else:
                 with text_into(file) as out:
-                    for row in rows:
+                    for row in (row for row in rows if row.reason):
                         out.write(json.dumps({"line": row.line, "reason": row.reason}, ensure_ascii=False) + "\n")
     except OSError as error:
         raise LocalError("{refused}: {strerror}", refused=path, strerror=error) from None

@@ -23,6 +23,7 @@ from protocol.schema import type_schema
 
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
 FROM: Final = "hamkor: row"
+LATER_MARK: Final = "&"  # stands there between a record's id and the number of one of its later rows
 UNCLEAR_MARK: Final = "? "  # begins the reason there, if the row may be no record at all
 _RUNNING_NUMBER: Final = re.compile(r"(?:[№#n]|no\.?)(?: ?п[/.]?п\.?)?|т/р|t/r")
 _MARKING_NAME: Final = re.compile(
@@ -94,6 +95,12 @@ class HeaderColumns:
     def key_of(self, cells: Sequence[str]) -> str:
         """Return the text in a row's key column; "" if there is none."""
         return "" if self.key is None else str(cell_at(cells, self.key))
+
+    def were_one_record(self, first: Sequence[str], later: Sequence[str]) -> bool:
+        """Return whether two rows in a table of refused rows were saved as parts of one record."""
+        if self.row_id is None:
+            return False
+        return cell_at(later, self.row_id).startswith(cell_at(first, self.row_id) + LATER_MARK)
 
     def of_field(self, *starts: str) -> list[int]:
         """Return the columns of the fields whose names begin with one of `starts`."""
