@@ -5,16 +5,21 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_surname
+from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
+from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, looks_like_name, read_target
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
+_DENIAL: Final = re.compile(
+    r"\b(?:(?P<before>[Нн]е(?: путать с)?|вместо|кроме|[Nn]ot|instead of)|emas|эмас|o.?rniga)\b"
+)
+_DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
 _DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
 _LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
@@ -31,6 +36,9 @@ def describe_target(target: str) -> TargetDescription:
     labels = {"plate": _("plate"), "phone": _("phone"), "number": _("number")}
     is_usual_phone = reading.is_ambiguous and phone_written(target) is not None
     numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers]
+    if denies_target(target):
+        doubt = _("What it denies would be wanted too. Name only what is wanted, and put the rest into the text.")
+        return TargetDescription("; ".join([*numbers, *map(_describe_person, reading.persons)]), doubt)
     if _UNKNOWN_SIGN.search(target):
         doubt = _("A * or ? does not stand for any sign, so this may never be matched.")
         return TargetDescription(
@@ -44,6 +52,28 @@ def describe_target(target: str) -> TargetDescription:
         return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
     doubt = _find_doubt(reading, persons) or _find_doubt_of_numbers(target, reading)
     return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), doubt)
+
+
+def denies_target(target: str) -> bool:
+    """Return whether a target is like «не 01A123BC» or "Karimov Olim emas". «не останавливать» denies none."""
+    for match in _DENIAL.finditer(target):
+        if match["before"]:
+            words = target[match.end() :].split()[:_DENIED_WORDS]
+            phrases = [" ".join(words[:count]) for count in range(1, len(words) + 1)]
+        else:
+            words = target[: match.start()].split()[-_DENIED_WORDS:]
+            phrases = [" ".join(words[start:]) for start in range(len(words))]
+        if any(_is_one_target(phrase.strip(" .,()-—")) for phrase in phrases):
+            return True
+    return False
+
+
+def _is_one_target(text: str) -> bool:
+    words = text.split()
+    is_name = len(words) > 1 and all(word[0].isupper() and word[-1] != "," for word in words)
+    if is_name and any(is_surname(fold(word)) for word in words) and is_given_name(fold(words[1])):
+        return True
+    return bool(read_plate(text) or phone_written(text))
 
 
 def _describe_person(person: PersonDescription) -> str:

@@ -111,7 +111,7 @@ _NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
 )
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
 _UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
-    r"\b(kecha|bugun|ertaga|kuni|kechqurun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda"
+    r"\b(kecha|bugun|ertaga|kuni|kech[qk]urun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda"
     r"|tushdan keyin)"
     r" (?=\d\d? ?(?:lar)?da\b)"
 )

@@ -10,6 +10,7 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
 from ledger.search.language.query_words import split_tokens
 from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number, meaningful_words
+from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
 
 # All patterns are for folded words.
@@ -107,7 +108,7 @@ def propose_filters(query: str) -> str:
 def _read_names(query: str) -> _NamesInQuery:
     tokens = split_tokens(query)
     filters = [token for token in tokens if ":" in token and not token.startswith("-")]
-    text = fold(" ".join(token for token in tokens if not re.search('[:"]', token)))
+    text = fold(restore_uzbek_letters(" ".join(token for token in tokens if not re.search('[:"]', token))))
     words = words_of(re.sub(r"(?<= )[-!](?=[a-z])", "not ", text))
     wanted: dict[str, list[str]] = {"substance": [], "region": []}
     excluded: dict[str, list[str]] = {"substance": [], "region": []}

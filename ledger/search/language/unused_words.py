@@ -95,6 +95,7 @@ _BOUNDS: Final = (
     r"|predpolojitelno|vozmojno|vozle|bliz|pod|before|after|until|till|since|near|early|late|mid|end|start|beginning"
     r"|possibly|suspected|qadar|keyin|song|oldin|avval|beri|yaqin(?:ida)?|boshi(?:da)?|oxiri(?:da)?"
 )
+_MULTIPLYING_REMARK: Final = re.compile(r"\b(?:x ?\d|\d+ ?x\b|za (?:1|odin|odnu|sht|yed))|\* ?\d")  # «х3», «за 1 шт»
 SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
 _PUNCTUATION: Final = '.,;:()«»"“”„-–— '
 _WORDS_MAX: Final = 12  # of a text in which `read_among_words` looks for a value
@@ -120,7 +121,7 @@ def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
     words = meaningful_words(unused, kind)
     if not words:
         return "ignore"
-    if kind == "remark" and any(map(denies, words)):
+    if kind == "remark" and (any(map(denies, words)) or _MULTIPLYING_REMARK.search(fold(" ".join(words)))):
         return "ask"
     verdict = _UNKNOWN_WORD_VERDICTS.get(kind, "refuse")
     return "ask" if verdict == "keep" and any(map(changes_meaning, words)) else verdict

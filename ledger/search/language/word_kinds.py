@@ -134,6 +134,7 @@ GROSS: Final = (
     f"|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
     f"(?:{_WRAPPING}|{CONTAINER})"
+    "|(?:vmeste )?s kapsul(?:ami|oy)|kapsula[a-z]* bilan|with (?:the )?capsules"
     f"|v (?:t ch|tom chisle) {_WRAPPING}"
     f"|gryazn[a-z]+ ves[a-z]*|ves[a-z]* gryazn[a-z]+|gryaznimi"
     f"|(?:ves|mass)[a-z]* vo? (?:(?:{COLOUR}|{MATERIAL}) )*{CONTAINER}"
@@ -155,7 +156,7 @@ SUSPECTED: Final = (
     "|bolishi mumkin|bolsa kerak|shekilli|shub[hx]ali|(?:ga )?oxsha(?:ydi|gan)|looks like|likely|maybe|apparently"
     "|so slov|kak bi|(?:kak )?budto(?: bi)?"
     "|pod somneniyem|(?:shub[hx]a|gumon|savol) ostida(?:gi)?|gumonda"
-    "|pod voprosom|predp(?:ol(?:oj(?:it)?)?)?"
+    "|pod voprosom|predv(?:ar(?:it)?)?|predp(?:ol(?:oj(?:it)?)?)?"
     "|veroyatno|vozmojno|(?:s )?podozreniye?m?(?: na)?|po vneshn[a-z]+ (?:priznakam|vidu)"
     f"|(?:a )?(?:{_OF_A_SMELL} (?:, )?)*{_SMELL}(?: (?:of|like|kak u|ega|bor|keladigan|keluvchi|kelayotgan))?"
     f"|xarakter[a-z]+ dlya|{_kind(adjectives='свойственн присущ')}"
@@ -250,7 +251,7 @@ DAY_PARTS: Final = {
     + _kind(uzbek="tong sahar", fixed="утра утром ertalab ertalabki tonggi in_the_morning morning"),
     "day": _one_of("дня днем днём пополудни kunduzi kunduzgi kunduz_kuni tushdan_keyin in_the_afternoon afternoon"),
     "evening": "(?:pozdno |pozdnim |late )?"
-    + _one_of("вечера вечером kechqurun kechki_payt kechki kech kechda oqshom in_the_evening evening"),
+    + _one_of("вечера вечером kechqurun kechkurun kechki_payt kechki kech kechda oqshom in_the_evening evening"),
     "night": "(?:pozdno |pozdney |glubokoy |late )?" + _one_of("ночи ночью tunda tungi kechasi at_night night"),
 }
 OTHER_TIME_WORD: Final = "|".join((  # those that `date_words.py` does not list

@@ -163,7 +163,9 @@ def _has_sum(lots: Sequence[_Lot]) -> bool:
 
 
 def _sums_others(amounts: Sequence[Decimal], slack: Decimal) -> bool:
-    """Return whether an amount is near the sum of all others, or of those before it."""
+    """Return whether an amount is near the sum of all others or of those before it, or is that of the next ones."""
+    if amounts[0] in [*accumulate(amounts[1:])][1:]:
+        return True
     subtotals = zip(amounts[2:], [*accumulate(amounts)][1:-1], strict=True)
     pairs = (max(amounts), sum(amounts) - max(amounts)), *subtotals
     return any(abs(amount - others) <= slack * amount for amount, others in pairs)

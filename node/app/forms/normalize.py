@@ -151,7 +151,7 @@ def record_filler(
     own_unit_field = _OWN_UNIT.get(type_name)
 
     def fill(fields: Mapping[str, Value]) -> dict[str, Value]:
-        fields = move_words_to_text(schema, fields, keep=None if typed else keep)
+        fields = move_words_to_text(schema, fields, keep=None if typed else keep, is_export=is_export)
         filled = fitter.fit(with_region_of_place(schema, fields, choose))
         if type_name == "seizure":
             filled.setdefault("counting_agency", owner.agency)

@@ -12,6 +12,7 @@ from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import plain_gaps, plate_key, plates
 from ledger.search.language.unused_words import denies
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
+from node.app.forms.split_answers import list_answers
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
@@ -25,7 +26,8 @@ _SEPARATOR: Final = re.compile(
     r"(,(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+/]) )", re.IGNORECASE
 )
 _NO_DENIAL: Final = re.compile(  # folded. These deny something else than the plate
-    r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+)\b"
+    r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+"
+    r"|(?:voditel|vladeles|vladelets) ne (?:ustanov|zaderj)[a-z]+|(?:haydovchi|egasi)[a-z]* aniqlanma[a-z]+)\b"
 )
 _ROLE: Final = re.compile(  # of a vehicle in a road train
     r"(?<= )(?:с |with |yarim )?(?:(?:полу|п/)?прицеп|п/п|тягач|тиркама|tirkama|prit?sep|shatakchi|(?:semi-?)?trailer)",
@@ -166,19 +168,10 @@ def take_plate_words(fields: Mapping[str, Value]) -> tuple[dict[str, Value], dic
     bare_plates, words = dict[str, Value](), dict[str, str]()
     for name, field in fields_holding("plate").items():
         value = fields.get(name)
-        if value is None or (texts := _list_texts(value)) is None or all(map(plate_written, texts)):
+        if value is None or (texts := list_answers(value)) is None or all(map(plate_written, texts)):
             continue
         vehicles = [split_plate_and_words(part) for text in texts for part in split_plates(text)]
         if field.is_list or len(vehicles) == 1:
             bare_plates[name] = [vehicle.value for vehicle in vehicles] if field.is_list else vehicles[0].value
             words |= {name: text} if (text := describe_words_beside(vehicles)) else {}
     return bare_plates, words
-
-
-def _list_texts(value: Value) -> list[str] | None:
-    """Return the texts in a field's value. Return None if it has anything else, which the schema will refuse."""
-    if isinstance(value, str):
-        return [part.strip() for part in re.split("[;\n]", value) if part.strip(" ,")]
-    if isinstance(value, list) and all(isinstance(element, str) for element in value):
-        return [str(element).strip() for element in value]
-    return None

@@ -14,6 +14,7 @@ from node.app.forms.countries import country_written
 from node.app.forms.lots import check_lots, check_shared_qualifiers, check_words_between
 from node.app.forms.parse_values import is_one_item, names_a_drug
 from node.text.i18n import _
+from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
 PEOPLE_FIELDS: Final = tuple(name for name, field in fields_holding("person").items() if field.is_list)
@@ -43,6 +44,15 @@ _DESCRIPTION: Final = re.compile(  # folded words that say where somebody is fro
     r"|ooo|mchj|llc"
 )
 _CHARS_MAX: Final = 1000  # a longer line is not split
+
+
+def list_answers(value: Value) -> list[str] | None:
+    """Return the texts in a field's value. Return None if it has anything else, which the schema will refuse."""
+    if isinstance(value, str):
+        return [part.strip() for part in re.split("[;\n]", value) if part.strip(" ,")]
+    if isinstance(value, list) and all(isinstance(element, str) for element in value):
+        return [str(element).strip() for element in value]
+    return None
 
 
 def split_list(name: str, text: str, choose: Choose) -> list[str]:

@@ -20,7 +20,7 @@ from node.app.forms.plates import (
     take_plate_words,
 )
 from node.app.forms.regions import find_regions, parse_region
-from node.app.forms.split_answers import split_texts
+from node.app.forms.split_answers import NOBODY, PEOPLE_FIELDS, list_answers, split_texts
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
@@ -63,14 +63,25 @@ def describe_kept_words(words: str) -> str:
 
 
 def move_words_to_text(
-    schema: Schema, fields: Mapping[str, Value], text: Value = None, *, keep: Callable[[str], None] | None = None
+    schema: Schema,
+    fields: Mapping[str, Value],
+    text: Value = None,
+    *,
+    keep: Callable[[str], None] | None = None,
+    is_export: bool = False,
 ) -> Mapping[str, Value]:
     """Return the fields with the words beside their plates at the end of the record's text, and say so.
 
     A person may also confirm words beside a phone. `text` is the text so far, if the fields have none. For a file,
-    `keep` is given the words in place of a notice.
+    `keep` is given the words in place of a notice. Words that stand in place of a name move too, except in an export.
     """
     bare_values, words_by_field = take_plate_words(fields)
+    for name in () if is_export else PEOPLE_FIELDS:
+        people = list_answers(fields.get(name)) or []
+        if unknown := [*filter(NOBODY.fullmatch, people)]:
+            known: list[Value] = [person for person in people if person not in unknown]
+            bare_values[name] = "; ".join(map(str, known)) if known and isinstance(fields[name], str) else known
+            words_by_field[name] = "; ".join(unknown)
     if keep is None and can_ask() and "narrative" in schema["properties"]:
         bare_phones, phone_words = _take_phone_words(fields)
         bare_values, words_by_field = bare_values | bare_phones, words_by_field | phone_words

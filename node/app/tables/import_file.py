@@ -36,6 +36,7 @@ from node.app.tables.importing.complete_map import (
     complete_map,
     decide_unread_columns,
     describe_telling_columns,
+    reconsider_ignored_columns,
 )
 from node.app.tables.importing.guards import import_turn, wide_change_error
 from node.app.tables.importing.header_rows import find_header, with_one_header
@@ -180,6 +181,9 @@ def _opened(
             return
         choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
         table = Table(sheet, choice.map, choice.type, by_0_1=has_rows_of_0_1(session))
+        if choice.is_remembered and not (users_map and users_map.options.get("ignore")):
+            table = reconsider_ignored_columns(table)
+            choice = replace(choice, map=table.map)
         yield _rows_of(table), replace(choice, header=header.cells)
     finally:
         forget_workbook()

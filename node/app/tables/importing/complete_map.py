@@ -101,6 +101,19 @@ def decide_unread_columns(table: Table, *, is_users_map: bool) -> Map:
     return column_map
 
 
+def reconsider_ignored_columns(table: Table) -> Table:
+    """Return the table with those columns undecided that were left out of an earlier one, but matter in this one."""
+    if not (ignored := table.map.ignored(table.names)):
+        return table
+    undecided = table.with_map(table.map.with_options(ignore=[]))
+    indexes = {*find_telling_cells(undecided, sorted(ignored))}
+    if undecided.unread_marking is not None:
+        indexes.add(undecided.unread_marking[0])
+    if ignored.isdisjoint(indexes):
+        return table
+    return undecided.with_map(table.map.with_options(ignore=[f"#{index + 1}" for index in sorted(ignored - indexes)]))
+
+
 def _visible_unread_columns(table: Table) -> list[int]:
     return [index for index in table.unread() if index not in table.layout.hidden_columns]
 

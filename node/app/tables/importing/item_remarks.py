@@ -62,7 +62,9 @@ def doubt_second_weighing(previous: Mapping[str, Value], fields: Mapping[str, Va
             yield _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
 
 
-def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> Iterator[str]:
+def find_changing_clauses(
+    remark: str, drugs: Sequence[Mapping[str, Value]], *, is_about_packaging: bool = False
+) -> Iterator[str]:
     """Yield each part of a short remark that qualifies, denies, replaces or multiplies one of a row's drugs."""
     if len(remark) > _REMARK_CHARS_MAX or not drugs or not _HAS_WORD.search(remark):
         return
@@ -71,7 +73,7 @@ def find_changing_clauses(remark: str, drugs: Sequence[Mapping[str, Value]]) -> 
         qualifiers, named_drug = _list_bare_qualifiers(clause), _name_drug(clause)
         if (
             _denies_drug(clause)
-            or _gives_other_mass(clause, drugs)
+            or (_gives_other_mass(clause, drugs) and not is_about_packaging)
             or says_each(clause, amounts)
             or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
             or not any(qualifiers.issubset(names(drug.get("qualifiers"))) for drug in drugs)

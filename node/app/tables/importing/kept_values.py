@@ -11,6 +11,7 @@ from ledger.search.language.gazetteer import concepts, is_kind
 from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.amounts import is_piece_word
 from node.app.forms.normalize import fit
+from node.app.forms.split_answers import PEOPLE_FIELDS
 from node.app.forms.value_readers import move_words_to_text
 from node.app.tables.rows.row_fields import UNPAIRED_BIRTHS
 from protocol.schema import record_problems, type_schema
@@ -101,4 +102,4 @@ def _is_birthplace(text: str) -> bool:
 
 
 def is_kept_line(line: str) -> bool:
-    return line.partition(": ")[0] in (*_DESCRIPTIONS, "form", "plate")
+    return line.partition(": ")[0] in (*_DESCRIPTIONS, *PEOPLE_FIELDS, "form", "plate")

@@ -114,13 +114,15 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if is_empty(text) or text == "0" or fold(text) in ("netto", "sof"):
         return False
+    if text.casefold().replace(".", "") == "pm":
+        return True
     if name.changes_row or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):
         return True
     is_in_pieces = any(drug["is_in_pieces"] for drug in drugs)
     if is_in_pieces and len(text.split()) <= 2 and may_count_packages(text):  # «ампулы» beside «15 шт»
         return True
     if name.is_about_other and not name.is_result:
-        return False
+        return name.may_count and any(find_changing_clauses(text, drugs, is_about_packaging=True))
     if name.names_finding and not (_CONFIRMED_OR_PENDING.search(fold(text)) or known_substance(text)):
         return True
     return any(find_changing_clauses(text, drugs))

@@ -358,7 +358,7 @@ def _split(plan: FieldPlan, text: str) -> Value:
     if plan.has_codes or plan.source.split or not _MAY_BE_SEVERAL.search(text):
         return [*split_codes(text, plan.source.split or (",;" if plan.has_codes else ";"), has_codes=plan.has_codes)]
     parts = split_texts(plan.source.field, text, lambda _question, _options: 1)  # as in a script, they are several
-    return [part for part in parts if not is_empty(part) and not (plan.kind == "name" and NOBODY.fullmatch(part))]
+    return [part for part in parts if not is_empty(part)]
 
 
 def split_codes(text: str, separators: str = ",;", *, has_codes: bool = True) -> list[str]:
@@ -388,8 +388,8 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
         return ""
     if plan.kind == "name" and plan.is_copied and not any(map(str.isalnum, text)):
         return ""  # a rule or a row of dots
-    if plan.kind == "name" and NOBODY.fullmatch(text):
-        return ""
+    if plan.kind == "name" and (plan.has_name_parts or not plan.is_list) and NOBODY.fullmatch(text):
+        return ""  # from a list of people, such words go into the record's text
     if plan.kind and has_lost_letter(text):
         raise UsageError(
             'cell {cell} has "?" in place of a letter: {text}; save the original table as xlsx or as UTF-8',

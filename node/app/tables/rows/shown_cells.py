@@ -9,6 +9,7 @@ from node.app.tables.rows.row_words import is_ditto
 from node.app.tables.sheet import Row
 from node.app.tables.workbooks.layout import (
     DIALLING_CODE,
+    PADDED_NUMBER,
     STRUCK_OR_RAISED,
     WITHOUT_DAY,
     WITHOUT_MONTH,
@@ -63,6 +64,8 @@ def _apply_format(cell: str, word: str) -> str:
         return re.sub(r"^(\d{4}-\d\d)-01$", r"\1", cell)
     if word == WITHOUT_MONTH:
         return re.sub(r"^(\d{4})-\d\d-01$", r"\1", cell)
+    if PADDED_NUMBER.fullmatch(word):
+        return cell.zfill(len(word)) if isinstance(cell, NumberCell) and cell.isdigit() else cell
     if DIALLING_CODE.match(word):
         return word + cell if re.fullmatch(r"\d{8,10}", cell) else cell
     if isinstance(cell, NumberCell):

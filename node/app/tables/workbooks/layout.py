@@ -23,6 +23,7 @@ SCALED: Final = "?"  # the word of a format that shows another number than the s
 WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's month and year, but not its day
 WITHOUT_MONTH: Final = "<year>"  # the word of a format that shows only the year
 STRUCK_OR_RAISED: Final = "<font>"  # in place of a word: the cell has text that is struck out, or raised as a footnote
+PADDED_NUMBER: Final = re.compile("0[0#]{6,19}")  # a format that keeps the first zero of a phone or passport
 DIALLING_CODE: Final = re.compile(r"\+(?:99[2-8]|93|7)")  # the word of a format that shows it before a phone
 QUALIFYING_SIGN: Final = re.compile("[~≈<>≤≥±?]")
 BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)
@@ -142,6 +143,8 @@ def format_word(code: str) -> str:
     """
     if dialling_code := DIALLING_CODE.match(re.sub(r'["\\( ]', "", code)):
         return dialling_code[0]
+    if PADDED_NUMBER.fullmatch(digits := re.sub(r'["\\() -]', "", code)):
+        return digits
     words, signs = [""], ""
     for quoted, escaped, currency, sign in _FORMAT_PART.findall(code[:255]):
         if sign == ";":

@@ -9,6 +9,7 @@ from zipfile import ZipFile
 from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
     DIALLING_CODE,
+    PADDED_NUMBER,
     QUALIFYING_SIGN,
     SCALED,
     STRUCK_OR_RAISED,
@@ -139,6 +140,9 @@ class _Scanner:
         code = DIALLING_CODE.match(self._shown_text.replace("(", ""))
         if code and "+" + re.sub(r"\D", "", self._shown_text) == code[0] + self._stored_number:
             self._add_format_word(code[0])
+        digits = re.sub("[ ()-]", "", self._shown_text)
+        if digits != self._stored_number == digits.lstrip("0") and PADDED_NUMBER.fullmatch(zeros := "0" * len(digits)):
+            self._add_format_word(zeros)
         if text[-1].isdigit() or (match := _NUMBER_WITH_WORD.fullmatch(self._shown_text)) is None:
             if QUALIFYING_SIGN.search(text) or _WORD.search(text):
                 self._add_format_word(SCALED)

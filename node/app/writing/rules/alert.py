@@ -37,8 +37,12 @@ class AlertRules(AddressedRules):
         if not (change.step or change.is_imported or change.position):
             yield from self._check_sequel(change)
         if change.assigned.get("targets"):
-            findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
             is_row = change.is_imported or change.position  # of the many rows of a file, only a doubt is named
+            is_first = change.after.get("kind") == "alert" and not change.is_restored  # a sequel repeats old targets
+            known, targets = set(names(change.before.get("targets"))), names(change.assigned["targets"])
+            findings = explain_targets(
+                known, targets, may_refuse=is_first and not (is_row or self.session.is_answering)
+            )
             yield from (finding for finding in findings if finding.question or not is_row)
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
@@ -189,13 +193,19 @@ def _warn_of_dropped_numbers(earlier: Target, update: RecordChange) -> Iterator[
         yield RuleFinding(notice, question=_("Send it?"))
 
 
-def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:
+def explain_targets(
+    known: Container[str], targets: Sequence[str], *, may_refuse: bool = False
+) -> Iterator[RuleFinding]:
     """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
-    from node.text.targets import describe_target  # imported late: it loads the readers of names
+    from node.text.targets import denies_target, describe_target  # imported late: it loads the readers of names
 
     for target in (target for target in targets if target not in known):
         meaning, doubt = describe_target(target)
         text = _("Target «{target}»: {meaning}.").format(target=target, meaning=meaning)
+        if denies_target(target):
+            error = UsageError("nothing was written: {why}", why=f"{text} {doubt}") if may_refuse else None
+            yield RuleFinding(Notice(f"{text} {doubt}", kind="target"), error, may_refuse, _("Is that what you mean?"))
+            continue
         notice = Notice(f"{text} {doubt}".rstrip(), kind="target", is_detail=not doubt)
         yield RuleFinding(notice, question=_("Is that what you mean?") if doubt else "", is_yes_usual=True)
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from keys.errors import UsageError
+from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
 from protocol.schema import type_schema
@@ -114,11 +115,61 @@ def test_end_of_a_route_is_not_the_place(place):
     assert [*find_regions(f"г. Карши, {place}")] == ["UZ-QA"]
 
 
-def test_word_for_nobody_is_doubted_as_a_name(town):
+def test_word_for_nobody_goes_into_the_text(town):
     line = "add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'suspects=не установлен'"
-    assert "is not a name" in town.ok(line, "Karimov")
+    assert "is added to the text" in town.ok(line, "Karimov")
 
 
 @pytest.mark.parametrize(("text", "count"), [("90 111-22-33/+998 91 444-55-66", 2), ("+998/90 111-22-33", 1)])
 def test_slash_separates_only_whole_phones(text, count):
     assert fit(type_schema("seizure"), {"phones": text}, NOW_MS)["phones"] == ["+998901112233", "+998914445566"][:count]
+
+
+def test_target_that_is_denied_is_not_wanted(town):
+    for target in ("80B855CA emas, 80B856CA", "не 80 B 657 CA а 80B658CA", "Karimov Olim emas", "не 90 123 45 67"):
+        assert "wanted too" in town.refused(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
+    for target in ("80B855CA не останавливать", "не белая, 80B856CA", "80B857CA oq emas", "Karimov Olim yosh emas"):
+        assert "wanted too" not in town.ok(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
+
+
+@pytest.mark.parametrize("text", ["ун беш грамм опий", "кирк беш грамм опий", "опий уттиз икки кг"])
+def test_numeral_from_a_russian_keyboard_is_not_offered_to_be_dropped(text):
+    with pytest.raises(UsageError):
+        fit(type_schema("seizure"), {"items": text}, NOW_MS, lambda _question, _options: 0)
+
+
+def test_exclusion_from_a_russian_keyboard_is_noticed(town):
+    assert "cannot leave something out" in town.refused("find гашиш Бухородан ташкари")
+
+
+@pytest.mark.parametrize(("text", "word"), [("героин 800 г с капсулами", "gross"), ("опий (предв.) 5 г", "suspected")])
+def test_rare_wording_keeps_its_qualifier(text, word):
+    assert with_qualifiers(fit(type_schema("seizure"), {"items": text}, NOW_MS))["items"][0]["qualifiers"] == [word]
+
+
+@pytest.mark.parametrize(
+    "items",
+    [
+        "опий 30 г; опий 10 г; опий 20 г; опий 7 г",
+        *([{"substance": f"опий ({words})", "amount": "5", "unit": "g"}] for words in ("х3", "за 1 сверток")),
+    ],
+)
+def test_amount_that_may_count_too_often_or_too_seldom_is_refused(items):
+    with pytest.raises(UsageError):
+        fit(type_schema("seizure"), {"items": items}, NOW_MS, typed=isinstance(items, str))
+
+
+@pytest.mark.parametrize("cell", ["не подтвердился, сода", "секретно"])
+def test_column_that_was_left_out_once_is_looked_at_in_the_next_table(town, cell):
+    for day, text in enumerate(["не готова", "героин", cell], 1):
+        Path(f"{day}.csv").write_text(f"Дата;Область;Вид;Вес, г;Экспертиза\n0{day}.03.2026;Навои;героин;9;{text}\n")
+    Path("map.toml").write_text('[options]\nignore = ["#5"]\n')
+    town.ok("import 1.csv --yes --map map.toml", "Karimov")
+    assert "in the same way" in town.ok("import 2.csv --yes", "Karimov")
+    assert cell in town.refused("import 3.csv --yes", "Karimov")
+
+
+def test_column_of_packaging_may_change_the_amount(town):
+    for cell, status in {"3 свертка по 6 г": 2, "вес с упаковкой": 2, "3 свертка по 2 г": 0, "пакет": 0}.items():
+        Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;Упаковка\n01.03.2026;Навои;героин;6;{cell}\n")
+        assert town.run("import t.csv --yes --dry-run", "Karimov")[0] == status, cell

@@ -9,12 +9,14 @@ import pytest
 import xlsxwriter
 
 from ledger.search.language.gazetteer import region_of
+from node.app.forms.normalize import record_filler
 from node.app.tables.importing.header_rows import with_one_header
 from node.app.tables.propose_map import likeliest
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from node.app.tables.workbooks.xls_texts import find_texts_with_fonts
 from tests.support.sealed_town import town as town
+from tests.support.typed_seizure import NOW, OWNER
 from tests.support.workbooks import write_ods, write_xls, write_xlsb, write_xlsx
 
 HEADER, ROW = ["Дата", "Область", "Вид", "Вес, г"], ["14.03.2026", "Навои", "героин", 5]
@@ -57,7 +59,7 @@ def read(tmp_path):
         ("О. Ким\nИ. Сафаров", "О. Ким|И. Сафаров"),
         ("Ким Олег, водитель\nСафаров", "Ким Олег, водитель|Сафаров"),
         ("Ким Олег\nАбрамович Р.", "Ким Олег|Абрамович Р."),
-        ("Karimov Anvar va noma'lum shaxs", "Karimov Anvar"),
+        ("Karimov Anvar va noma'lum shaxs", "Karimov Anvar|noma'lum shaxs"),
         ("Ким;\nПак", "Ким|Пак"),
     ],
 )
@@ -198,6 +200,7 @@ def test_small_number_among_times_without_a_colon_is_no_hour(read):
 @pytest.mark.parametrize(
     ("name", "number", "style", "text"),
     [
+        ("Телефон", 772123457, "0000 00-00-00", "'0772123457"),
         ("Время", 1, "[h]:mm", " 24:00"),
         ("Телефон", 931234512, '"+992 "0', "+992931234512"),
         ("Телефон", 931234512, r"\+\9\9\2\ 00\ 000\ 0000", "+992931234512"),
@@ -218,7 +221,9 @@ def test_words_for_the_same_person_or_for_nobody_are_no_names(read):
     cells += ["noma'lum shaxs", "Номаълум шахслар", "устанавливается", "aniqlanmoqda", "неизвестный"]
     cells += ["неизвестный мужчина", "noma'lum haydovchi", "водитель скрылся"]
     records = read([[*HEADER, "Задержанный"], *([*ROW, cell] for cell in cells)])
-    assert [fields.get("suspects") for fields in records] == [["Ким Олег"]] * 2 + [None] * 14
+    filled = [*map(record_filler("seizure", OWNER, NOW, None, typed=False, keep=print), records)]
+    assert [fields.get("suspects", []) for fields in filled] == [["Ким Олег"]] * 2 + [[]] * 14
+    assert [fields["narrative"] for fields in filled[2:]] == [f"suspects: {cell}" for cell in cells[2:]]
 
 
 @pytest.mark.parametrize("style", ['"≈"0', r"\<0", "~0", '0" брутто"', '"менее "0', '0"?"'])
@@ -260,3 +265,28 @@ def test_second_suspects_row_of_dittos_does_not_double_the_seizure(read):
 def test_slash_separates_whole_phones(read):
     (fields,) = read([[*HEADER, "Телефон"], [*ROW, "90 111-22-33 / 91 444-55-66"]])
     assert fields["phones"] == ["90 111-22-33", "91 444-55-66"]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_table_of_refused_rows_has_every_row_of_a_merged_record(town):
+    rows = [
+        ["№", *HEADER, "ФИО"],
+        [1, "31.02.2026", "Навои", "героин", 5, "Ким Олег"],
+        ["", "", "", "", "", "Пак Иван"],
+        ["", "", "", "опий", 7, ""],
+        [2, "31.02.2026", "Бухара", "гашиш", 9, ""],
+    ]
+    with xlsxwriter.Workbook("t.xlsx") as book:
+        sheet = book.add_worksheet()
+        for cells in ("A2:A4", "B2:B4", "C2:C4", "D2:D3", "E2:E3"):
+            sheet.merge_range(cells, "")
+        for index, row in enumerate(rows):
+            sheet.write_row(index, 0, row)
+    assert town.run("import t.xlsx --yes --refused first.csv", "Karimov")[0]
+    assert town.run("import first.csv --yes --refused r.csv", "Karimov")[0]
+    Path("r.csv").write_text(Path("r.csv").read_text().replace("31.02", "21.02"))
+    merged, single = read_file(Path("r.csv"))
+    assert [drug["amount"] for drug in merged["items"] + single["items"]] == ["5", "7", "9"]
+    assert merged["suspects"] == ["Ким Олег", "Пак Иван"]
+    assert town.run("import r.csv --yes", "Karimov")[0] == 0
