@@ -5,19 +5,22 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.name_words import is_surname
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, looks_like_name, read_target
+from ledger.search.language.unused_words import denies
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
-_DENIAL: Final = re.compile(
-    r"\b(?:(?P<before>[Нн]е(?: путать с)?|вместо|кроме|[Nn]ot|instead of)|emas|эмас|o.?rniga)\b"
+_DENIES_ONLY_NEXT: Final = ("ne", "not", "bez", "without", "krome", "vmesto", "instead", "except")  # folded
+_TELLS_OF_TARGET: Final = re.compile(  # folded: it is false or missing, or did not stop. "No" also labels a number
+    r"no|net|yoq|siz|soxta|fake|false|yakobi|vidom|vne|outside|(?:otsut|okazal|somnit|nepodtver)[a-z]+|unconfirmed"
+    r"|[a-z]+ma(?:di|gan)"
 )
 _DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
@@ -56,24 +59,24 @@ def describe_target(target: str) -> TargetDescription:
 
 def denies_target(target: str) -> bool:
     """Return whether a target is like «не 01A123BC» or "Karimov Olim emas". «не останавливать» denies none."""
-    for match in _DENIAL.finditer(target):
-        if match["before"]:
-            words = target[match.end() :].split()[:_DENIED_WORDS]
-            phrases = [" ".join(words[:count]) for count in range(1, len(words) + 1)]
-        else:
-            words = target[: match.start()].split()[-_DENIED_WORDS:]
-            phrases = [" ".join(words[start:]) for start in range(len(words))]
-        if any(_is_one_target(phrase.strip(" .,()-—")) for phrase in phrases):
-            return True
+    for clause in re.split("[,;]", target):
+        words = re.sub(r"[():]| [-–—](?= )| путать с| of\b", " ", clause).split()
+        for index, word in enumerate(words):
+            is_letters_or_name = not word.islower() and fold(word) != "emas" and (index > 0 or len(word) > 3)
+            if not denies(word) or is_letters_or_name or _TELLS_OF_TARGET.fullmatch(fold(word).rstrip(".")):
+                continue
+            counts = range(1, _DENIED_WORDS + 1)
+            phrases = [] if fold(word) == "emas" else [words[index + 1 :][:count] for count in counts]
+            phrases += [] if fold(word) in _DENIES_ONLY_NEXT else [words[:index][-count:] for count in counts]
+            if any(map(_is_one_target, phrases)):
+                return True
     return False
 
 
-def _is_one_target(text: str) -> bool:
-    words = text.split()
-    is_name = len(words) > 1 and all(word[0].isupper() and word[-1] != "," for word in words)
-    if is_name and any(is_surname(fold(word)) for word in words) and is_given_name(fold(words[1])):
-        return True
-    return bool(read_plate(text) or phone_written(text))
+def _is_one_target(words: list[str]) -> bool:
+    text = " ".join(words).rstrip(".")
+    is_name = all(word[0].isupper() for word in words) and any(is_surname(fold(word)) for word in words)
+    return is_name or bool(read_plate(text) or phone_written(text))
 
 
 def _describe_person(person: PersonDescription) -> str:

@@ -33,6 +33,10 @@ _RELATIVE_DAY: Final = re.compile(
     r"|kechagi|bugungi|nazad|oldin|ago"
 )
 _SEIZURES: Final = re.compile(r"\b(?:izyat|musodara|olib qoy|seizure)")
+_ASKS_FOR_SEIZURES: Final = re.compile(
+    r"\b(?:chto|skolko|kto|kogo|gde|kogda|kakiy?e|nima(?:lar)?|qancha|nechta|qayerda|qachon|what|how|who|where|when)\b"
+    r".{0,80}\b(?:izya|izima|zaderj|nashli|nayd|poyma|ushla|musodara|olib qoy|olin|topil|seiz|found|caught)"
+)
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -79,6 +83,12 @@ def refuse_misread_words(query: str) -> None:
     has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
     if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
         raise _exclusion_error(query, filters)
+    if _ASKS_FOR_SEIZURES.search(text) and not wanted["substance"]:
+        raise UsageError(
+            "{text}: a search does not read a question. Search for {filters}, and add any name or period",
+            text=query,
+            filters=_join_filters([*dict.fromkeys(["type:seizure", *filters])]),
+        )
     if is_about_seizures and _has_loose_period_or_qualifier(words):
         raise UsageError(
             "{text}: a search does not read such a period or qualifier. Search for {filters}, and give any period "

@@ -33,7 +33,7 @@ _EMPTY: Final = frozenset((
     "yo'q", "yo`q", "yoʻq", "yo’q", "yoq", "йўқ", "неизвестно", "не известно", "неизвестен", "не установлен",
     "не установлены", "не установлено", "noma’lum", "noma'lum", "noma‘lum", "nomalum", "aniqlanmagan", "номаълум",
     "#н/д", "unknown", "not known", "not available", "data not available", "not applicable", *NO_NUMBER,
-    "йук", "аниқланмаган", "аникланмаган",
+    "йук", "не имеет", "аниқланмаган", "аникланмаган",
 ))  # fmt: skip
 _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")

@@ -26,7 +26,7 @@ from node.app.tables.importing.preview_text import (
     warning_notices,
     with_rest,
 )
-from node.app.tables.importing.refused_rows import save_refused_rows
+from node.app.tables.importing.refused_rows import save_refused_rows, was_to_be_sealed
 from node.app.tables.importing.signing import carry_out
 from node.app.tables.importing.updated_alerts import describe_updated_alerts, warn_of_ended_alerts
 from node.app.tables.limits import ROWS_MAX
@@ -91,7 +91,8 @@ def sign_plan(
         check_changes(plan)
     keep_source_protected(session, plan)
     if options.refused is not None:
-        save_refused_rows(options.refused, preview.header, plan.refused_rows, is_secret=bool(options.readers))
+        is_secret = bool(options.readers or (plan.table and was_to_be_sealed(plan.table) and not options.publishes))
+        save_refused_rows(options.refused, plan.table, plan.refused_rows, is_secret=is_secret)
     with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
         written, counts = carry_out(session, plan), plan.counts()
     if not options.dry_run:  # another import may have written some rows meanwhile

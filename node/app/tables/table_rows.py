@@ -81,7 +81,7 @@ class Table:
         self.regions = RegionFinder(found) if type_name == "seizure" else None
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
         self.sorter = RowSorter(sheet, self.header, self.columns, self._columns_for)
-        self._units = UnitChecker(self.sorter.heading_units, self.sorter.heading_factors)
+        self._units = UnitChecker(self.sorter)
         self.rows = 0
         self.unread_marking: tuple[int, str, str] | None = None  # the first; see `HeaderColumns.unread_marking`
         self._kept_rows: list[tuple[ShownRow, HeaderColumns]] | None = None  # of a small table, which is read once
@@ -175,6 +175,11 @@ class Table:
     def unread(self) -> list[int]:
         """Return the indexes of the columns that the map neither reads nor ignores; [] if the table has no header."""
         return [*self.columns.unread] if self.header else []
+
+    def left_out_columns(self, names: Sequence[str]) -> set[int]:
+        """Return the columns under a header that are not read, because the sheet hides them or the map says so."""
+        columns = self._columns_for([*names])
+        return (self.layout.hidden_columns | columns.map.ignored(names)) - columns.read - {columns.why}
 
     def column(self, index: int) -> Iterator[str]:
         """Yield the cells of a column. Cost: reads the table once more."""
@@ -309,7 +314,7 @@ class Table:
         else:
             try:
                 fields = read_fields(plans, cells, row.line)
-                has_other_units = self.layout.format_words or self.sorter.heading_units or self.sorter.heading_factors
+                has_other_units = self.layout.format_words or self.sorter.names_scale
                 if "items" in fields and has_other_units:
                     self._units.check(fields, cells, row.line, columns)
                 if "items" in fields and columns.items_in_pieces:

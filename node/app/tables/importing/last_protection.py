@@ -2,7 +2,8 @@
 
 The node notes how each source was imported there. An import at another node of the agency, or by an earlier release, is
 judged by the records that it wrote, as far as the officer can read them. A table that is imported without a source's
-name counts as a source if it comes again with some of its rows.
+name counts as a source if it comes again with some of its rows. Its refused rows do too, and a person is asked about
+the next table with the same columns.
 """
 
 from collections.abc import Sequence
@@ -20,12 +21,16 @@ from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.purpose import to_write
+from node.app.tables.column_formats import same_name
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.complete_map import mark_of_all_rows
 from node.app.tables.importing.plan import ImportPlan
 from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.refused_rows import was_to_be_sealed
 from node.app.tables.importing.signing import BATCH_ROWS
 from node.app.tables.limits import batches
+from node.app.tables.rows.header_columns import FROM, WHY
+from node.app.tables.table_rows import Table
 from node.app.writing.protection import Protector
 from node.app.writing.sources import RecordFinder
 from node.text.i18n import _
@@ -33,6 +38,7 @@ from node.text.notices import notice_of
 from protocol.codec import Value
 
 _OPEN: Final[ImportProtection] = {"is_sealed": False, "mark": ""}
+_SEALED: Final[ImportProtection] = {"is_sealed": True, "mark": ""}
 _LATEST_RECORDS_MAX: Final = 50  # by which an import that is not noted here is judged
 
 
@@ -45,10 +51,37 @@ def keep_source_protected(session: Session, plan: ImportPlan) -> None:
 
     A dry run only warns.
     """
+    is_confirmed = _check_origin(session, plan)
+    if plan.table is not None:
+        _check_columns(session, plan, plan.table, is_confirmed=is_confirmed or plan.options.publishes)
+
+
+def _check_columns(session: Session, plan: ImportPlan, table: Table, *, is_confirmed: bool) -> None:
+    """Ask before publishing a table like one that was sealed. A script is warned, unless these are its refused rows."""
     options = plan.options
+    origin = ["header", *(same_name(name) for name in table.names if name not in (WHY, FROM))]
+    was_sealed, is_remainder = plan.notes.protection_of(session, origin) == _SEALED, was_to_be_sealed(table)
+    is_doubtful = (is_remainder or (was_sealed and not options.source)) and not (options.readers or is_confirmed)
+    if is_doubtful and (count := _count_published(session, plan, _SEALED)):
+        error = PublishingError(
+            "the last table with these columns was sealed, but every agency can read the rows of this one",
+            hint=translatable("name their readers with --to, or add --publish"),
+        )
+        if is_confirmed := is_remainder or session.is_answering:
+            _confirm_publishing(session, plan, _publishing_error(_SEALED, count) if is_remainder else error)
+        else:
+            notify(notice_of(error, is_alarm=True))
+    is_sealed = bool(options.readers) or (was_sealed and not is_confirmed)
+    if is_sealed != was_sealed and not options.dry_run:
+        plan.notes.protect(session, origin, _SEALED if is_sealed else _OPEN)
+
+
+def _check_origin(session: Session, plan: ImportPlan) -> bool:
+    """Do `keep_source_protected` for a source or a file's name. Return whether publishing had to be confirmed."""
+    options, count = plan.options, 0
     origin = ["source", options.source] if options.source else plan.sheet_origin
     if not origin:
-        return
+        return False
     present: ImportProtection = {
         "is_sealed": bool(options.readers),
         "mark": mark_of_all_rows(plan.table) if plan.table else "",
@@ -65,6 +98,7 @@ def keep_source_protected(session: Session, plan: ImportPlan) -> None:
     is_worth_noting = options.source or noted_protection is not None or present != _OPEN
     if is_worth_noting and present != noted_protection and not options.dry_run:
         plan.notes.protect(session, origin, present)
+    return count > 0
 
 
 def _find_last_protection(session: Session, plan: ImportPlan, noted: ImportProtection | None) -> ImportProtection:

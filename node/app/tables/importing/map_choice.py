@@ -17,6 +17,7 @@ from node.app.tables.headers.header_names import is_same_mass_in_other_unit, nor
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
+from node.app.tables.rows.header_columns import FROM
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.sheet import Row, Sheet
 from node.app.tables.table_rows import Table
@@ -114,7 +115,7 @@ def _remembered(
     if hidden_names & wanted or not wanted.issuperset(map(same_name, markings)):  # earlier programs left those out
         return None
     column_map, last_unit = _without_given_units(column_map, header.cells)
-    is_confirmed = not (entry.get("refused") and can_ask())
+    is_confirmed = not ((entry.get("refused") or FROM in header.cells) and can_ask())
     remembered = MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed, last_unit=last_unit)
     if entry.get("asked"):
         return remembered

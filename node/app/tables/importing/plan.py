@@ -42,10 +42,9 @@ from node.app.tables.importing.known_seizures import KnownSeizures, count_known_
 from node.app.tables.importing.node_notes import NewNote, NodeNotes
 from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
-from node.app.tables.importing.refused_rows import RefusedRow
+from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
 from node.app.tables.importing.spool import Spool
 from node.app.tables.importing.updated_alerts import find_updates_in_force
-from node.app.tables.rows.header_columns import LATER_MARK, UNCLEAR_MARK
 from node.app.tables.table_rows import ImportedRow, Table
 from node.client import Node
 from node.client.writing import resubmit
@@ -259,12 +258,8 @@ class ImportPlan:
         if len(self.problems) < LISTED_MAX:
             self.problems.append((row.line, reason))
         if self.options.refused is not None:
-            text = UNCLEAR_MARK * row.is_unclear + reason.with_advice()
-            cells, header = list(map(str, row.cells)), list(map(str, row.header))
-            self.refused_rows.append(RefusedRow(row.line, cells, row.known_as, text, header))
-            for line, later_cells in enumerate(row.later_rows or (), row.line + 1):
-                known_as = f"{row.known_as}{LATER_MARK}{line}"
-                self.refused_rows.append(RefusedRow(line, [*map(str, later_cells)], known_as, "", header))
+            for refused_row in list_refused_rows(row, reason.with_advice(), self.table):
+                self.refused_rows.append(refused_row)
 
     def _place_as_new(self, node: Node, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
         """Decide on a row that has no standing record of its own."""

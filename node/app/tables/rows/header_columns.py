@@ -114,13 +114,13 @@ class HeaderColumns:
     @cached_property
     def unread(self) -> dict[int, bool]:
         """The columns that the map neither reads nor ignores, and whether each is named like one of markings."""
-        indexes = {*range(len(self.names))} - self.read - self.map.ignored(self.names)
+        indexes = {*range(len(self.names))} - self.read - self.map.ignored(self.names) - {self.why}
         return {index: bool(_MARKING_NAME.search(self.names[index])) for index in sorted(indexes)}
 
     def unread_marking(self, cells: Sequence[str]) -> tuple[int, str, str] | None:
         """Return the index, name and text of an unread column that restricts this row."""
         for index, is_named in self.unread.items():
-            text = cell_at(cells, index) if index != self.why else ""
+            text = cell_at(cells, index)
             if (is_named or _MARKING.match(text)) and not (is_empty(text) or NO_MARKING.fullmatch(text)):
                 return index, self.names[index], text
         return None

@@ -4,9 +4,13 @@
 show: the last subtotal is the grand total, and a heading that no data follows is a note.
 """
 
+import re
+from bisect import bisect
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cached_property
 from itertools import islice, takewhile
+from operator import itemgetter
 from typing import Final, NamedTuple
 
 from ledger.records.seized_items import GRAMS
@@ -22,6 +26,8 @@ from node.app.tables.rows.row_sums import Amount, SumComparison, amounts_in
 from node.app.tables.rows.shown_cells import ShownRow, without_dittos
 from node.app.tables.sheet import Sheet
 
+NO_SCALE: Final = "hamkor: amounts below × 1"  # such a row stands for a heading in a table of refused rows
+_SCALE: Final = re.compile(r"\x1fhamkor: amounts below × ([1-9]\d{0,6}) ?([a-z]*)\x1f")
 _SAMPLE_ROWS: Final = 100
 _LISTED_MAX: Final = 1000  # rows that are left out, unclear rows, and differences
 
@@ -50,8 +56,8 @@ class RowSorter:
     ) -> None:
         self.kinds: dict[int, RowKind] = {}  # by line, of all rows but data and the header in `header_line`
         self.parts: dict[int, HeaderColumns] = {}  # by the line of their header
-        self.heading_units: dict[int, str] = {}  # by line: the unit of mass that a heading names; "" ends it
-        self.heading_factors: dict[int, int] = {}  # likewise a factor such as «тыс.»; 1 ends it
+        self.heading_units = [(0, "")]  # a line, and the unit of mass that a heading names; "" ends it
+        self.heading_factors = [(0, 1)]  # likewise a factor such as «тыс.»; 1 ends it
         self.differences: list[TotalDifference] = []
         self.left_out_keys: list[str] = []  # the texts in the key's column of the rows that are left out
         self.has_dittos = False
@@ -72,6 +78,23 @@ class RowSorter:
         rows = (SortedRow(line, self.kinds[line], text) for line, text in self._texts.items())
         return tuple(row for row in rows if (row.kind == "unclear") == are_unclear)
 
+    def describe_scale(self, line: int) -> str:
+        """Return the factor and the unit that the headings above a line name, in the form of NO_SCALE."""
+        factor, unit = self.factor_above(line)[1], self.unit_above(line)[1]
+        return f"hamkor: amounts below × {factor} {unit}".rstrip()
+
+    def unit_above(self, line: int) -> tuple[int, str]:
+        """Return the line of the heading that names a unit for this line, and that unit or ""."""
+        return self.heading_units[bisect(self.heading_units, line, key=itemgetter(0)) - 1]
+
+    def factor_above(self, line: int) -> tuple[int, int]:
+        return self.heading_factors[bisect(self.heading_factors, line, key=itemgetter(0)) - 1]
+
+    @cached_property
+    def names_scale(self) -> bool:
+        """Whether any heading names a unit or a factor. It is known once all rows are sorted."""
+        return any(unit for _line, unit in self.heading_units) or len(self.heading_factors) > 1
+
     def sort(self, shown_rows: Iterable[ShownRow]) -> Iterator[tuple[ShownRow, HeaderColumns]]:
         """Yield each row that is data or unclear, with its columns. The attributes are complete at the end."""
         rows, above, shapes = iter(shown_rows), list[str](), dict[HeaderColumns, RowShape]()
@@ -86,6 +109,12 @@ class RowSorter:
                 shapes[columns] = shapes.get(columns) or shape_of(columns, self._sample(ahead, columns))
                 self._begin_part(shown_row.row.line, shapes[columns])
                 above = []
+                continue
+            if scale := _SCALE.search(search_text):
+                line = shown_row.row.line
+                self.kinds[line] = "heading"
+                self.heading_factors.append((line, int(scale[1])))
+                self.heading_units.append((line, scale[2]))
                 continue
             if words.ANY_DITTO.search(search_text) and not self._sheet.is_json:
                 shown_row, self.has_dittos = without_dittos(shown_row, above), True
@@ -138,9 +167,9 @@ class RowSorter:
         if kind == "heading":
             self._since_data[line] = "note"
         if kind in ("heading", "title") and (unit := words.unit_stated(" ".join(texts))) in GRAMS:
-            self.heading_units[line] = unit
+            self.heading_units.append((line, unit))
         if kind in ("heading", "title") and (factor := words.factor_stated(" ".join(texts))) > 1:
-            self.heading_factors[line] = factor
+            self.heading_factors.append((line, factor))
         self._table.sums.mark()
 
     # -- headers ----------------------------------------------------------------------------------
@@ -166,9 +195,9 @@ class RowSorter:
         self._since_data.clear()
         self._table.sums.mark(is_new_table=True)
         if self._table.previous_kind not in ("title", "heading", "header"):
-            self.heading_units[line] = ""
-            if self.heading_factors:
-                self.heading_factors[line] = 1
+            self.heading_units.append((line, ""))
+            if len(self.heading_factors) > 1:
+                self.heading_factors.append((line, 1))
         if line == self._header_line:
             self._table.previous_kind, self._table.previous_line = (
                 "numbers",

@@ -1,7 +1,6 @@
 """Settles the unit of an amount for which a cell's format, or a heading, names one besides the header."""
 
-from bisect import bisect
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from keys.errors import UsageError
 from ledger.records.field_values import decimal
@@ -15,21 +14,18 @@ from node.app.forms.substances import known_substance
 from node.app.tables.headers.header_names import unit_named
 from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.header_columns import HeaderColumns
-from node.app.tables.rows.row_fields import FieldPlan, cell_at
-from node.app.tables.workbooks.layout import cell_name
+from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at
+from node.app.tables.rows.row_sorter import RowSorter
+from node.app.tables.workbooks.layout import SCALED, cell_name
 from node.text.i18n import _
 from protocol.codec import Value
 
 
 class UnitChecker:
-    """Checks the units of one table. `heading_units` has, by line, the unit that applies from there on.
+    """Checks the units of one table, whose headings `sorter` has found."""
 
-    `heading_factors` likewise has the factor that a title or a heading names, such as «в тыс. шт.».
-    """
-
-    def __init__(self, heading_units: Mapping[int, str], heading_factors: Mapping[int, int]) -> None:
-        self._heading_units, self._heading_lines = heading_units, list[int]()
-        self._heading_factors, self._factor_lines = heading_factors, list[int]()
+    def __init__(self, sorter: RowSorter) -> None:
+        self._sorter = sorter
         self._answers: dict[tuple[object, ...], str] = {}
 
     def check(self, fields: dict[str, Value], cells: Sequence[str], line: int, columns: HeaderColumns) -> None:
@@ -41,7 +37,7 @@ class UnitChecker:
             if not isinstance(drug, dict) or "amount" not in drug:
                 continue
             cell, given_unit = cell_at(cells, amount.indexes[0]), unit_named(str(drug.get("unit", "")))
-            if self._heading_factors and amount.factor == 1 and not any(map(str.isalpha, cell)):
+            if amount.factor == 1 and not any(map(str.isalpha, cell)):
                 self._apply_heading_factor(drug, line, number)
             if amount.grams:
                 _check_kilograms_and_grams(amount, amount.grams, cells, line)
@@ -56,8 +52,8 @@ class UnitChecker:
 
     def _apply_heading_unit(self, drug: dict[str, Value], line: int, number: int, column_unit: str) -> None:
         """Ask which unit is meant if the heading above a row names another one than its column."""
-        heading_line = self._heading_above(line)
-        if (stated := self._heading_units.get(heading_line, "")) not in ("", column_unit):
+        heading_line, stated = self._sorter.unit_above(line)
+        if stated not in ("", column_unit):
             question = _("line {line} says {stated}, but the column is in {unit}.").format(
                 line=heading_line, stated=_(stated), unit=_(column_unit)
             )
@@ -65,21 +61,14 @@ class UnitChecker:
 
     def _apply_heading_factor(self, drug: dict[str, Value], line: int, number: int) -> None:
         """Ask whether the factor in the heading above a row applies to its column, and multiply if it does."""
-        self._factor_lines = self._factor_lines or sorted(self._heading_factors)
-        count = bisect(self._factor_lines, line)
-        heading_line = self._factor_lines[count - 1] if count else 0
-        if (factor := self._heading_factors.get(heading_line, 1)) == 1:
+        heading_line, factor = self._sorter.factor_above(line)
+        if factor == 1:
             return
         conflict = _("line {line} says that amounts are in units of {factor}, but the column does not.")
         options = "× 1", f"× {factor}"
         if self._ask((heading_line, number), conflict.format(line=heading_line, factor=factor), *options) != options[0]:
             amount = str(drug["amount"])
             drug["amount"] = f"{amount} {options[1]}" if decimal(amount) is None else multiplied(amount, factor)
-
-    def _heading_above(self, line: int) -> int:
-        self._heading_lines = self._heading_lines or sorted(self._heading_units)
-        count = bisect(self._heading_lines, line)
-        return self._heading_lines[count - 1] if count else 0
 
     def _ask(self, place: tuple[object, int], conflict: str, *units: str) -> str:
         """Return the unit that the person chooses, once for each column or heading."""
@@ -117,7 +106,8 @@ def _format_conflict(cell: str, word: str, unit: str) -> str:
 
 def with_format_words(cells: list[str], columns: HeaderColumns) -> list[str]:
     """Return a row's cells with the words of their amounts' formats, which a table of refused rows must keep."""
-    return [
-        f"{cell} {cell.word}" if isinstance(cell, FormattedNumber) and index in columns.of_items else cell
-        for index, cell in enumerate(cells)
-    ]
+    saved = [*cells]
+    for index, cell in enumerate(cells):
+        if isinstance(cell, FormattedNumber) and index in columns.of_items:
+            saved[index] = TO_BE_FIXED + cell if cell.word == SCALED else f"{cell} {cell.word}"
+    return saved

@@ -126,9 +126,24 @@ def test_slash_separates_only_whole_phones(text, count):
 
 
 def test_target_that_is_denied_is_not_wanted(town):
-    for target in ("80B855CA emas, 80B856CA", "не 80 B 657 CA а 80B658CA", "Karimov Olim emas", "не 90 123 45 67"):
+    for target in (
+        "80B855CA emas, 80B856CA",
+        "не 80 B 657 CA а 80B658CA",
+        "Karimov Olim emas",
+        "не 90 123 45 67",
+        "30B594KA xato",
+        "30B555KA - неверный",
+        "не Рахимов, а Рахмонов Азиз",
+    ):
         assert "wanted too" in town.refused(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
-    for target in ("80B855CA не останавливать", "не белая, 80B856CA", "80B857CA oq emas", "Karimov Olim yosh emas"):
+    for target in (
+        "80B855CA не останавливать",
+        "не белая, 80B856CA",
+        "80B857CA oq emas",
+        "Karimov Olim yosh emas",
+        "Xatoyev Olim",
+        "80B858CA soxta",
+    ):
         assert "wanted too" not in town.ok(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
 
 
@@ -140,6 +155,11 @@ def test_numeral_from_a_russian_keyboard_is_not_offered_to_be_dropped(text):
 
 def test_exclusion_from_a_russian_keyboard_is_noticed(town):
     assert "cannot leave something out" in town.refused("find гашиш Бухородан ташкари")
+
+
+def test_question_without_a_drug_gets_filters(town):
+    for question in ("что изъяли в Бухаре в прошлом году", "Buxoroda nima ushlangan"):
+        assert "type:seizure region:UZ-BU" in town.refused(f"find {question}")
 
 
 @pytest.mark.parametrize(("text", "word"), [("героин 800 г с капсулами", "gross"), ("опий (предв.) 5 г", "suspected")])

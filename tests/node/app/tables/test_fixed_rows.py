@@ -1,0 +1,70 @@
+"""Refused rows that are fixed and imported give the records that they would have given in their own table."""
+
+from pathlib import Path
+
+import pytest
+import xlsxwriter
+
+from tests.support.clerk import saying
+from tests.support.sealed_town import town as town
+
+HEADER, GOOD, BAD = "Дата;Область;Вид;Вес, г", "01.02.2026;Навои;опий;4", "30.02.2026;Бухара;трамадол;17"
+
+
+def refuse_and_fix(town, *lines, words="t.csv --yes"):
+    Path("t.csv").write_text("\n".join(lines))
+    town.refused(f"import {words} --refused r.csv", "Karimov")
+    Path("r.csv").write_text(Path("r.csv").read_text().replace("30.02", "20.02"))
+
+
+def test_stamp_stays(town):
+    refuse_and_fix(town, "Секретно TLP:AMBER", HEADER, GOOD, BAD)
+    assert "AMBER" in town.ok("import r.csv --yes", "Karimov")
+    assert not town.json("find трамадол")["hits"]
+
+
+def test_rows_of_a_sealed_table_are_not_published(town):
+    refuse_and_fix(town, HEADER, GOOD, BAD, words="t.csv --yes --to scc")
+    assert "--publish" in town.refused("import r.csv --yes", "Karimov")
+    assert "1 written" in town.ok("import r.csv --yes --to scc", "Karimov")
+
+
+def test_next_table_after_a_sealed_one_is_asked_about(town):
+    for month in "1234":
+        Path(f"{month}.csv").write_text(f"{HEADER}\n01.0{month}.2025;Навои;опий;4")
+    town.ok("import 1.csv --yes --to scc", "Karimov")
+    with saying("no"):
+        assert "was sealed" in town.refused("import 2.csv", "Karimov")
+    assert "was sealed" in town.ok("import 2.csv --yes", "Karimov")
+    town.ok("import 3.csv --yes --publish", "Karimov")
+    assert "was sealed" not in town.ok("import 4.csv --yes", "Karimov")
+
+
+@pytest.mark.parametrize(("title", "words"), [("Изъято (в тыс.)", "units of 1000"), ("Изъято (в кг)", "says kg")])
+def test_unit_of_the_title_stays(town, title, words):
+    refuse_and_fix(town, title, HEADER, GOOD, BAD)
+    assert town.refused("import r.csv --yes --refused again.xlsx", "Karimov").count(words) == 2
+    assert town.refused("import again.xlsx --yes", "Karimov").count(words) == 2
+
+
+def test_hidden_column_stays_out(town):
+    with xlsxwriter.Workbook("t.xlsx") as book:
+        sheet = book.add_worksheet()
+        sheet.set_column("E:E", options={"hidden": True})
+        for index, line in enumerate([f"{HEADER};Примечание", GOOD, f"{BAD};брат жены"]):
+            sheet.write_row(index, 0, line.split(";"))
+    refuse_and_fix(town, words="t.xlsx --yes")
+    assert "1 written" in town.ok("import r.csv --yes", "Karimov")
+    assert not town.json("find брат")["hits"]
+
+
+def test_map_by_position_fits_again(town):
+    Path("m.toml").write_text('[options]\nignore = ["#5"]\n')
+    refuse_and_fix(town, f"{HEADER};Примечание", GOOD, f"{BAD};брат жены", words="t.csv --yes --map m.toml")
+    assert "1 written" in town.ok("import r.csv --yes --map m.toml", "Karimov")
+    assert not town.json("find брат")["hits"]
+
+
+def test_reason_of_one_row_does_not_stop_the_others(town):
+    refuse_and_fix(town, HEADER, GOOD, BAD, "02.02.2026;Навои;трамадол;40 таб.")
+    assert "1 written" in town.refused("import r.csv --yes", "Karimov")
