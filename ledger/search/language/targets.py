@@ -6,12 +6,13 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.document_numbers import DECLARATION, isolate_document, latinize_series, separate_numbers
+from ledger.search.language.folding import fold
 from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import pair_other_surnames, read_person
-from ledger.search.language.phone_numbers import read_phone
+from ledger.search.language.phone_numbers import HOME_CODE, read_phone
 from ledger.search.language.plate_numbers import latinize_plates, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import find_unknown_plates
@@ -35,6 +36,10 @@ _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
 _OTHER_ENDINGS: Final = re.compile(r"(\+?\d(?:[ ()-]{0,2}\d){6,14})((?: ?/ ?\d\d(?![ -]?\d))+)")  # 90 123 45 67/68
+_NINE_DIGITS: Final = re.compile(r"(?<![\w+])(?<!\d[ ()-])(?<!\d[ ()-]{2})\d(?:[ ()-]{0,2}\d){8}(?![ ()-]{0,2}\d|\w)")
+_NEIGHBOUR: Final = re.compile(  # folded. These countries have phones of nine digits too
+    r"\+ ?(?:99[26]|93)|\b(?:t[ao]d?jik|[kq][iy]rg[iy]z|afg|dushanbe|[xh][ou]d?jand|bishkek|(?:rt|kr|tjk?|kgz?|osh)\b)"
+)
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
 _LISTED_CHARS_MIN: Final = 7  # a shorter piece may belong to its neighbour, as in 1234567/2026
@@ -69,7 +74,7 @@ def read_target(text: str) -> UnderstoodTarget:
     if whole_number := _read_whole_number(text):
         return UnderstoodTarget(whole_number, (), is_ambiguous=len(whole_number) > 1)
     persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
-    found_numbers = find_numbers(text)
+    found_numbers = _find_wanted_numbers(text)
     named = (person for person in persons if person.readings and not _only_describes(person, found_numbers))
     return UnderstoodTarget(found_numbers, tuple(named), is_ambiguous=False)
 
@@ -89,7 +94,23 @@ def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]
 def read_target_numbers(text: str) -> tuple[NumberReading, ...]:
     """Return the `numbers` of `read_target`, which is quicker."""
     text = _spell_out_phones(_tidy(text))
-    return _read_several_numbers(text) or _read_whole_number(text) or find_numbers(text)
+    return _read_several_numbers(text) or _read_whole_number(text) or _find_wanted_numbers(text)
+
+
+def _find_wanted_numbers(text: str) -> tuple[NumberReading, ...]:
+    """Do `find_numbers`, and read a phone without a code as one that stands alone, if it may well be foreign."""
+    readings = find_numbers(text)
+    if not any(map(str.isdigit, text)):
+        return readings
+    text = _PASSPORT.sub(";", _drop_plates(text, [value for kind, value in readings if kind == "plate"]))
+    names_neighbour = _NEIGHBOUR.search(fold(text)) is not None
+    for match in _NINE_DIGITS.finditer(text):
+        digits = re.sub(r"\D", "", match[0])
+        is_uzbek = NumberReading("phone", f"+{HOME_CODE}{digits}") in readings
+        is_document = split_label(" ".join([*text[: match.start()].split()[-1:], digits])).kind == "number"
+        if (names_neighbour or not is_uzbek) and not is_document:
+            readings += tuple(NumberReading("phone", phone) for phone in read_phone(digits).numbers)
+    return tuple(dict.fromkeys(readings))
 
 
 def complete_imei(number: str) -> str | None:

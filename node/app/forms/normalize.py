@@ -67,6 +67,7 @@ from node.app.forms.parse_values import (
 from node.app.forms.past_dates import possible_date
 from node.app.forms.split_answers import split_list, split_texts
 from node.app.forms.substances import known_substance, read_drug
+from node.app.forms.unknown_words import confirm_or_raise
 from node.app.forms.value_readers import (
     VALUE_READERS,
     has_stored_form,
@@ -75,7 +76,7 @@ from node.app.forms.value_readers import (
     with_region_of_place,
 )
 from node.app.forms.wrong_counts import refuse_wrong_count
-from node.text.i18n import language, speaking
+from node.text.i18n import _, language, speaking
 from node.text.labels import code_label, label
 from node.text.prompter import shows_codes
 from protocol.codec import Value
@@ -531,7 +532,13 @@ class _FieldPlan:
         if (amount := self._parse_amount("amount", text, wanted_unit)) is None or (own_unit.code and not is_own):
             is_other_kind = own_unit.code and unit in UNITS and (own_unit.code in GRAMS) != (unit in GRAMS)
             if is_other_kind and not self._context.typed:
-                raise other_unit_error(text, unit)
+                error = other_unit_error(text, unit)
+                question = _("{text} stands in a column of {unit}. Is its own unit right?").format(
+                    text=text, unit=_(unit)
+                )
+                confirm_or_raise(error, question, _("yes"), self._context.choose)
+                del drug["unit"]
+                self._fit_amount(drug, text, 1, fields)
             return
         number, code = amount
         if code == PIECES:

@@ -10,6 +10,7 @@ from keys.translatable import translatable
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
+from node.app.forms.regions import find_regions
 from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import FieldSource, Map, name_in_map, parse_map, position_of, written_map
 from node.app.tables.headers.column_samples import Samples, fits, sample_columns
@@ -115,6 +116,9 @@ def _remembered(
     if hidden_names & wanted or not wanted.issuperset(map(same_name, markings)):  # earlier programs left those out
         return None
     column_map, last_unit = _without_given_units(column_map, header.cells)
+    if places := column_map.options.get("places"):  # the next «Ташкент» may be the other one
+        lasting_places = {place: code for place, code in places.items() if len(find_regions(place)) < 2}
+        column_map = column_map.with_options(places=lasting_places)
     is_confirmed = not ((entry.get("refused") or FROM in header.cells) and can_ask())
     remembered = MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed, last_unit=last_unit)
     if entry.get("asked"):

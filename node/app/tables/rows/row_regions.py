@@ -66,8 +66,10 @@ class RegionFinder:
         text = written if codes or not place else place
         if not text or self._regions_of(text) == [UNKNOWN_REGION]:
             return UNKNOWN_REGION
-        if text in self._answers:
-            return self._answers[text]
+        if codes and place not in ("", written):
+            text = f"{written}, {place}"  # «Ташкент» is the city beside one place, and the region beside another
+        if answer := self._answers.get(text) or (self._answers.get(written) if codes else None):
+            return answer
         if is_region_abroad or (not codes and self._is_abroad(place)):
             return ""
         if len(self.unclear) < UNCLEAR_PLACES_MAX:

@@ -11,6 +11,7 @@ from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
 from protocol.schema import type_schema
+from tests.support.clerk import saying
 from tests.support.sealed_town import town as town
 
 NOW_MS = 1_773_500_000_000
@@ -193,3 +194,35 @@ def test_column_of_packaging_may_change_the_amount(town):
     for cell, status in {"3 свертка по 6 г": 2, "вес с упаковкой": 2, "3 свертка по 2 г": 0, "пакет": 0}.items():
         Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;Упаковка\n01.03.2026;Навои;героин;6;{cell}\n")
         assert town.run("import t.csv --yes --dry-run", "Karimov")[0] == status, cell
+
+
+@pytest.mark.parametrize(
+    ("target", "phone"),
+    [
+        ("Жумабаев Азамат, тел. +996 555 223456, 700 223488", "+996700223488"),
+        ("Жумабаев Азамат, тел. 222 223488", "+996222223488"),
+        ("Назаров Фируз, гр. Таджикистана, тел. 92 777 11 88", "+992927771188"),
+    ],
+)
+def test_foreign_phone_without_its_code_is_wanted_beside_a_name(town, target, phone):
+    town.ok(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
+    assert phone in town.ok("wanted")
+
+
+def test_answer_about_tashkent_holds_for_one_place_and_one_table(town):
+    for name, places in (("a", ["дача", ""]), ("b", [""])):
+        rows = [f"0{len(places)}.03.2026;Ташкент;{place};опий;5" for place in places]
+        Path(f"{name}.csv").write_text("\n".join(["Дата;Область;Место;Вид;Вес, г", *rows]))
+    with saying("Tashkent Region", "Tashkent City", "yes"):
+        town.ok("import a.csv", "Karimov")
+    with saying("Tashkent Region", "yes"):
+        town.ok("import b.csv", "Karimov")
+    assert sorted(hit["fields"]["region"] for hit in town.json("find опий")["hits"]) == ["UZ-TK", "UZ-TO", "UZ-TO"]
+
+
+def test_person_may_confirm_tablets_in_a_column_of_grams(town):
+    Path("t.csv").write_text("Дата;Область;Вид;Вес, г\n01.03.2026;Навои;трамадол;40 таб.\n")
+    with saying("yes", "yes"):
+        town.ok("import t.csv", "Karimov")
+    (drug,) = town.json("find трамадол")["hits"][0]["fields"]["items"]
+    assert (drug["amount"], drug["unit"], drug.get("mass_g")) == ("40", "tablet", None)
