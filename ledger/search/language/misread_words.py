@@ -37,6 +37,10 @@ _ASKS_FOR_SEIZURES: Final = re.compile(
     r"\b(?:chto|skolko|kto|kogo|gde|kogda|kakiy?e|nima(?:lar)?|qancha|nechta|qayerda|qachon|what|how|who|where|when)\b"
     r".{0,80}\b(?:izya|izima|zaderj|nashli|nayd|poyma|ushla|musodara|olib qoy|olin|topil|seiz|found|caught)"
 )
+_SOME_TIME_AGO: Final = re.compile(
+    r"\b(?:dn|den|sut|chas|nedel|mesya|kun|soat|hafta|day|hour|week)[a-z]* (?:nazad|oldin|ago)\b"
+)
+_POSITION: Final = re.compile(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,;]? [5-7]\d[.,]\d{2}")
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -70,7 +74,14 @@ def refuse_misread_words(query: str) -> None:
             text=query,
             filters=advice,
         )
-    has_hour = any(map(is_day_part, words)) or any(map(_CLOCK.fullmatch, tokens))
+    if _POSITION.search(query) and "near:" not in query:
+        raise UsageError(
+            "{text}: to search around a position, give its decimal degrees and a distance in km: {filters}",
+            text=query,
+            filters="near:38.41,67.96,5",
+        )
+    has_hour = any(map(is_day_part, words)) and not _SOME_TIME_AGO.search(text)
+    has_hour = has_hour or any(map(_CLOCK.fullmatch, tokens))
     has_hour = has_hour or _HOUR.search(text) is not None
     if has_hour and (is_about_seizures or any(map(date_parts, filter(str.isalpha, words)))):
         raise UsageError(
@@ -98,11 +109,19 @@ def refuse_misread_words(query: str) -> None:
         )
 
 
-def refuse_excluded_names(query: str) -> None:
-    """Raise UsageError for «опий без Бухары», whose matches as text are the very records that were not wanted."""
+def refuse_misleading_matches(query: str) -> None:
+    """Raise UsageError for «опий без Бухары», whose matches as text are the very records that were not wanted.
+
+    «опий 2 дня назад» is refused too: it would match only the seizures whose time was typed in those words.
+    """
     names = _read_names(query)
     if any(names.excluded.values()):
         raise _exclusion_error(query, names.filters)
+    has_day = any(word.isalpha() and not is_day_part(word) and date_parts(word) for word in names.words)
+    if names.wanted["substance"] and (
+        _SOME_TIME_AGO.search(names.text) or (has_day and any(map(is_day_part, names.words)))
+    ):
+        refuse_misread_words(query)
 
 
 def propose_filters(query: str) -> str:

@@ -108,7 +108,7 @@ def _refuse_if_misread(query: str, empty_query: str) -> None:
     if empty_query:
         misread_words.refuse_misread_words(query)
     else:
-        misread_words.refuse_excluded_names(query)
+        misread_words.refuse_misleading_matches(query)
 
 
 def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:

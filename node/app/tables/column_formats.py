@@ -175,6 +175,15 @@ class Column:
         self.is_undecided |= has_two_readings and len(self.ways) != 1
         return number
 
+    def spell_out(self, text: str) -> str | None:
+        """Return a cell as it must be written to mean the same without its column; None if that puts it in doubt."""
+        if self.kind == "date":
+            return None if not self.ways and _SLASHED_DATE.fullmatch(text) else text
+        has_two_readings = not isinstance(text, NumberCell) and LIKE_THOUSANDS.fullmatch(text.replace(",", "."))
+        if not has_two_readings or not self.ways.isdisjoint(text):
+            return text
+        return re.sub("[.,]", "", text) if self.ways and (self.said or self.has_thousands) else None
+
     def may_mean_thousands(self, number: str) -> bool:
         return self.is_undecided and LIKE_THOUSANDS.fullmatch(number) is not None
 

@@ -80,7 +80,7 @@ class Table:
         self._ids_0_1 = FirstVersionIds(type_name, self.plans) if by_0_1 else None
         self.regions = RegionFinder(found) if type_name == "seizure" else None
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
-        self.sorter = RowSorter(sheet, self.header, self.columns, self._columns_for)
+        self.sorter = RowSorter(sheet, self.header, self.columns, self.columns_for)
         self._units = UnitChecker(self.sorter)
         self.rows = 0
         self.unread_marking: tuple[int, str, str] | None = None  # the first; see `HeaderColumns.unread_marking`
@@ -132,7 +132,7 @@ class Table:
                 stamps += header_stamps
         return stamps
 
-    def _columns_for(self, names: list[str]) -> HeaderColumns:
+    def columns_for(self, names: list[str]) -> HeaderColumns:
         """Return how to read the rows under a header. Raises UsageError if the sheet has too many different ones."""
         key = tuple(map(same_name, names))
         if key not in self._columns_by_names:
@@ -175,11 +175,6 @@ class Table:
     def unread(self) -> list[int]:
         """Return the indexes of the columns that the map neither reads nor ignores; [] if the table has no header."""
         return [*self.columns.unread] if self.header else []
-
-    def left_out_columns(self, names: Sequence[str]) -> set[int]:
-        """Return the columns under a header that are not read, because the sheet hides them or the map says so."""
-        columns = self._columns_for([*names])
-        return (self.layout.hidden_columns | columns.map.ignored(names)) - columns.read - {columns.why}
 
     def column(self, index: int) -> Iterator[str]:
         """Yield the cells of a column. Cost: reads the table once more."""
@@ -302,6 +297,8 @@ class Table:
         may_mislead = self.layout.format_words or row.line in self.layout.wide_cells or self.sorter.has_dittos
         if row.problem or columns.problem:
             imported.problem = row.problem or columns.problem
+        elif columns.row_id is not None and any(cell.startswith(TO_BE_FIXED) for cell in cells):
+            imported.problem = describe_fixing()  # even in a column that its marks have made unrecognisable
         elif may_mislead and (problems := dict(find_misleading_cells(shown, columns, self.layout))):
             imported.problem = problems[min(problems)]
             imported.cells = [TO_BE_FIXED + cell if i in problems else cell for i, cell in enumerate(imported.cells)]
@@ -360,6 +357,10 @@ class Table:
             first.later_rows[-1] = [TO_BE_FIXED + cell for cell in later.cells]
         problem = first.problem or problem or later.problem
         first.problem = problem or _add_fields(first.fields, later.fields, is_merged=is_merged)
+
+
+def describe_fixing() -> str:
+    return _("type each cell that has {mark} anew").format(mark=TO_BE_FIXED.strip())
 
 
 def unclear_header_problem() -> str:

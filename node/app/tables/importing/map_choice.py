@@ -155,6 +155,8 @@ def remember_map(
     session: Session, header: Sequence[str], table: Table, *, was_asked: bool, has_refused_rows: bool
 ) -> None:
     """Save a table's map for the next table with this header. If it refused rows, it must be confirmed again then."""
+    if FROM in header and has_refused_rows:  # its faulty cells may have kept a column from being recognised
+        return
     path = own_file(session, "maps")
     options = {name: value for name, value in table.map.options.items() if name not in _ONE_FILE_OPTIONS}
     maps = read_own(path)

@@ -18,9 +18,10 @@ from node.app.tables.cells import guard_cell, unguard_cell
 from node.app.tables.column_maps import position_of
 from node.app.tables.importing.complete_map import mark_of_all_rows
 from node.app.tables.rows.header_columns import FROM, LATER_MARK, UNCLEAR_MARK, WHY
+from node.app.tables.rows.row_fields import TO_BE_FIXED, spell_out_cells
 from node.app.tables.rows.row_sorter import NO_SCALE
 from node.app.tables.rows.stamps import find_stamps
-from node.app.tables.table_rows import ImportedRow, Table
+from node.app.tables.table_rows import ImportedRow, Table, describe_fixing
 from node.app.tables.write_workbook import open_table_writer, text_into
 
 _SEALED: Final = "hamkor: these rows are to be sealed"
@@ -37,17 +38,23 @@ class RefusedRow(NamedTuple):
 
 def list_refused_rows(row: ImportedRow, reason: str, table: Table | None) -> Iterator[RefusedRow]:
     """Yield all rows of a refused record. Columns that were hidden or left out are empty, and lose their names."""
-    left_out = table.left_out_columns(row.header) if table else set()
-    scale = table.sorter.describe_scale(row.line) if table else ""
+    if table is None:
+        yield RefusedRow(row.line, [*map(str, row.cells)], row.known_as, reason)
+        return
+    columns, scale = table.columns_for([*row.header]), table.sorter.describe_scale(row.line)
+    left_out = (table.layout.hidden_columns | columns.map.ignored(row.header)) - columns.read - {columns.why}
 
     def copy(cells: Sequence[str]) -> list[str]:
         may_be_shifted = any(cells[len(row.header) :])
         return ["" if index in left_out and not may_be_shifted else str(cell) for index, cell in enumerate(cells)]
 
     header = copy(row.header)
-    yield RefusedRow(row.line, copy(row.cells), row.known_as, UNCLEAR_MARK * row.is_unclear + reason, header, scale)
-    for line, cells in enumerate(row.later_rows or (), row.line + 1):
-        yield RefusedRow(line, copy(cells), f"{row.known_as}{LATER_MARK}{line}", "", header, scale)
+    first, *later = (copy(spell_out_cells(columns.all_plans, cells)) for cells in (row.cells, *(row.later_rows or ())))
+    if any(cell.startswith(TO_BE_FIXED) for cells in (first, *later) for cell in cells):
+        reason = "; ".join(dict.fromkeys([reason, describe_fixing()]))
+    yield RefusedRow(row.line, first, row.known_as, UNCLEAR_MARK * row.is_unclear + reason, header, scale)
+    for line, cells in enumerate(later, row.line + 1):
+        yield RefusedRow(line, cells, f"{row.known_as}{LATER_MARK}{line}", "", header, scale)
 
 
 def was_to_be_sealed(table: Table) -> bool:

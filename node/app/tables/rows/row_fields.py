@@ -38,9 +38,7 @@ _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes 
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
 )
-TO_BE_FIXED: Final = (
-    "#FIX! "  # before a cell that was refused for its look, which a table of refused rows does not keep
-)
+TO_BE_FIXED: Final = "#FIX! "  # in a table of refused rows, which keeps neither a cell's look nor its whole column
 _YEAR_AS_DAYS: Final = re.compile(r"\b(?:1905-\d\d-\d\d|\d\d?[./]\d\d?[./]1905)\b")  # 1987 days after 1 January 1900
 _NO_PATRONYMIC: Final = ("XXX", "ХХХ")  # as a passport says it
 _FOOTNOTE_MARKS: Final = ("*", "*)", "¹", "²", "³")
@@ -372,7 +370,7 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     text = cleaned(cells[index]) if index < len(cells) else ""
     if not text or text in plan.source.values:
         return text
-    if text[0] == "#" and (_ERROR_CELL.fullmatch(text) or text.startswith(TO_BE_FIXED)):
+    if text[0] == "#" and (_ERROR_CELL.fullmatch(text) or text.startswith(TO_BE_FIXED.strip())):
         raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
     if plan.source.field == "handling.tlp":
         text = _TLP.sub("", text)
@@ -420,15 +418,11 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     *day_parts, clock = texts if len(texts) in (2, 4) else [*texts, ""]
     if clock.startswith(_HOUR_24):
         clock = clock.replace(_HOUR_24, "24:").removesuffix(":00")
-    if plan.has_solid_times and re.fullmatch(r"[1-9]\d?", clock):
-        raise _unclear_clock_error(clock)
-    if _may_be_range(clock) and (plan.has_other_times or not plan.has_dashed_minutes):
-        raise _unclear_clock_error(clock)
+    if _is_unclear_clock(plan, clock):
+        raise UsageError(
+            "{text} may not be hours and minutes; write the time with a colon, as in 22:40", text=str(clock)
+        )
     if _NUMBER.fullmatch(clock):
-        has_fractions = plan.has_day_fractions or (isinstance(clock, NumberCell) and not plan.has_hours)
-        may_be_fraction = has_fractions and clock.startswith(("0.", "0,"))
-        if may_be_fraction or (plan.has_decimal_hours and isinstance(clock, NumberCell)) or not clock_time(clock):
-            raise _unclear_clock_error(clock)
         clock = clock_time(clock)
     match = _CLOCK.fullmatch(clock)
     if len(day_parts) == 3 and source.joined == "." and all(day_parts):
@@ -443,8 +437,35 @@ def _joined_date(plan: FieldPlan, column: Column, texts: Sequence[str]) -> str:
     return f"{_MIDNIGHT.sub('', day)} {clock}" if clock else day
 
 
-def _unclear_clock_error(clock: str) -> UsageError:
-    return UsageError("{text} may not be hours and minutes; write the time with a colon, as in 22:40", text=str(clock))
+def _is_unclear_clock(plan: FieldPlan, clock: str) -> bool:
+    if plan.has_solid_times and re.fullmatch(r"[1-9]\d?", clock):
+        return True
+    if not _NUMBER.fullmatch(clock):
+        return _may_be_range(clock) and (plan.has_other_times or not plan.has_dashed_minutes)
+    has_fractions = plan.has_day_fractions or (isinstance(clock, NumberCell) and not plan.has_hours)
+    may_be_fraction = has_fractions and clock.startswith(("0.", "0,"))
+    return may_be_fraction or (plan.has_decimal_hours and isinstance(clock, NumberCell)) or not clock_time(clock)
+
+
+def spell_out_cells(plans: Sequence[FieldPlan], cells: Sequence[str]) -> list[str]:
+    """Return a row's cells so that they need no other rows to be read. One that those put in doubt is marked."""
+    texts: dict[int, str | None] = {}
+    for plan in plans:
+        if plan.column is None:
+            continue
+        first, last = plan.indexes[0], plan.indexes[-1]
+        texts[first] = plan.column.spell_out(cell_at(cells, first))
+        if len(plan.indexes) in (2, 4) and _is_unclear_clock(plan, cell_at(cells, last)):
+            texts[last] = None
+        if plan.grams and plan.repeats_weight:
+            try:
+                _combine_weight(plan, *(cell_at(cells, i).replace(",", ".") for i in (first, plan.grams.indexes[0])))
+            except UsageError:
+                texts[first] = None
+    return [
+        TO_BE_FIXED + cell.removeprefix(TO_BE_FIXED) if (text := texts.get(index, cell)) is None else text
+        for index, cell in enumerate(cells)
+    ]
 
 
 @cache

@@ -68,3 +68,32 @@ def test_map_by_position_fits_again(town):
 def test_reason_of_one_row_does_not_stop_the_others(town):
     refuse_and_fix(town, HEADER, GOOD, BAD, "02.02.2026;Навои;трамадол;40 таб.")
     assert "1 written" in town.refused("import r.csv --yes", "Karimov")
+
+
+def test_thousands_stay_thousands(town):
+    refuse_and_fix(town, HEADER, f"{GOOD}.340,5", f"{BAD}.250")
+    town.ok("import r.csv --yes", "Karimov")
+    assert town.json("find трамадол")["hits"][0]["fields"]["items"][0]["amount"] == "17250"
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        [HEADER, f"{GOOD},6", f"{BAD}.345"],
+        [f"{HEADER};Время", f"{GOOD};9:05", f"{BAD};10-11", "30.02.2026;Навои;опий;3;14-50"],
+        [f"{HEADER};Время", f"{GOOD};2240", f"{BAD};15"],
+        ["Дата;Область;Вид;Вес, кг;Вес, г", f"{GOOD};4000", "30.02.2026;Бухара;трамадол;1;950"],
+    ],
+)
+def test_doubt_that_other_rows_raised_stays(town, lines):
+    refuse_and_fix(town, *lines)
+    assert "#FIX!" in town.refused("import r.csv --yes", "Karimov")
+    assert not town.json("find трамадол")["hits"]
+
+
+def test_column_that_had_only_marked_cells_is_read_once_they_are_fixed(town):
+    refuse_and_fix(town, f"{HEADER};Время", f"{GOOD};2240", f"{BAD};15")
+    town.refused("import r.csv --yes", "Karimov")
+    Path("r.csv").write_text(Path("r.csv").read_text().replace("#FIX! 15", "00:15"))
+    town.ok("import r.csv --yes", "Karimov")
+    assert "T00:15" in town.json("find трамадол")["hits"][0]["fields"]["seized_at"]
