@@ -112,11 +112,14 @@ def refuse_misread_words(query: str) -> None:
 def refuse_misleading_matches(query: str) -> None:
     """Raise UsageError for «опий без Бухары», whose matches as text are the very records that were not wanted.
 
-    «опий 2 дня назад» is refused too: it would match only the seizures whose time was typed in those words.
+    «опий 2 дня назад» and «опий брутто» are refused too: they match only the seizures that were typed in those words.
     """
     names = _read_names(query)
     if any(names.excluded.values()):
         raise _exclusion_error(query, names.filters)
+    has_qualifier = re.search(rf"\b(?!gross|suspected)(?=[a-z])(?:{SUSPECTED}|{GROSS})\b", names.text) is not None
+    if names.wanted["substance"] and has_qualifier and not meaningful_words(_list_other_words(names), "names")[1:]:
+        refuse_misread_words(query)
     has_day = any(word.isalpha() and not is_day_part(word) and date_parts(word) for word in names.words)
     if names.wanted["substance"] and (
         _SOME_TIME_AGO.search(names.text) or (has_day and any(map(is_day_part, names.words)))
@@ -127,11 +130,15 @@ def refuse_misleading_matches(query: str) -> None:
 def propose_filters(query: str) -> str:
     """Return the filters for a query's drugs and regions, if it has a drug and words that are only text; else ""."""
     names = _read_names(query)
-    name_indexes = {index for start, end, _concepts in named(names.words) for index in range(start, end)}
-    other_words = (word for index, word in enumerate(names.words) if index not in name_indexes)
+    other_words = _list_other_words(names)
     has_drug = any(token.startswith("substance:") for token in names.filters)
     is_list = any(len(codes) > 1 for codes in names.wanted.values())  # «героин Бухара Навои»
     return _join_filters(names.filters) if has_drug and (is_list or meaningful_words(other_words, "names")) else ""
+
+
+def _list_other_words(names: _NamesInQuery) -> list[str]:
+    name_indexes = {index for start, end, _concepts in named(names.words) for index in range(start, end)}
+    return [word for index, word in enumerate(names.words) if index not in name_indexes]
 
 
 def _read_names(query: str) -> _NamesInQuery:

@@ -56,6 +56,7 @@ class ImportedRow:
     unless_known: str = ""  # why it is refused if it was not imported before
     is_unclear: bool = False  # it may be no record at all, and is refused for that
     header: Sequence[str] = ()  # that it stands under
+    was_refused: bool = False  # so it keeps its id although its cells change
     later_rows: list[list[str]] | None = None  # the cells of its record's other rows
 
 
@@ -275,14 +276,14 @@ class Table:
         """Convert the first row of a record."""
         row, key = shown.row, columns.key_of(shown.row.cells)
         earlier_id = "" if columns.row_id is None else cell_at(row.cells, columns.row_id)  # it was refused
-        known_as = earlier_id or self._ids.next_id(row.cells, key)
+        known_as = self._ids.reuse_id(earlier_id) if earlier_id and not key else self._ids.next_id(row.cells, key)
         if row.line in self.sorter.kinds:
             problem = _("it is not clear whether this row is a record, or a heading, a total or a signature")
             imported = ImportedRow(row.line, shown.cells, problem=problem, is_unclear=True)
         else:
             imported = self._converted(shown, columns, columns.plans)
         imported.known_as, imported.key, imported.is_hidden = known_as, key, row.line in self.hidden_lines
-        imported.header = columns.names
+        imported.header, imported.was_refused = columns.names, bool(earlier_id)
         if not known_as:
             text = _("{key} is already the key of an earlier row; each record needs its own key")
             imported.problem = text.format(key=key)

@@ -165,7 +165,7 @@ class RowChecker:
         if row.known_as.startswith((self._row_id_prefix, '["key"')):
             return self._file_name
         try:
-            row_id = json.loads(row.known_as or "0")
+            row_id = json.JSONDecoder().raw_decode(row.known_as or "0")[0]  # a number may follow
         except (ValueError, RecursionError):  # somebody edited the cell
             return self._file_name
         return (str(row_id[1]) if isinstance(row_id, list) and len(row_id) == 4 else "") or self._file_name

@@ -1,7 +1,7 @@
 """Finds the words in a table's other cells that say more of a seized item than its own cells do."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from decimal import Decimal
 from functools import lru_cache
 from typing import Final
@@ -20,6 +20,7 @@ from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
 from node.app.forms.substances import read_drug
 from node.app.forms.value_doubts import list_drugs
 from node.app.tables.importing.kept_values import is_kept_line
+from node.app.tables.rows.row_words import factor_stated, unit_stated
 from node.text.i18n import _
 from node.text.labels import describe_item
 from protocol.codec import Value
@@ -49,6 +50,12 @@ def doubt_heading(heading: str) -> Iterator[str]:
     if split_amount_qualifiers(heading).qualifiers or _denies_drug(heading):
         text = _("{text}: this is not applied to any row").format(text=heading)
         yield f"{text}; {_('put it into the cell of the drug or amount')}"
+
+
+def doubt_unit_in_note(note: str, units: Collection[str]) -> Iterator[str]:
+    """Yield a sentence if a note names a factor, or another unit than the columns have."""
+    if unit_stated(note) not in ("", *units) or factor_stated(note) > 1:
+        yield _("{text}: this is not applied to any row").format(text=note)
 
 
 def doubt_second_weighing(previous: Mapping[str, Value], fields: Mapping[str, Value]) -> Iterator[str]:

@@ -245,7 +245,7 @@ class ImportPlan:
 
     def _place_invalid(self, row: ImportedRow, reason: Notice, findings: RowFindings) -> None:
         """Refuse a row that gives no record, unless these very cells were imported after a question or a fix."""
-        is_identified_by_cells = not (row.key or row.record)
+        is_identified_by_cells = not (row.key or row.record or row.was_refused)
         if is_identified_by_cells and any(earlier.status in STANDING for earlier in findings.own):
             self._counts["known"] += 1
         else:
@@ -308,7 +308,9 @@ class ImportPlan:
         if is_exported and not earlier.is_same:
             self._compare_exported(node, row, earlier)
         # Without a key, a row is identified by its cells, so it is unchanged unless its record was corrected since.
-        elif earlier.is_same or (not row.key and (earlier.is_same is False or not earlier.is_noted)):
+        elif earlier.is_same or (
+            not (row.key or imported.was_refused) and (earlier.is_same is False or not earlier.is_noted)
+        ):
             self._add_known(row, earlier.record, is_noted=earlier.is_noted and not is_back, second_id=second_id)
         elif (facts := self.reader.facts(node, earlier.record)) is None:
             self._set_aside(row, earlier.record, "changed")

@@ -17,7 +17,12 @@ from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.guards import wide_change_error
-from node.app.tables.importing.item_remarks import doubt_heading, doubt_remark, doubt_second_weighing
+from node.app.tables.importing.item_remarks import (
+    doubt_heading,
+    doubt_remark,
+    doubt_second_weighing,
+    doubt_unit_in_note,
+)
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
@@ -205,6 +210,9 @@ class PreviewBuilder:
         left_out = table.sorter.listed(are_unclear=False)
         headings = [row for row in left_out if row.kind in ("title", "heading", "note") and table.columns.items]
         heading_doubts = [(row.line, text) for row in headings for text in doubt_heading(row.text)]
+        units = {unit.source.value for _amount, _substance, unit in table.columns.items}
+        notes = (row for row in headings if row.kind == "note")
+        heading_doubts += [(row.line, text) for row in notes for text in doubt_unit_in_note(row.text, units)]
         left_out_counts = [(kind, kinds[kind]) for kind in get_args(RowKind) if kinds[kind] and kind != "unclear"]
         fields = [self._ranges.get(source.field, _Range("", "")).preview(source) for source in table.map.sources]
         hidden_names = [cell_at(table.names, index) or f"#{index + 1}" for index in hidden]

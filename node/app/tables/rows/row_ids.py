@@ -41,6 +41,11 @@ class RowIds:
             return f"{self._key_prefix}{quoted(key)}]" if nth == 1 else ""
         return f'{self._row_prefix}{digest.hex()[:32]}", {nth}]'
 
+    def reuse_id(self, earlier_id: str) -> str:
+        """Return the id of a row that was refused under `earlier_id`. Each copy of that row gets one of its own."""
+        nth = self._repeats.nth(earlier_id, sha256(earlier_id.encode("utf-8", "replace")).digest())
+        return earlier_id if nth == 1 else f"{earlier_id} {nth}"
+
     @staticmethod
     def _identity(cells: Sequence[str], key: str) -> bytes:
         texts = [key] if key else ["", *[as_saved_again(cell) if cell[:1].isdigit() else cell for cell in cells]]

@@ -56,7 +56,9 @@ _DIGIT: Final = re.compile(r"\d")
 _LETTER: Final = re.compile(r"[^\W\d_]")
 _TOTAL_OR_NAME: Final = re.compile(r"\b(?:jami|жами|total|sum|summa)\b", re.IGNORECASE)
 _UNIT: Final = re.compile(  # the name of each group is the unit's code
-    r"(?:[(,] ?|\b(?:в|in) )(?:(?P<kg>кг|kg|килограмм\w*|kilogram\w*)|(?P<g>гр?|gr?|грамм\w*|gram\w*))\.?\)?:?$",
+    r"(?<!\d )\b(?:(?P<kg>(?:кг|(?-i:kg)|(?<=IN )KG)(?:да|da)?|килограмм\w*|kilogram\w*)|(?P<mg>мг|mg|миллиграмм\w*)"
+    r"|(?P<g>грамм\w*|gram[ms]\w*|gram"
+    r"|(?:(?<=[(,])|(?<=[(,в] )|(?<=in ))(?:гр?|gr?)(?=\.? ?(?:[),;:|]|$|нетто|брутто))))\b",  # but «в г. Термезе»
     re.IGNORECASE,
 )
 _PARTICLES: Final = re.compile(
@@ -108,17 +110,17 @@ def is_short_label(text: str) -> bool:
 
 
 def unit_stated(heading: str) -> str:
-    """Return the unit of mass at the end of a heading such as «Героин (в кг)», or ""."""
+    """Return the unit of mass in a heading such as «Героин (в кг)», or "". «Свыше 1 кг» names none."""
     match = _UNIT.search(heading[-_TEXT_CHARS_MAX:])
     return str(match.lastgroup) if match else ""
 
 
 def factor_stated(heading: str) -> int:
-    """Return the factor of the unit at the end of a heading such as «Изъято (тыс. шт.)», or 1."""
-    last_words = tuple(word.strip("():") for word in split_words(heading[-_TEXT_CHARS_MAX:]))
+    """Return the factor of the unit in a heading such as «Изъято (тыс. шт.)», or 1."""
+    last_words = tuple(word.strip("():,;") for word in split_words(heading[-_TEXT_CHARS_MAX:]))
     for start, word in enumerate(last_words):
         is_of_number = start > 0 and last_words[start - 1][-1:].isdigit()  # «12 тыс. таблеток» is an amount itself
-        if multiplier_of(word) > 1 and not is_of_number and not any(read_unit(last_words[start:]).unused):
+        if multiplier_of(word) > 1 and not is_of_number and not any(read_unit(last_words[start : start + 2]).unused):
             return multiplier_of(word)
     return 1
 

@@ -229,6 +229,7 @@ def test_person_may_confirm_tablets_in_a_column_of_grams(town):
 
 
 def test_chance_match_does_not_hide_a_misread_search(town):
-    town.ok("add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'narrative=2 дня назад'", "Karimov")
+    town.ok("add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'narrative=2 дня назад брутто'", "Karimov")
     assert "such a period" in town.refused("find опий 2 дня назад")
+    assert "or qualifier" in town.refused("find опий брутто")
     assert "near:" in town.refused("find N37°13.45 E67°16.7")

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 import xlsxwriter
 
+from node.app.tables.rows.row_words import unit_stated
 from tests.support.clerk import saying
 from tests.support.sealed_town import town as town
 
@@ -40,7 +41,16 @@ def test_next_table_after_a_sealed_one_is_asked_about(town):
     assert "was sealed" not in town.ok("import 4.csv --yes", "Karimov")
 
 
-@pytest.mark.parametrize(("title", "words"), [("Изъято (в тыс.)", "units of 1000"), ("Изъято (в кг)", "says kg")])
+@pytest.mark.parametrize(
+    ("title", "words"),
+    [
+        ("Изъято (в тыс.)", "units of 1000"),
+        ("Изъято (в кг)", "says kg"),
+        ("Изъято (вес в кг, нетто)", "says kg"),
+        ("Vazni kg hisobida", "says kg"),
+        ("Изъято (тыс. шт.) за февраль", "units of 1000"),
+    ],
+)
 def test_unit_of_the_title_stays(town, title, words):
     refuse_and_fix(town, title, HEADER, GOOD, BAD)
     assert town.refused("import r.csv --yes --refused again.xlsx", "Karimov").count(words) == 2
@@ -97,3 +107,23 @@ def test_column_that_had_only_marked_cells_is_read_once_they_are_fixed(town):
     Path("r.csv").write_text(Path("r.csv").read_text().replace("#FIX! 15", "00:15"))
     town.ok("import r.csv --yes", "Karimov")
     assert "T00:15" in town.json("find трамадол")["hits"][0]["fields"]["seized_at"]
+
+
+def test_town_or_amount_in_a_heading_is_no_unit():
+    headings = ["Изъято в г. Термезе", "Свыше 1 кг", "За 2026 г.", "Граница с KG", "Опий (в г, нетто)"]
+    assert [*map(unit_stated, headings)] == ["", "", "", "", "g"]
+
+
+def test_unit_in_a_note_below_the_table_is_named(town):
+    Path("t.csv").write_text(f"{HEADER}\n{GOOD}\nПримечание: вес опия указан в кг")
+    assert "not applied to any row" in town.ok("import t.csv --yes --dry-run", "Karimov")
+
+
+def test_copy_of_a_refused_row_is_a_row_of_its_own_and_a_later_change_is_reported(town):
+    refuse_and_fix(town, HEADER, GOOD, BAD)
+    header, row = Path("r.csv").read_text().splitlines()
+    for amount, words in (("5-6", "1 written"), ("5", "1 written"), ("6", "changed: 1")):
+        Path("r.csv").write_text("\n".join([header, row.replace("трамадол;17", f"героин;{amount}"), row]))
+        assert words in town.run("import r.csv --yes", "Karimov")[1]
+    town.ok("import --undo t.csv --yes", "Karimov")
+    assert not town.json("find трамадол")["hits"]
