@@ -85,7 +85,8 @@ def refuse_misread_words(query: str) -> None:
     has_hour = has_hour or _HOUR.search(text) is not None
     if has_hour and (is_about_seizures or any(map(date_parts, filter(str.isalpha, words)))):
         raise UsageError(
-            "{text}: a search does not read a time of day among its words. Leave it out, or write: {filters}",
+            "{text}: a search does not read a time of day among its words. Leave it out, or give your own day "
+            "and hours as in this example: {filters}",
             text=query,
             filters='since:"2026-03-14 18:00" until:"2026-03-14 23:59"',
         )

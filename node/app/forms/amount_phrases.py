@@ -62,6 +62,8 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
     "one and a half": "(?<!on )(?:poltora|bir yarim)(?= (?:kg|kilo|gram|litr))",
     "half": "yarim(?= (?:kg|kilo|kilogramm?)$)",
+    "confirmed": "podtverjd[a-z]?en[aoi]?|podtverdil[a-z]+|tasdiqlan(?:gan|di)|confirmed",
+    "exact": "tochno|rovno|aniq|exactly",
     "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
     "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
     "mass, then gross": rf"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS}|\( (?:{kinds.GROSS}) \)(?! [\d:]))",
@@ -209,6 +211,14 @@ def with_digits(text: str) -> str:
     if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
         return text
     return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
+
+
+def list_opposed_qualifiers(text: str) -> set[str]:
+    """Return the qualifiers of which a text says the opposite."""
+    opposites = {"gross": "net label", "suspected": "confirmed", "approximate": "exact"}
+    if len(text) > LINE_CHARS_MAX or not any(map(str.isalpha, text)):
+        return set()
+    return {qualifier for qualifier, kind in opposites.items() if find_phrases(kind, text)}
 
 
 def _split_gross_from_net(text: str) -> tuple[str, tuple[str, ...]]:

@@ -36,6 +36,7 @@ _UNTIL_HOUR: Final = re.compile(  # «до 18 ч», «к шести часам»
     rf"\b(?:do|ko?|po|by|until|till) (?:(?P<hour>[01]?\d|2[0-4]|{'|'.join(COUNT_WORDS)}) ?|(?=chas[au]\b))"
     r"(?:(?:ch|chas[a-z]*|h|hours?)\b\.?|(?=utra|dnya|vechera|nochi))"
 )
+_UZBEK_UNTIL_HOUR: Final = re.compile(r"\b((?:kechki|kech[qk]urun|ertalab|kunduzi|tungi|tonggi) \d\d?) ?gacha$")
 _UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
 _ORDINAL_OR_LENGTH: Final = re.compile(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
 _ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
@@ -67,6 +68,7 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     old_ms = time_ms(earlier)
     old_day = "" if old_ms is None else written(old_ms)[:10]
     words = " ".join(_UNTIL_HOUR.sub(_as_time_of_day, " ".join(fold(text).split())).split())
+    words = _UZBEK_UNTIL_HOUR.sub(r"\1 da", words)
     words = _ENDINGS.sub("", _LEADING_WORDS.sub("", words))
     plain_text = " ".join(_PLAIN_FORMS.get(word, word) for word in _UNTIL_CLOCK.sub(" at ", words).split())
 

@@ -15,7 +15,7 @@ from ledger.search.language.gazetteer import concepts, substance_codes
 from ledger.search.language.unused_words import denies, meaningful_words
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
-from node.app.forms.amount_phrases import LINE_CHARS_MAX, split_amount_qualifiers
+from node.app.forms.amount_phrases import LINE_CHARS_MAX, list_opposed_qualifiers, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
 from node.app.forms.substances import read_drug
 from node.app.forms.value_doubts import list_drugs
@@ -81,6 +81,7 @@ def find_changing_clauses(
         if (
             _denies_drug(clause)
             or (_gives_other_mass(clause, drugs) and not is_about_packaging)
+            or any(list_opposed_qualifiers(clause).intersection(names(drug.get("qualifiers"))) for drug in drugs)
             or says_each(clause, amounts)
             or any(may_count_doses(clause, drug) or names_other_unit(clause, drug) for drug in drugs)
             or not any(qualifiers.issubset(names(drug.get("qualifiers"))) for drug in drugs)

@@ -112,8 +112,10 @@ def _is_telling(text: str, name: _ColumnName, drugs: Sequence[Mapping[str, Value
         return True
     if name.is_result and any(map(denies, split_words(text[:LINE_CHARS_MAX]))):
         return True
-    if is_empty(text) or text == "0" or fold(text) in ("netto", "sof"):
+    if is_empty(text) or text == "0":
         return False
+    if fold(text) in ("netto", "sof"):
+        return any(find_changing_clauses(text, drugs))
     if text.casefold().replace(".", "") == "pm":
         return True
     if name.changes_row or (name.mass_unit is not None and is_other_mass(text, name.mass_unit, drugs)):

@@ -13,7 +13,7 @@ from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, a
 from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import changes_meaning
-from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
+from node.app.forms.amount_phrases import list_opposed_qualifiers, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
 from node.app.forms.plates import split_plates
@@ -218,12 +218,18 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
         else:
             put_field(fields, plan.source.field, value)
         if plan.qualifiers:
-            _add_item_qualifiers(fields, plan, plan.qualifiers)
+            _add_item_qualifiers(fields, plan, _list_header_qualifiers(plan, cell_at(cells, plan.indexes[0])))
         if plan.original_field and (original := _original_text(plan, cells, value)):
             put_field(fields, plan.original_field, original)
     for plan in undecided_plans:
         _settle_count(fields, plan)
     return fields
+
+
+def _list_header_qualifiers(plan: FieldPlan, cell: str) -> list[str]:
+    """Return the qualifiers in a column's name, but for those that a cell such as «20 нетто» takes back."""
+    taken_back = list_opposed_qualifiers(cell)
+    return [word for word in plan.qualifiers if word not in taken_back]
 
 
 def _settle_count(fields: dict[str, Value], plan: FieldPlan) -> None:

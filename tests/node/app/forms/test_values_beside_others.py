@@ -8,6 +8,7 @@ import pytest
 
 from keys.errors import UsageError
 from ledger.records.qualifiers import with_qualifiers
+from node.app.forms.end_times import parse_end
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
 from protocol.schema import type_schema
@@ -233,3 +234,28 @@ def test_chance_match_does_not_hide_a_misread_search(town):
     assert "such a period" in town.refused("find опий 2 дня назад")
     assert "or qualifier" in town.refused("find опий брутто")
     assert "near:" in town.refused("find N37°13.45 E67°16.7")
+
+
+@pytest.mark.parametrize(
+    ("header", "cells", "qualifiers"),
+    [
+        ("Вид;Вес брутто, г", "опий;20 нетто", []),
+        ("Вид;Вес брутто, г", "опий;30 (без упаковки)", []),
+        ("Вид;Вес брутто, г", "опий;30", ["gross"]),
+        ("Вещество (предположительно);Вес, г", "опий (подтверждено экспертизой);3", []),
+    ],
+)
+def test_cell_takes_back_the_qualifier_of_its_column(town, header, cells, qualifiers):
+    Path("t.csv").write_text(f"Дата;Область;{header}\n01.03.2026;Навои;{cells}\n")
+    town.ok("import t.csv --yes", "Karimov")
+    (drug,) = with_qualifiers(town.json("find опий")["hits"][0]["fields"])["items"]
+    assert drug.get("qualifiers", []) == qualifiers
+
+
+def test_net_beside_a_column_of_gross_masses_is_asked_about(town):
+    Path("t.csv").write_text("Дата;Область;Вид;Вес брутто, г;Прочее\n01.03.2026;Навои;опий;5;нетто\n")
+    assert "may change what was seized" in town.refused("import t.csv --yes", "Karimov")
+
+
+def test_uzbek_end_may_have_a_bare_hour():
+    assert parse_end("ertaga kechki 8 gacha", NOW_MS, None) == "2026-03-15T20:00:00+05:00"

@@ -126,4 +126,4 @@ def test_copy_of_a_refused_row_is_a_row_of_its_own_and_a_later_change_is_reporte
         Path("r.csv").write_text("\n".join([header, row.replace("трамадол;17", f"героин;{amount}"), row]))
         assert words in town.run("import r.csv --yes", "Karimov")[1]
     town.ok("import --undo t.csv --yes", "Karimov")
-    assert not town.json("find трамадол")["hits"]
+    assert "retracted" in town.run("find трамадол")[1].lower()
