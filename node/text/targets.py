@@ -22,6 +22,12 @@ _TELLS_OF_TARGET: Final = re.compile(  # folded: it is false or missing, or did 
     r"no|net|yoq|siz|soxta|fake|false|yakobi|vidom|vne|outside|(?:otsut|okazal|somnit|nepodtver)[a-z]+|unconfirmed"
     r"|[a-z]+ma(?:di|gan)"
 )
+_NOT_THIS_ONE: Final = re.compile(
+    r",? ?\b(?:(?:это |уже |больше )?н[еи] (?:т[ао]т?|он[аи]?|эт[ао]т?|наша?|при ?ч[её]м|(?:подтверд|причаст|верн"
+    r"|правильн|актуальн|разыскива)\w+|искать|нужен|нужна)|отбой"
+    r"|tasdiqlanmadi|(?:u|bu|kerak) emas|aloqasi yo.?q|not (?:this|that) one)\b",
+    re.IGNORECASE,
+)
 _DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
 _DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
@@ -39,7 +45,8 @@ def describe_target(target: str) -> TargetDescription:
     labels = {"plate": _("plate"), "phone": _("phone"), "number": _("number")}
     is_usual_phone = reading.is_ambiguous and phone_written(target) is not None
     numbers = [f"{labels[kind]} {value}" for kind, value in reading.numbers]
-    if denies_target(target):
+    may_except_one = len(reading.persons) > 1 or sum(kind == "plate" for kind, _value in reading.numbers) > 1
+    if denies_target(target) or (may_except_one and any(word.islower() and denies(word) for word in target.split())):
         doubt = _("What it denies would be wanted too. Name only what is wanted, and put the rest into the text.")
         return TargetDescription("; ".join([*numbers, *map(_describe_person, reading.persons)]), doubt)
     if _UNKNOWN_SIGN.search(target):
@@ -59,7 +66,7 @@ def describe_target(target: str) -> TargetDescription:
 
 def denies_target(target: str) -> bool:
     """Return whether a target is like «не 01A123BC» or "Karimov Olim emas". «не останавливать» denies none."""
-    for clause in re.split("[,;]", target):
+    for clause in re.split("[,;]", _NOT_THIS_ONE.sub(" emas", target)):
         words = re.sub(r"[():]| [-–—](?= )| путать с| of\b", " ", clause).split()
         for index, word in enumerate(words):
             is_letters_or_name = not word.islower() and fold(word) != "emas" and (index > 0 or len(word) > 3)

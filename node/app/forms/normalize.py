@@ -264,7 +264,10 @@ class _Fitter:
         """Keep the text of a time that has no hour, is approximate, or has words that were not understood."""
         words_field, time = name + AS_WRITTEN, fitted[name]
         if isinstance(time, str) and _WHOLE_DAY.fullmatch(time):
-            fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
+            try:
+                fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
+            except ValueError:  # there is no such day, and the schema will say so
+                return
             fitted.setdefault(words_field, text)
         old_qualifiers = split_tag(self._old_texts.get(words_field, ""))[1]
         if old_qualifiers and self._now_ms is not None and names_only_day(text, self._now_ms):

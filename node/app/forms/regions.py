@@ -38,6 +38,7 @@ _PROVINCE: Final = re.compile(
     r"|(?<=\bprovinsiya )[a-z]+|(?<=\bprovinsii )[a-z]+"
 )
 _DISTRICT: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b")  # both folded
+_OPPOSITE: Final = re.compile(r"(?i)\b(?:напротив|opposite) (?:г\. ?)?[\w-]+(?: (?:района|области))?")  # may be abroad
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
 _OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
@@ -51,6 +52,7 @@ def find_regions(place: str) -> list[str]:
         return [place.upper()]
     if _names_other_country(place):
         return []
+    place = _OPPOSITE.sub("", place)
     first_parts, _comma, last_part = place.rpartition(",")
     region = region_of(last_part)
     if region and not first_parts:

@@ -178,6 +178,8 @@ class Column:
     def spell_out(self, text: str) -> str | None:
         """Return a cell as it must be written to mean the same without its column; None if that puts it in doubt."""
         if self.kind == "date":
+            if len(self.ways) == 1:
+                return next(iter(self._date_readings(text).values()), text)
             return None if not self.ways and _SLASHED_DATE.fullmatch(text) else text
         has_two_readings = not isinstance(text, NumberCell) and LIKE_THOUSANDS.fullmatch(text.replace(",", "."))
         if not has_two_readings or not self.ways.isdisjoint(text):

@@ -6,6 +6,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final
 
+from keys.errors import UsageError
 from ledger.records.field_values import decimal, names
 from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import GRAMS
@@ -17,6 +18,7 @@ from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, list_opposed_qualifiers, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
+from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
 from node.app.forms.value_doubts import list_drugs
 from node.app.tables.importing.kept_values import is_kept_line
@@ -58,6 +60,28 @@ def doubt_unit_in_note(note: str, units: Collection[str]) -> Iterator[str]:
         yield _("{text}: this is not applied to any row").format(text=note)
 
 
+def doubt_own_lots(fields: Mapping[str, Value]) -> Iterator[str]:
+    """Yield a sentence if one of a record's items may repeat others, as in merged rows with a gross and a net mass."""
+    drugs = list_drugs(fields)
+    if len(drugs) > len({str(drug.get("substance")) for drug in drugs}):
+        qualified_drugs = list_drugs(with_qualifiers(fields))
+        keys = ("substance", "amount", "unit")
+        lines = [
+            " ".join([*(str(drug.get(key)) for key in keys), *listed_qualifiers(drug)]) for drug in qualified_drugs
+        ]
+        try:
+            may_repeat = any(find_doubtful_lots(lines))
+        except UsageError:  # one of them seems to be a total without a drug
+            may_repeat = True
+        if may_repeat:
+            yield _describe_repeat(qualified_drugs)
+
+
+def _describe_repeat(drugs: Sequence[dict[str, Value]]) -> str:
+    text = "; ".join(map(describe_item, drugs))
+    return _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
+
+
 def doubt_second_weighing(previous: Mapping[str, Value], fields: Mapping[str, Value]) -> Iterator[str]:
     """Yield a sentence if two adjacent rows may be one seizure, weighed with and without its packaging."""
     if any(previous.get(name) != fields.get(name) for name in ("seized_at", "region", "place")):
@@ -65,8 +89,7 @@ def doubt_second_weighing(previous: Mapping[str, Value], fields: Mapping[str, Va
     for pair in zip(list_drugs(with_qualifiers(previous)), list_drugs(with_qualifiers(fields)), strict=False):
         gross_count = sum("gross" in listed_qualifiers(drug) for drug in pair)
         if gross_count == 1 and pair[0].get("substance") == pair[1].get("substance"):
-            text = "; ".join(map(describe_item, pair))
-            yield _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
+            yield _describe_repeat(pair)
 
 
 def find_changing_clauses(

@@ -19,6 +19,7 @@ from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.guards import wide_change_error
 from node.app.tables.importing.item_remarks import (
     doubt_heading,
+    doubt_own_lots,
     doubt_remark,
     doubt_second_weighing,
     doubt_unit_in_note,
@@ -154,6 +155,7 @@ class PreviewBuilder:
         doubts = chain(
             self._value_doubts.describe(row.fields),
             doubt_remark(row.fields),
+            doubt_own_lots(row.fields),
             doubt_cells(row.fields, self._amount_columns),
             doubt_second_weighing(self._previous_fields, row.fields),
         )

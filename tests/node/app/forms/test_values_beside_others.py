@@ -134,6 +134,9 @@ def test_target_that_is_denied_is_not_wanted(town):
         "Karimov Olim emas",
         "не 90 123 45 67",
         "30B594KA xato",
+        "80B381CA (80B328CA не та)",
+        "80B320CA, не подтвердился",
+        "80B317CA не он",
         "30B555KA - неверный",
         "не Рахимов, а Рахмонов Азиз",
     ):
@@ -259,3 +262,25 @@ def test_net_beside_a_column_of_gross_masses_is_asked_about(town):
 
 def test_uzbek_end_may_have_a_bare_hour():
     assert parse_end("ertaga kechki 8 gacha", NOW_MS, None) == "2026-03-15T20:00:00+05:00"
+
+
+def test_any_denial_among_several_plates_is_doubted(town):
+    assert "wanted too" in town.ok("alert send --to mia-hq --target '80B372CA, 80B319CA не трогать' Stop", "Karimov")
+
+
+def test_day_that_does_not_exist_refuses_only_its_row(town):
+    days = ["31/04/2019", "2019-04-31", "2019-04-31 10:00", "2019-13-01", "2019-02-30T10:00+05:00", "2019-04-30"]
+    Path("t.csv").write_text("Дата;Область;Вид;Вес, г\n" + "".join(f"{day};Навои;опий;5\n" for day in days))
+    assert "1 written" in town.refused("import t.csv --yes", "Karimov")
+
+
+def test_place_across_from_a_town_does_not_get_its_region():
+    assert [*map(find_regions, ["Жетысай, напротив Гулистана", "Термез, напротив рынка"])] == [[], ["UZ-SU"]]
+
+
+@pytest.mark.parametrize(("amounts", "is_doubted"), [("1050 брутто|900 нетто", True), ("2|3|5", True), ("2|3", False)])
+def test_rows_of_one_record_may_repeat_each_other(town, amounts, is_doubted):
+    rows = "".join(f"7;01.03.2026;Навои;героин;{amount}\n" for amount in amounts.split("|"))
+    Path("t.csv").write_text(f"N;Дата;Область;Вид;Вес, г\n{rows}")
+    Path("m.toml").write_text('[options]\ngroup = "N"\n')
+    assert ("may repeat" in town.ok("import t.csv --yes --map m.toml", "Karimov")) == is_doubted
