@@ -41,6 +41,7 @@ _SOME_TIME_AGO: Final = re.compile(
     r"\b(?:dn|den|sut|chas|nedel|mesya|kun|soat|hafta|day|hour|week)[a-z]* (?:nazad|oldin|ago)\b"
 )
 _POSITION: Final = re.compile(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,;]? [5-7]\d[.,]\d{2}")
+_MASS_WORD: Final = re.compile(r"\b(?:kg|kilo(?!met)|gramm|tonn)")
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -67,7 +68,7 @@ def refuse_misread_words(query: str) -> None:
     is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
     is_about_seizures = is_about_seizures or _SEIZURES.search(text) is not None
     if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
-        is_about_seizures and _compares_in_words(words)
+        (is_about_seizures or _MASS_WORD.search(text)) and _compares_in_words(words)
     ):
         raise UsageError(
             "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
@@ -120,6 +121,8 @@ def refuse_misleading_matches(query: str) -> None:
         raise _exclusion_error(query, names.filters)
     has_qualifier = re.search(rf"\b(?!gross|suspected)(?=[a-z])(?:{SUSPECTED}|{GROSS})\b", names.text) is not None
     if names.wanted["substance"] and has_qualifier and not meaningful_words(_list_other_words(names), "names")[1:]:
+        refuse_misread_words(query)
+    if _MASS_WORD.search(names.text) and any(map(bounds_amount, names.words)) and _compares_in_words(names.words):
         refuse_misread_words(query)
     has_day = any(word.isalpha() and not is_day_part(word) and date_parts(word) for word in names.words)
     if names.wanted["substance"] and (

@@ -49,6 +49,7 @@ _COUNTING_FORM: Final = re.compile(  # folded. «таблетки» and «в п�
     r"(?:^(?:tabl?|tup|upa?k?|amp|fl|kaps|kust[ai]?)|ov|etok|ovok|ek|ul|eniy)\.?$"
 )
 _OTHER_THING: Final = re.compile(r"\+|\bвес(?:ы|ах|ами)\b", re.IGNORECASE)  # «героин + пакет 50 г»; scales
+_LEAST_NET_SHARE: Final = Decimal("0.7")  # of a gross mass; heavier packaging is asked about
 _STRONGEST_TABLET_G: Final = Decimal("0.8")
 
 
@@ -66,7 +67,7 @@ def check_amount_numbers(text: str, drug: Mapping[str, Value], choose: Choose) -
         check_numbers(with_digits(text), (rest, *declared), _EXAMPLE)
         doubts = (
             "gross" in qualifiers and find_phrases("net label", text),
-            _exceeds_gross_mass(drug, declared),
+            _misfits_gross_mass(text, drug, declared),
             is_per_package(rest),
             _OTHER_THING.search(rest),
             _names_one_of_many(text),
@@ -177,12 +178,17 @@ def _weighs_container(text: str) -> bool:
     return any(concepts(phrase.after) for phrase in phrases)
 
 
-def _exceeds_gross_mass(drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
-    """Return whether the net mass is more than the gross one beside it, so that one of them is a slip."""
-    grams = (decimal(drug.get("amount")) or 0) * GRAMS.get(str(drug.get("unit")), 0)
+def _misfits_gross_mass(text: str, drug: Mapping[str, Value], declared: Sequence[str]) -> bool:
+    """Return whether the gross mass beside a net one may be a slip, or that of another lot."""
+    net_grams = (decimal(drug.get("amount")) or 0) * GRAMS.get(str(drug.get("unit")), 0)
     for reading in filter(None, map(read_amount, declared)):
-        digits, (unit, _factor), _is_plain = reading.value
-        if unit in GRAMS and all(Decimal(number) * GRAMS[unit] < grams for number in readings(digits)):
+        digits, (unit, _factor), is_plain = reading.value
+        if unit not in GRAMS or not net_grams:
+            continue
+        masses = (Decimal(number) * GRAMS[unit] for number in ([digits] if is_plain else readings(digits)))
+        if not any(gross * _LEAST_NET_SHARE <= net_grams <= gross for gross in masses):
+            return True
+        if len(find_phrases("container or portion", cut_phrases(text, find_phrases("gross or net", text)))) > 1:
             return True
     return False
 

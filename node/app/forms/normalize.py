@@ -65,7 +65,7 @@ from node.app.forms.parse_values import (
     unit_in_field,
 )
 from node.app.forms.past_dates import possible_date
-from node.app.forms.split_answers import split_list, split_texts
+from node.app.forms.split_answers import split_items, split_list, split_texts
 from node.app.forms.substances import known_substance, read_drug
 from node.app.forms.unknown_words import confirm_or_raise
 from node.app.forms.value_readers import (
@@ -508,7 +508,7 @@ class _FieldPlan:
             self._fit_amount(drug, text, factor, fields)
             return
 
-        if not fields.get("substance") and is_one_item(text):
+        if not fields.get("substance") and is_one_item(split_items(text.partition(";")[0])[0]):
             raise UsageError("{text}: put the drug and its amount into two columns or fields", text=text)
 
         def read(words: str) -> dict[str, Value]:

@@ -140,6 +140,7 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
 @pytest.mark.slow
 @pytest.mark.ci
 @pytest.mark.parametrize(("columns", "cells", "expected"), [
+    ("Изъято", "гашиш 2,5 г, героин 1,5 г", "two columns"),
     ("Изъято", "опий 5 г", "two columns"), ("Вид;Вес, г", "марихуана (кг);2", "another unit"),
     ("Вид;Вес, г", "марихуана;2 кг", "2 kg"),
     ("Вид;Количество;Ед. изм.", "конопля (кустов);45;кустов", "45 plant"),

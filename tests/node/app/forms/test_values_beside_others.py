@@ -175,6 +175,10 @@ def test_rare_wording_keeps_its_qualifier(text, word):
 @pytest.mark.parametrize(
     "items",
     [
+        "героин в сумке 2 кг брутто, в пакете 30 г нетто",
+        "героин в сумке 35 г брутто, в пакете 30 г нетто",
+        "гашиш брутто 1,2 кг, нетто 1,15 г",
+        [{"substance": "опий", "amount": "500 г с пакетом, 20 г без упаковки", "unit": "g"}],
         "опий 30 г; опий 10 г; опий 20 г; опий 7 г",
         *([{"substance": f"опий ({words})", "amount": "5", "unit": "g"}] for words in ("х3", "за 1 сверток")),
     ],
@@ -236,6 +240,7 @@ def test_chance_match_does_not_hide_a_misread_search(town):
     town.ok("add seizure seized_at=2026-03-10 region=Buxoro 'items=opiy 1 g' 'narrative=2 дня назад брутто'", "Karimov")
     assert "such a period" in town.refused("find опий 2 дня назад")
     assert "or qualifier" in town.refused("find опий брутто")
+    assert "cannot compare" in town.refused("find больше килограмма")
     assert "near:" in town.refused("find N37°13.45 E67°16.7")
 
 
