@@ -128,7 +128,10 @@ _WRAPPING: Final = _kind(
     uzbek="qadoq qadog o‘ram idish qog‘oz",
     fixed="упак packaging wrapping",
 )
-NET: Final = f"(?:bez(?: uchy?[eo]ta)?|without|excluding) (?:{_WRAPPING}|{CONTAINER})|(?:{_WRAPPING}|{CONTAINER})siz"
+NET: Final = (
+    f"(?:bez(?: uchy?[eo]ta)?(?: vesa| massi)?|without|excluding) (?:{_WRAPPING}|{CONTAINER})"
+    f"|(?:{_WRAPPING}|{CONTAINER})siz"
+)
 GROSS: Final = (
     "brutto|gross|v tare"
     f"|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"

@@ -63,6 +63,10 @@ _LIKE_OR_NOT: Final = re.compile(
     r"| (?:ili|libo|yoki) "
 )
 _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
+_OF_HERB: Final = re.compile(  # «анаша» is listed as hashish, but many call the herb so
+    r"\b(?:trav|(?:ne)?(?:vi)?sush|su[xh]|list|rastit|izmelch|zel[yeo]+n|sosvet"
+    r"|quri|quruq|maydalan|barg|yashil|dried|herb)"
+)
 _CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
 _SLANG_FOR_SEVERAL: Final = {  # no drug is signed for these unless a person chooses it
     r"sol(?:i|yu|ey)?|tuz(?:i|lar)?|(?:bath )?salts?|soli? dlya vann": _CATHINONES,
@@ -97,6 +101,8 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
     if len(words) == 1 and (code := substance_of(name)):  # the usual cell needs none of the tables below
         return WordReading(NamedDrug(code))
     reading = _read_words(_WORD.findall(_in_listed_words(name)))
+    if "anash" in fold(name) and ("plant" in reading.value.forms or _OF_HERB.search(fold(name))):
+        return WordReading(NamedDrug(None, reading.value.forms), tuple(word for word in words if not form_of(word)))
     bracketed = _BRACKETED.fullmatch(name)
     if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):
         return reading
@@ -242,6 +248,8 @@ def _stem(word: str) -> str:
 def _drugs_meant(name: str) -> list[str]:
     """Return the listed drugs that a name may stand for. A longer chemical name stands for none of them."""
     codes, other_words = _drugs_within(words_of(fold(name)))
+    if codes == ["hashish"] and "anash" in fold(name):
+        return ["cannabis", "hashish"]
     bare_name = " ".join(word for word in meaningful_words(other_words, "drug") if not form_of(word))
     for pattern, several in _SLANG_FOR_SEVERAL.items():
         if not codes and re.fullmatch(pattern, bare_name):

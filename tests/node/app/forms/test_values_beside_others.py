@@ -289,3 +289,21 @@ def test_rows_of_one_record_may_repeat_each_other(town, amounts, is_doubted):
     Path("t.csv").write_text(f"N;Дата;Область;Вид;Вес, г\n{rows}")
     Path("m.toml").write_text('[options]\ngroup = "N"\n')
     assert ("may repeat" in town.ok("import t.csv --yes --map m.toml", "Karimov")) == is_doubted
+
+
+@pytest.mark.parametrize("name", ["анаша (трава)", "анаша сушеная", "quritilgan anasha"])
+def test_anasha_that_is_described_as_a_herb_is_asked_about(name):
+    def choose_herb(_question, options):
+        return next((index for index, option in enumerate(options) if "cannabis" in option.lower()), 0)
+
+    for items in (f"{name} 20 г", [{"substance": name, "amount": "20", "unit": "g"}]):
+        assert fit(type_schema("seizure"), {"items": items}, NOW_MS, choose_herb)["items"][0]["substance"] == "cannabis"
+        with pytest.raises(UsageError):
+            fit(type_schema("seizure"), {"items": items}, NOW_MS)
+
+
+def test_mass_without_that_of_the_packaging_is_net():
+    (drug,) = with_qualifiers(fit(type_schema("seizure"), {"items": "опий 15 г без учета веса упаковки"}, NOW_MS))[
+        "items"
+    ]
+    assert (drug["amount"], drug.get("qualifiers")) == ("15", None)
