@@ -1,6 +1,8 @@
 """Tells the sender of an alert how a target is understood (`ledger/search/language/targets.py`)."""
 
 import re
+from collections.abc import Iterator
+from itertools import product
 from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
@@ -11,7 +13,7 @@ from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.plate_numbers import read_plate
 from ledger.search.language.selectors import phone_written
-from ledger.search.language.targets import UnderstoodTarget, looks_like_name, read_target
+from ledger.search.language.targets import UnderstoodTarget, find_plates, looks_like_name, read_target
 from ledger.search.language.unused_words import denies
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
@@ -28,6 +30,8 @@ _NOT_THIS_ONE: Final = re.compile(
     r"|tasdiqlanmadi|(?:u|bu|kerak) emas|aloqasi yo.?q|not (?:this|that) one)\b",
     re.IGNORECASE,
 )
+_ALTERNATIVE: Final = re.compile(r" \(?(?:или|либо|yoki|ёки|or) | ?[/\\] ?|\(")
+_PLATE_CHARS: Final = 16  # with its spaces
 _DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
 _DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
@@ -118,10 +122,21 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
     return ""
 
 
+def _list_alternative_plates(target: str) -> Iterator[str]:
+    """Yield both plates that "50 D 426/427 EA" or «50 D 466 EA (или EB)» stands for."""
+    for sign, length in product(_ALTERNATIVE.finditer(target), (1, 2, 3, 4)):
+        before, after = target[: sign.start()][-_PLATE_CHARS:], target[sign.end() :][:_PLATE_CHARS]
+        both, rest = before[-length:] + after[:length], after[length:].removeprefix(")")
+        if both.isdigit() or both.isalpha():
+            first, second = ({*find_plates(start + rest)} for start in (before, before[:-length] + after[:length]))
+            if first - second and second - first and not (both.isalpha() and rest[:1].isalpha()):
+                yield from sorted(first ^ second)
+
+
 def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
     """Name the first digits that are in no plate, phone or number, wherever in the target they stand."""
     values = [number.value for number in reading.numbers]
-    for digits in _OTHER_DIGITS.findall(ascii_digits(target)):
+    for digits in (*_list_alternative_plates(target), *_OTHER_DIGITS.findall(ascii_digits(target))):
         if not any(_DIALLED_PREFIX.sub("", digits) in value for value in values):
             text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
             return text.format(digits=digits)

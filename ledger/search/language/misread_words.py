@@ -42,6 +42,7 @@ _SOME_TIME_AGO: Final = re.compile(
 )
 _POSITION: Final = re.compile(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,;]? [5-7]\d[.,]\d{2}")
 _MASS_WORD: Final = re.compile(r"\b(?:kg|kilo(?!met)|gramm|tonn)")
+_MISLEADING_AMOUNT: Final = re.compile(r"[<>≤≥]|[\dg]\+|\d ?[-–] ?[\d.,]+ ?[a-z]|\d ?gr\b")  # «гр» would match "gross"
 _CLOCK: Final = re.compile(r"\d\d?:\d\d")
 _BOUND: Final = re.compile(
     r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
@@ -123,6 +124,12 @@ def refuse_misleading_matches(query: str) -> None:
     if names.wanted["substance"] and has_qualifier and not meaningful_words(_list_other_words(names), "names")[1:]:
         refuse_misread_words(query)
     if _MASS_WORD.search(names.text) and any(map(bounds_amount, names.words)) and _compares_in_words(names.words):
+        refuse_misread_words(query)
+    if (
+        names.wanted["substance"]
+        and _MISLEADING_AMOUNT.search(names.text)
+        and _compares_amount(names.text, names_drug=True)
+    ):
         refuse_misread_words(query)
     has_day = any(word.isalpha() and not is_day_part(word) and date_parts(word) for word in names.words)
     if names.wanted["substance"] and (

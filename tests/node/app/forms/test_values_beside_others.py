@@ -11,6 +11,7 @@ from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.end_times import parse_end
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
+from node.text.targets import describe_target
 from protocol.schema import type_schema
 from tests.support.clerk import saying
 from tests.support.sealed_town import town as town
@@ -307,3 +308,24 @@ def test_mass_without_that_of_the_packaging_is_net():
         "items"
     ]
     assert (drug["amount"], drug.get("qualifiers")) == ("15", None)
+
+
+@pytest.mark.parametrize(
+    ("target", "plate"),
+    [
+        ("50 D 426/427 EA", "50D426EA"),
+        ("50D426/7EA", "50D426EA"),
+        ("50 D 466 EA/EB", "50D466EB"),
+        ("50 D 466 EA (или EB)", "50D466EB"),
+        ("50 D 466 EA / 01 A 123 BC", ""),
+        ("50 D 466 EA / Nexia", ""),
+    ],
+)
+def test_plate_with_two_possible_parts_is_doubted(target, plate):
+    assert describe_target(target).doubt.partition(" is not compared")[0] == plate
+
+
+def test_comparison_in_signs_is_not_answered_by_a_chance_match(town):
+    town.ok("add seizure seized_at=2026-03-10 region=Buxoro 'items=опий 1,5 кг брутто'", "Karimov")
+    for query in ("опий 1-5 кг", "опий > 1.5 кг", "опий 5 гр"):
+        assert "cannot compare" in town.refused(f"find '{query}'")
