@@ -42,6 +42,7 @@ _PATTERNS: Final = {  # for folded tokens with a space between them
     rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
     "weighed with its content": f"{kinds.CONTAINER}(?: {kinds.MASS_LABEL})* {_MASS} (?:so?|with)",
     "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}"
+    f"|^{_MASS} (?:{kinds.MATERIAL} )?{kinds.CONTAINER}(?:(?<=da)|(?<=dagi))"  # "50 kg qopda nasha"
     f"|{kinds.CONTAINER} (?:na|vmestim[a-z]+|y?emkost[a-z]+) {_MASS}",
     "part": kinds.PART_OF_TOTAL,
     "mass label": kinds.MASS_LABEL,

@@ -6,7 +6,9 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.qualifiers import add_qualifiers
+from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import WordReading, accept_reading, denies
+from ledger.search.language.word_kinds import DRY, WET
 from node.app.core.interaction import choose
 from node.app.forms.amount_doubts import check_stated_mass, says_each
 from node.app.forms.amount_phrases import split_amount_qualifiers
@@ -17,6 +19,7 @@ from node.text.labels import amount_text, describe_item, stated_mass_text
 from protocol.codec import Value
 
 _PURITY: Final = re.compile(r",? (100|[0-9]{1,2}(?:[.,][0-9]{1,6})?) ?%$")
+_BEFORE_MOISTURE: Final = re.compile(rf"\b(?:{WET}|{DRY})$")  # «влажная 12%» has no purity
 _STATED_MASS: Final = re.compile(r"=([^=()]{1,40})(?:\(([^=]{1,500})\))?$")
 
 
@@ -26,7 +29,7 @@ def parse_item_line(text: str, earlier: Sequence[Value] = ()) -> Value:
     `earlier` holds the drugs that this line corrects. Raises UsageError.
     """
     rare_parts: dict[str, Value] = {}
-    if purity := _PURITY.search(text):
+    if (purity := _PURITY.search(text)) and not _BEFORE_MOISTURE.search(fold(text[: purity.start()])):
         text, rare_parts["purity_pct"] = text[: purity.start()], purity[1].replace(",", ".")
     if mass := _STATED_MASS.search(text):
         if not any(map(str.isalpha, mass[1])):

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable
+from difflib import get_close_matches
 from typing import Final, TypeVar
 
 from keys.errors import UsageError
@@ -13,6 +14,7 @@ from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
 _Value = TypeVar("_Value")
+_OTHER_DAYS: Final = ("vchera", "pozavchera", "zavtra", "kecha", "ertaga", "yesterday")  # they may be misspelt
 _PLACE: Final = re.compile(  # or an occasion; folded
     r"^\W*(?:u|pri|vozle|bliz|xode|near|during) "
     r"|^\W*(?:na (?:\S+ )?|[a-z]+ (?=[a-z]+ida\b))?"
@@ -64,6 +66,8 @@ def _may_change_value(error: UnusedWordsError, text: str) -> bool:
         return False
     parts = [part for word in error.words for part in (word, *word.split("-"))]
     if error.kind == "date" and (any(map(is_time_word, parts)) or not _is_place_or_bound(error.words)):
+        return True
+    if error.kind == "date" and any(get_close_matches(fold(part), _OTHER_DAYS, cutoff=0.82) for part in parts):
         return True
     if error.kind != "date" and not _say_only_where(error.words, text):
         return True

@@ -9,6 +9,7 @@ import pytest
 from keys.errors import UsageError
 from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.end_times import parse_end
+from node.app.forms.item_lines import parse_item_line
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
 from node.text.targets import describe_target
@@ -180,6 +181,7 @@ def test_rare_wording_keeps_its_qualifier(text, word):
         "героин в сумке 35 г брутто, в пакете 30 г нетто",
         "гашиш брутто 1,2 кг, нетто 1,15 г",
         [{"substance": "опий", "amount": "500 г с пакетом, 20 г без упаковки", "unit": "g"}],
+        "50 kg qopda nasha",
         "опий 30 г; опий 10 г; опий 20 г; опий 7 г",
         *([{"substance": f"опий ({words})", "amount": "5", "unit": "g"}] for words in ("х3", "за 1 сверток")),
     ],
@@ -329,3 +331,14 @@ def test_comparison_in_signs_is_not_answered_by_a_chance_match(town):
     town.ok("add seizure seized_at=2026-03-10 region=Buxoro 'items=опий 1,5 кг брутто'", "Karimov")
     for query in ("опий 1-5 кг", "опий > 1.5 кг", "опий 5 гр"):
         assert "cannot compare" in town.refused(f"find '{query}'")
+
+
+def test_moisture_is_no_purity():
+    assert parse_item_line("героин порошок 500 г 12%")["purity_pct"] == "12"
+    with pytest.raises(UsageError):
+        parse_item_line("героин порошок 500 г влажный 12%")
+
+
+def test_misspelt_day_is_not_offered_to_be_dropped():
+    with pytest.raises(UsageError):
+        fit(type_schema("seizure"), {"seized_at": "12:10 у поста вчира"}, NOW_MS, lambda _question, _options: 1)
