@@ -45,7 +45,7 @@ class Prompter:
 
     def choose(self, question: str, options: Sequence[str]) -> int:
         """Return the index of the option that the person picks."""
-        raise _cannot_ask(question)
+        raise _cannot_ask(f"{question} ({' / '.join(options)})")
 
     def agree(self, question: str, *, default: bool) -> bool:
         """Return the person's yes or no."""

@@ -12,6 +12,7 @@ from node.app.forms.end_times import parse_end
 from node.app.forms.item_lines import parse_item_line
 from node.app.forms.normalize import fit, local_time
 from node.app.forms.regions import find_regions
+from node.text.prompter import Unattended, prompting
 from node.text.targets import describe_target
 from protocol.schema import type_schema
 from tests.support.clerk import saying
@@ -342,3 +343,8 @@ def test_moisture_is_no_purity():
 def test_misspelt_day_is_not_offered_to_be_dropped():
     with pytest.raises(UsageError):
         fit(type_schema("seizure"), {"seized_at": "12:10 у поста вчира"}, NOW_MS, lambda _question, _options: 1)
+
+
+def test_program_is_told_the_times_that_it_may_have_meant():
+    with prompting(Unattended()), pytest.raises(UsageError, match=r"-13.02:00.*-14.02:00|-14.02:00.*-13.02:00"):
+        fit(type_schema("seizure"), {"seized_at": "вчера в 2 часа ночи"}, NOW_MS)
