@@ -95,6 +95,7 @@ class Fleet(Cluster):
             agency, listen = AGENCIES[at % 3], f"/ip4/127.0.0.1/tcp/{node.port}"
             named = ("--name", node.name, "--agency", agency, "--unit", f"unit{at}", "--listen", listen)
             self.ok(node, "init", "--charter", "charter", *named, "--no-passphrase")
+            keep_files(node, size_kib_max=0)  # a sealed file goes to any one keeper, so a test chooses that node
             to_certify[agency].append(node.home.card_path)
         for name, at in (("mia", 0), ("scc", 1), ("sss", 2), ("leaver", 0)):
             named = ("--name", f"officer {name}", "--agency", AGENCIES[at], "--unit", f"unit{at}")
@@ -207,6 +208,7 @@ def test_from_a_release_to_today(commit: str, tmp_path: Path, tmp_path_factory: 
         with fleet.people_write():
             for at in ORDER:
                 if fleet.nodes[at] is keeper:
+                    assert not any(map(chunks, fleet.nodes[1:])), "the file has no second copy yet"
                     keep_files(keeper)
                 fleet.upgrade(at, ROOT)
         fleet.check_nothing_is_lost(THIS.program)

@@ -1,8 +1,13 @@
-"""Makes a node keep copies of attached files."""
+"""Sets whether a node keeps copies of attached files, from its next start on."""
 
+import re
+
+from node.home.settings import FETCH_ALL_KIB
 from tests.support.cluster import Node
 
 
-def keep_files(node: Node) -> None:
+def keep_files(node: Node, size_kib_max: int = FETCH_ALL_KIB) -> None:
     path = node.home.settings_path
-    path.write_text(path.read_text().replace("fetch_kib_max = 0", "fetch_kib_max = 65536"))
+    text, count = re.subn(r"(?m)^fetch_kib_max = \d+", f"fetch_kib_max = {size_kib_max}", path.read_text())
+    assert count == 1
+    path.write_text(text)
