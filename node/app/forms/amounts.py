@@ -5,6 +5,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final, NamedTuple
 
+from keys.errors import UsageError
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import unit_of
@@ -220,6 +221,10 @@ def parse_amount(text: str, unit: str, choose: Choose) -> tuple[str, str] | None
         amount = amount._replace(unit=amount.unit._replace(code=unit))
     number = amount.number(choose)
     return None if number is None else _converted(number, amount.unit.code, unit)
+
+
+def two_columns_error(text: str) -> UsageError:
+    return UsageError("{text}: put the drug and its amount into two columns or fields", text=text)
 
 
 def _converted(number: str, typed_unit: str, unit: str) -> tuple[str, str] | None:

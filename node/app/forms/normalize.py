@@ -30,6 +30,7 @@ from node.app.core.interaction import Choose, can_ask, choose
 from node.app.forms.amount_doubts import check_amount_beside_name, other_unit_error
 from node.app.forms.amount_phrases import split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import (
+    NUMBER,
     PIECES,
     WrittenUnit,
     kilograms_in,
@@ -39,6 +40,7 @@ from node.app.forms.amounts import (
     read_unit,
     rounded,
     split_words,
+    two_columns_error,
 )
 from node.app.forms.coordinates import read_coordinate
 from node.app.forms.drug_forms import FORMS, counted_form, may_count_packages
@@ -324,6 +326,12 @@ def _original_item_words(original: Mapping[str, Value], fitted: Mapping[str, Val
     return words
 
 
+def _refuse_whole_item(text: str) -> None:
+    """Raise UsageError if the text of a drug alone, or of an amount alone, has both."""
+    if NUMBER.search(text) and len(text) <= _PARSED_CHARS_MAX and is_one_item(split_items(text.partition(";")[0])[0]):
+        raise two_columns_error(text)
+
+
 def _with_product_in_name(drug: Mapping[str, Value]) -> Mapping[str, Value]:
     """Move a form into the drug's name if the two name another drug, as cannabis and resin do."""
     name, form = drug.get("substance"), drug["form"]
@@ -454,6 +462,8 @@ class _FieldPlan:
     def object(self, fields: Mapping[str, Value]) -> dict[str, Value]:
         """Fit each field of an object, then its unit, then its amounts, which depend on the unit."""
         parts = self._parts
+        if self._has_unit and not (fields.get("substance") and fields.get("amount")):
+            _refuse_whole_item(str(fields.get("substance") or fields.get("amount") or ""))
         if self._has_unit and fields.get("form", "unspecified") not in FORMS:
             fields = _with_product_in_name(fields)
         fitted = {name: (parts.get(name) or self._plan_part(name)).value(value) for name, value in fields.items()}
@@ -507,9 +517,6 @@ class _FieldPlan:
         if not self._has_unit or _NUMBER_AND_WORD.fullmatch(text):
             self._fit_amount(drug, text, factor, fields)
             return
-
-        if not fields.get("substance") and is_one_item(split_items(text.partition(";")[0])[0]):
-            raise UsageError("{text}: put the drug and its amount into two columns or fields", text=text)
 
         def read(words: str) -> dict[str, Value]:
             fitted = dict(drug)

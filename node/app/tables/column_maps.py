@@ -18,6 +18,7 @@ from node.system.encodings import decoded
 from protocol.schema import Schema, resolve, type_schema
 
 AMOUNT: Final = "items[0].amount"
+WHOLE_ITEMS: Final = re.compile(r"items(?:\[\d+\])?")  # a field whose cells are read as typed lines: «опий 5 г»
 UNIT: Final = "items[0].unit"
 SUBSTANCE: Final = "items[0].substance"
 _BYTES_MAX: Final = 1024 * 1024

@@ -128,6 +128,7 @@ class _Proposer:
             self._join_date()
             self._take_drug_columns()
             self._add_amount_candidates()
+            self._take_position()
         elif self._type == "person":
             self._join_date_of_birth()
         for field in names_by_field(self._type):
@@ -215,6 +216,13 @@ class _Proposer:
             return field in _CRITICAL_FIELDS and not is_same_mass_in_other_unit(best, name)
 
         return [index for index in exact if is_as_good(self._names[index])]
+
+    def _take_position(self) -> None:
+        """Read a column that has whole positions, unless other columns may have their two halves."""
+        exact, matches = self._exact("position"), self._candidates.pop("position", {})
+        has_halves = len(matches) > 1 or any(field.startswith("position.") for field in self._candidates)
+        if exact and not has_halves and self._fits("position", exact[0]):
+            self._take("position", exact[0])
 
     # -- several columns for a field --------------------------------------------------------------
 

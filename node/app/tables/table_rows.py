@@ -377,18 +377,27 @@ def _continues(shown: ShownRow, columns: HeaderColumns) -> bool:
     return is_numbered_as_one or own_columns <= columns.of_items
 
 
+def _describe_large_group() -> str:
+    return _("more than {count} rows belong to this one record").format(count=_GROUP_ELEMENTS_MAX)
+
+
 def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged: bool) -> str:
     """Add the fields of a later row to a record: lists are extended, and missing fields are filled in.
 
     Return why that is impossible, or "". Rows that only merged cells tie together must not contradict each other.
     """
     for name, value in later.items():
+        if name == "items" and isinstance(fields.get(name), str):
+            fields[name] = lines = f"{fields[name]}\n{value}"
+            if lines.count("\n") >= _GROUP_ELEMENTS_MAX:
+                return _describe_large_group()
+            continue
         earlier = fields.setdefault(name, value)
         if isinstance(value, list) and isinstance(earlier, list) and earlier is not value:
             is_repeatable = name.startswith("items")  # two packets of the same weight
             earlier += [element for element in value[:_GROUP_ELEMENTS_MAX] if is_repeatable or element not in earlier]
             if max(len(earlier), len(value)) > _GROUP_ELEMENTS_MAX:
-                return _("more than {count} rows belong to this one record").format(count=_GROUP_ELEMENTS_MAX)
+                return _describe_large_group()
         elif is_merged and earlier != value:
             text = _("merged cells join this row to the next one, which has a different {field}")
             return text.format(field=label(name))

@@ -23,6 +23,7 @@ _FITS: Final[Mapping[str, Callable[[str], object]]] = {
     SUBSTANCE: known_substance,
     AMOUNT: _DIGIT.match,
     "vehicles": _DIGIT.search,
+    "position": re.compile(r"\d[.,°] ?\d.*\d[.,°] ?\d").search,
 }
 
 

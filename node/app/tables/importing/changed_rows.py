@@ -13,7 +13,7 @@ from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, store_qualifiers, 
 from ledger.records.seized_items import without_calculated_mass
 from node.app.forms.substances import known_substance, own_code
 from node.app.merging.three_way import ThreeWayMerge
-from node.app.tables.column_maps import FieldSource
+from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.importing.record_facts import RecordFacts
@@ -198,6 +198,8 @@ def _keep_unread_items(
     if not (isinstance(drugs, list) and isinstance(old_drugs, list)):
         return
     read_parts = {name.rpartition(".")[2] for name in given if name.startswith("items[")}
+    if any(map(WHOLE_ITEMS.fullmatch, given)):
+        read_parts |= {"substance", "amount", "unit", "form", "purity_pct"}
     read_parts |= {"mass_g", "mass_from", QUALIFIERS}
     drugs_with_columns = _drugs_with_own_columns(sources)
     new_drugs = [drug for drug in drugs if isinstance(drug, dict)]

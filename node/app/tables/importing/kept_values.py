@@ -19,7 +19,7 @@ from protocol.schema import record_problems, type_schema
 # A record without one of these says less, but nothing false. That is not so for an amount, a marking or an end.
 _DESCRIPTIONS: Final = (
     "citizenship", "country", "producing_country", "departure_country", "destination_country", "date_of_birth", "role",
-    "phones", "vehicles", "vin", "imei", "imsi", "hs_code", "issued",
+    "phones", "vehicles", "vin", "imei", "imsi", "hs_code", "issued", "position",
 )  # fmt: skip
 _BIRTH_AND_PLACE: Final = re.compile(r"((?:\d\d?\.\d\d?\.)?\d{4})(?:,| ?(?:г\.? ?р|года? рожд|й\.|y\.|-?yil))([^\d?]*)")
 _BIRTHPLACE_WORD: Final = re.compile(r"s|selo|pos|kishlak|aul|urojen[a-z]+|qishlo[a-z]+|village")

@@ -7,9 +7,10 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.seized_items import GRAMS
-from node.app.forms.amounts import split_words
+from node.app.forms.amount_phrases import split_amount_qualifiers
+from node.app.forms.amounts import split_words, two_columns_error
 from node.app.tables.column_formats import cleaned, is_empty, same_name
-from node.app.tables.column_maps import FieldSource, Map, position_of
+from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource, Map, position_of
 from node.app.tables.headers.header_names import (
     counts_pieces,
     factor_in,
@@ -62,6 +63,10 @@ class HeaderColumns:
                 plan.factor *= _find_grams_in_unit(cell_at(names, plan.indexes[0]))
             if plan.source.field == "suspects" and len(plan.indexes) > 1:
                 plan.ends_with_birth = is_birth_column(cell_at(names, plan.indexes[-1]))
+        self._whole_items = [plan for plan in self.plans if WHOLE_ITEMS.fullmatch(plan.source.field)]
+        for name in (cell_at(names, index) for plan in self._whole_items for index in plan.indexes):
+            if split_amount_qualifiers(name).qualifiers or factor_in(name) != 1:  # neither would reach the items
+                raise two_columns_error(name)
         self.key, self.group, self.country = (
             self.index_of(column_map.option(name)) if column_map.option(name) else None
             for name in ("key", "group", "country")
@@ -130,7 +135,7 @@ class HeaderColumns:
         """The columns whose value must not count twice: amounts, or else what a record is about, such as a plate."""
         required = type_schema(self.type)["required"]
         if self.type == "seizure":
-            plans = [plan for plan in self.all_plans if plan.source.field.endswith(".amount")]
+            plans = [plan for plan in self.all_plans if plan.source.field.endswith(".amount")] + self._whole_items
         else:
             plans = [plan for plan in self.plans if len(required) == 1 and plan.source.field.startswith(required[0])]
         return frozenset(index for plan in plans for index in plan.indexes[:1])
@@ -147,7 +152,7 @@ class HeaderColumns:
 
     @cached_property
     def of_items(self) -> frozenset[int]:
-        return frozenset(self.of_field("items["))
+        return frozenset(self.of_field("items[")).union(*(plan.indexes for plan in self._whole_items))
 
     @cached_property
     def of_own_name(self) -> frozenset[int]:
