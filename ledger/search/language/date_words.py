@@ -80,10 +80,15 @@ _HOURS_AND_MINUTES: Final = re.compile(
 )
 _PARTS_OF_HOUR: Final = {  # in minutes
     "poltora chasa|bir yarim soat|1[.,]5 (?:chasa|soat|hours)|an hour and a half": 90,
-    "pol ?chasa|yarim soat|half an hour": 30,
+    "pol ?chasa|yarim soat|half an hour|trid[cs]at minut|ottiz (?:daqiqa|minut)|thirty minutes": 30,
+    "chetvert chasa|pyatnad[cs]at minut|on besh (?:daqiqa|minut)|fifteen minutes": 15,
+    "dvad[cs]at minut|yigirma (?:daqiqa|minut)|twenty minutes": 20,
+    "sorok minut|qirq (?:daqiqa|minut)|forty minutes": 40,
+    "pyatdesyat minut|ellik (?:daqiqa|minut)|fifty minutes": 50,
 }
 _UNIT_FIRST: Final = re.compile(r"^(minuti?|chasa|chasov|dnya|dney) (\S+)(?= nazad$)")  # «минут 20 назад» is about 20
 _DAYS_AGO: Final = re.compile(r"(\d\d?|[a-z]+) (?:den|dnya|dney|kun|days?) (?:nazad|oldin|avval|ago)(?=,? \S)")
+_LAST_NIGHT: Final = re.compile(r"^(?:(?:proshloy|minuvshey) nochyu|otgan tunda)\b")
 _ONE_O_CLOCK: Final = re.compile(r"\b(v|at|okolo) chas[au]?(?= (?:nochi|dnya))")
 _CLOCK_OR_HOUR: Final = r"\d\d?(?:[:.]\d\d)?"
 _SPAN_OF_HOURS: Final = re.compile(
@@ -278,6 +283,8 @@ def says_night_before(text: str) -> bool:
 
 def is_last_night(text: str) -> bool:
     """Return whether a text has "yesterday" and "night", which people also say of the hours after midnight."""
+    if _LAST_NIGHT.match(fold(text)):
+        return True
     return says_night(text) and any(_DAYS_AHEAD.get(word, 0) < 0 for word in words_of(fold(text)))
 
 
@@ -292,6 +299,8 @@ def date_parts(text: str) -> list[DateParts]:
     """
     if len(text) > _CHARS_MAX or not _may_be_date(fold(text)) or _NOT_ONE_DAY.search(fold(text)):
         return []
+    if _LAST_NIGHT.match(fold(text)):
+        return date_parts(_LAST_NIGHT.sub("vchera nochyu", fold(text)))
     if days_ago := count_days_ago(text):
         as_yesterday = date_parts(_DAYS_AGO.sub("kecha", fold(text), 1))
         return [parts._replace(days_ahead=(parts.days_ahead or 0) + 1 - days_ago) for parts in as_yesterday]

@@ -71,11 +71,7 @@ def refuse_misread_words(query: str) -> None:
     if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
         (is_about_seizures or _MASS_WORD.search(text)) and _compares_in_words(words)
     ):
-        raise UsageError(
-            "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
-            text=query,
-            filters=advice,
-        )
+        raise _comparison_error(query, filters)
     if _POSITION.search(query) and "near:" not in query:
         raise UsageError(
             "{text}: to search around a position, give its decimal degrees and a distance in km: {filters}",
@@ -138,6 +134,13 @@ def refuse_misleading_matches(query: str) -> None:
         refuse_misread_words(query)
 
 
+def doubt_matches(query: str) -> UsageError | None:
+    """Return a warning for the matches of «героин 5 кг», which as text include 1.5 kg and lack 5000 g."""
+    names = _read_names(query)
+    has_amount = names.wanted["substance"] and _compares_amount(names.text, names_drug=True)
+    return _comparison_error(query, names.filters) if has_amount else None
+
+
 def propose_filters(query: str) -> str:
     """Return the filters for a query's drugs and regions, if it has a drug and words that are only text; else ""."""
     names = _read_names(query)
@@ -174,6 +177,14 @@ def _read_names(query: str) -> _NamesInQuery:
 
 def _join_filters(filters: list[str]) -> str:
     return " ".join(filters) or "type:seizure"
+
+
+def _comparison_error(query: str, filters: list[str]) -> UsageError:
+    return UsageError(
+        "{text}: a search cannot compare amounts. For these seizures with all their amounts, search for: {filters}",
+        text=query,
+        filters=_join_filters(filters),
+    )
 
 
 def _exclusion_error(query: str, filters: list[str]) -> UsageError:

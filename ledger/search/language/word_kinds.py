@@ -135,6 +135,7 @@ NET: Final = (
 GROSS: Final = (
     "brutto|gross|v tare"
     f"|(?:vmeste so?|s uchy?[eo]tom|vklyuchaya|including|with|(?:ves|mass)[a-z]* v) (?:its )?{_WRAPPING}"
+    f"|(?:s uchy?[eo]tom|vklyuchaya) {CONTAINER}(?! so? )"  # «включая пакет с опием» names a part of the whole
     f"|(?:(?:vmeste )?so?|with|including) (?:the |its )?(?:(?:[0-9]+|odn[a-z]+|dvumya|{COLOUR}|{MATERIAL}) )*"
     f"(?:{_WRAPPING}|{CONTAINER})"
     "|(?:vmeste )?s kapsul(?:ami|oy)|kapsula[a-z]* bilan|with (?:the )?capsules"

@@ -11,12 +11,13 @@ from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar, cast
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
 from node.api.calls.states import StateRow
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.records.find import SearchResult, search
 from node.client import Node
 from node.client.searches import find_phrase_query
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 
 if TYPE_CHECKING:
     from node.app.analysis.connections import Connections
@@ -92,7 +93,7 @@ def look_up(
             return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
     if not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):
-        _refuse_if_misread(query, matches.empty_query)
+        _report_misread_words(query, matches.empty_query)
     if connections is not None:
         connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
     return Lookup(
@@ -100,15 +101,17 @@ def look_up(
     )
 
 
-def _refuse_if_misread(query: str, empty_query: str) -> None:
+def _report_misread_words(query: str, empty_query: str) -> None:
     if " " not in (empty_query or _FILTER.sub("", query).strip()):
         return
     from ledger.search.language import misread_words  # imported late: see `_FILTER`
 
     if empty_query:
         misread_words.refuse_misread_words(query)
-    else:
-        misread_words.refuse_misleading_matches(query)
+        return
+    misread_words.refuse_misleading_matches(query)
+    if doubt := misread_words.doubt_matches(query):
+        notify(notice_of(doubt))
 
 
 def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:

@@ -18,8 +18,11 @@ _UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|д�
 _EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
 _COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
 _AND_A_HALF: Final = re.compile(  # "2 yarim kg"
-    r"(?<!\S)(\d{1,3}) (?:yarim|ярим)(?= (?:kg|kilo|gr|gramm|кг|кило|гр|грамм)\b(?!.?(?:lik|лик)))", re.IGNORECASE
+    r"(?<!\S)(\d{1,3}) (?:yarim|ярим|с половиной)"
+    r"(?= (?:kg|kilo|gr|(?:kilo)?gramm|кг|кило|гр|(?:кило)?грамма?)\b(?!.?(?:lik|лик)))",
+    re.IGNORECASE,
 )
+_HALF_KILO: Final = re.compile(r"(?<!\S)пол[ -]?кило(?:грамма)?(?!\S)", re.IGNORECASE)
 _SHORT_QUANTITY: Final = re.compile(r"(?<=\bв )кол-ве\b", re.IGNORECASE)
 _FIRST_OF_TWO_UNITS: Final = r"\d+ (?:kg|kilo[a-z]*|(?:gr?|gram[a-z]*)(?= \d+ mg))"
 _MASS: Final = rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
@@ -209,9 +212,14 @@ def with_digits(text: str) -> str:
     numbers = find_phrases("number word", text)
     if (halves := find_phrases("half", text)) and not numbers and not _list_units(halves[0].before):
         return f"{text[: halves[0].start]}0.5{text[halves[0].end :]}"
-    if len(numbers) != 1 or not read_unit(tuple(numbers[0].after)).value.code:
+    if not numbers and not _list_units(_HALF_KILO.sub("", text).split()):
+        return _HALF_KILO.sub("0.5 kg", text, 1)
+    if len(numbers) != 1:
         return text
-    return f"{text[: numbers[0].start]}{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
+    from_number = f"{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
+    if not read_unit(tuple(numbers[0].after)).value.code and not _AND_A_HALF.match(from_number):
+        return text
+    return text[: numbers[0].start] + _AND_A_HALF.sub(r"\1.5", from_number)
 
 
 def list_opposed_qualifiers(text: str) -> set[str]:

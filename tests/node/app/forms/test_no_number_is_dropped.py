@@ -777,6 +777,7 @@ def test_count_with_its_total_mass_may_stand_in_a_list():
 @pytest.mark.parametrize(("text", "expected"), [
     ("2 дня назад в 15:00", "12-16T15:00"), ("uch kun oldin soat 15 da", "12-15T15:00"), ("вчера в 21", "12-17T21:00"),
     ("полтора часа назад", "12-18T16:50"), ("yarim soat oldin", "12-18T17:50"), ("вчера в 24:00", "12-18T00:00"),
+    ("сорок минут назад", "12-18T17:40"), ("прошлой ночью в 23:00", "12-17T23:00"),
     ("30.11.2026 24:00", "12-01T00:00"), ("30 ноября в 24:00", "12-01T00:00"), ("в час дня", "12-18T13:00"),
     ("вчера в 17.12", "12-17T17:12"), ("вчера 21.10", "12-17T21:10"), ("12 марта 26 г. 14:00", "03-12T14:00"),
     ("в пятницу 27.11", "11-27T00:00"), ("17.12 21.10", "12-17T21:10"),
@@ -1127,3 +1128,13 @@ def test_typed_pieces_beside_unknown_words_are_asked_about(text):
 def test_half_after_a_number_and_white_before_a_drug_are_read_exactly(text, grams):
     drugs = read("items", text)
     assert (drugs and (drugs[0]["mass_g"], drugs[0].get("qualifiers"))) == (grams and (grams, None))
+
+
+@pytest.mark.parametrize(("text", "grams"), [
+    ("полкило героина", "500"), ("geroin ikki yarim kilo", "2500"), ("героин 2 с половиной кг", "2500"),
+    ("по полкило героина", None), ("героин кило и полкило", None), ("героин двадцать два с половиной кг", None),
+    ("героин 5 г с учетом пакета", "5"), ("героин 5 г не включая пакет", None),
+])  # fmt: skip
+def test_spoken_mass_is_read_whole_or_not_at_all(text, grams):
+    drugs = read("items", text)
+    assert (drugs and drugs[0]["mass_g"]) == grams

@@ -348,3 +348,9 @@ def test_misspelt_day_is_not_offered_to_be_dropped():
 def test_program_is_told_the_times_that_it_may_have_meant():
     with prompting(Unattended()), pytest.raises(UsageError, match=r"-13.02:00.*-14.02:00|-14.02:00.*-13.02:00"):
         fit(type_schema("seizure"), {"seized_at": "вчера в 2 часа ночи"}, NOW_MS)
+
+
+def test_matches_of_an_amount_as_text_are_not_passed_off_as_a_comparison(town):
+    town.ok("add seizure seized_at=now region=UZ-SU items='героин 1,5 кг'", "Karimov")
+    assert "cannot compare amounts" in town.ok("find героин 5 кг")
+    assert "cannot compare amounts" not in town.ok("find героин Сурхандарья")
