@@ -1,7 +1,7 @@
 """Reads a plate that was typed by itself: after a label, with O for 0, with or without its country's letters."""
 
 import re
-from itertools import combinations, permutations
+from itertools import combinations, product
 from typing import Final
 
 from ledger.records.lookalikes import compact_number
@@ -16,8 +16,9 @@ _IN_CYRILLIC: Final = re.compile(
     r"\b(?:01|[1-9][05])[ -]?(?:[А-ЯҚҲ][ -]?\d{3}[ -]?[А-ЯҚҲ]{2}|\d{3}[ -]?(?-i:[А-ЯҚҲ]{3}))\b", re.IGNORECASE
 )
 _SOUNDS: Final = str.maketrans("АБВГДЕЖЗИЙКЛМНОПРСТУФХЦҚҲ", "ABVGDEJZIYKLMNOPRSTUFXCQH")
-_LOOKS_AND_SOUNDS: Final = ("BHPCY", "VNRSU")  # of the Cyrillic letters В, Н, Р, С and У
-_SAME_BOTH_WAYS: Final = "AEKMOTX0123456789"
+_LOOK_AND_SOUND: Final = {  # of the Cyrillic letters В, Н, Р, С and У
+    letter: pair for pair in ("BV", "HN", "PR", "CS", "YU") for letter in pair
+}
 _LENGTH_MIN: Final = 6
 PLATE_CHARS_MAX: Final = 13  # letters and digits, with those of a country
 
@@ -72,14 +73,22 @@ def latinize_plates(text: str) -> str:
     return text if text.isascii() else _IN_CYRILLIC.sub(latinize, text)
 
 
+def list_searched_plates(text: str) -> list[str]:
+    """Return `plate_readings` for a text that may be typed by its sound, wholly or in part."""
+    latin_text = latinize_plates(text)
+    readings = plate_readings(latin_text)
+    return readings + list_sound_doubles(readings[0]) if readings and latin_text != text else readings
+
+
 def list_sound_doubles(plate: str) -> list[str]:
-    """Return the other Uzbek plate that the same Cyrillic letters may mean: «50Р612НА» is 50P612HA or 50R612NA."""
-    doubles = (
-        plate.translate(str.maketrans(typed, meant))
-        for typed, meant in permutations(_LOOKS_AND_SOUNDS)
-        if not plate.strip(typed + _SAME_BOTH_WAYS)
-    )
-    return [double for double in doubles if double != plate and has_uzbek_shape(double)]
+    """Return the other Uzbek plates that the same Cyrillic letters may mean: «50Р612НА» is 50P612HA or 50R612NA.
+
+    One plate may mix the two ways, since a letter such as D can only be typed by its sound.
+    """
+    if not has_uzbek_shape(plate):
+        return []
+    spellings = product(*(_LOOK_AND_SOUND.get(sign, sign) for sign in plate))
+    return [double for double in map("".join, spellings) if double != plate]
 
 
 def has_uzbek_shape(plate: str) -> bool:

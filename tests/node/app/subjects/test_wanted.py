@@ -550,3 +550,12 @@ def test_plate_that_is_typed_in_cyrillic_by_its_sound_is_not_missed(town):
     for words in ("40 д 318 лб", "50 р 612 на"):
         assert alert[:7] in town.run(f"find '{words}' --json")[1], words
     assert alert[:7] in town.ok("add vehicle plate='50 р 612 на'", "Tosheva")
+
+
+@pytest.mark.parametrize(("target", "typed"), [
+    ("70B345DA", "70В345ДА"), ("70B345DN", "70 в 345 дн"), ("60 В 234 ДА", "60B234DA"), ("50R612HA", "50 Р 612 НА"),
+])  # fmt: skip
+def test_plate_that_is_typed_partly_by_look_and_partly_by_sound_is_not_missed(town, target, typed):
+    alert = town.json(f"alert send --to imt-4 --target '{target}' Stop", "Karimov")["ids"][0]
+    assert alert[:7] in town.run(f"find '{typed}' --json")[1]
+    assert alert[:7] not in town.run("find 70K345DA --json")[1]
