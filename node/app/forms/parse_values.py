@@ -506,6 +506,9 @@ def read_time_among_words(
     if is_day_part(" ".join(reading.unused)) and (now_ms is None or names_only_day(known_words, now_ms)):
         day = read(known_words)
         if day is not None and "T" not in day:
+            if choose is not None:
+                warning = _("{text}: only the day counts, and it is shown as 00:00. Give the hour if you know it.")
+                notify(Notice(warning.format(text=text)))
             days = [day, str(date.fromisoformat(day) + timedelta(days=1))] if is_last_night(text) else [day]
             return choose_time(text, days, choose) if choose and days[1:] else day
     try:

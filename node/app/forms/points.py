@@ -45,6 +45,8 @@ def parse_point(session: Session, text: str) -> Value:
     """Return the latitude and longitude that a text gives or names, asking if it may be several. Raises UsageError."""
     if pair := read_coordinates(text):
         return {"latitude": pair[0], "longitude": pair[1]}
+    if "?" in text:
+        raise UsageError("{text}: a position cannot be marked as doubtful; say that in the description", text=text)
     places = _find_towns(text, is_main=True) | _find_locations(session, text)
     # The smaller towns come last, so that renewing the atlas cannot change what a known name is signed as.
     places = places or _find_towns(text, is_main=False)

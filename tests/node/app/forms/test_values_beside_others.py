@@ -354,3 +354,14 @@ def test_matches_of_an_amount_as_text_are_not_passed_off_as_a_comparison(town):
     town.ok("add seizure seized_at=now region=UZ-SU items='героин 1,5 кг'", "Karimov")
     assert "cannot compare amounts" in town.ok("find героин 5 кг")
     assert "cannot compare amounts" not in town.ok("find героин Сурхандарья")
+
+
+def test_writer_is_told_that_a_part_of_the_day_is_no_hour(town):
+    line = "add seizure region=UZ-SU items='опий 5 г' seized_at="
+    assert town.ok(f"{line}'вчера вечером'", "Karimov").count("only the day counts") == 1
+    assert "only the day counts" not in town.ok(f"{line}'вчера в 9 вечера'", "Karimov")
+
+
+def test_doubted_town_is_no_position(town):
+    line = "add seizure region=UZ-SU items='опий 5 г' seized_at=now position=Термез?"
+    assert "doubtful" in town.refused(line, "Karimov")
