@@ -215,8 +215,9 @@ def _refuse_size(text: str, drug: Mapping[str, Value], amount: str, *, has_count
     elif counted_form(str(drug.get("substance")), "") == "tablet" and _GRAMS_AND_STRENGTH.search(fold(text)):
         may_be_size = True
     elif has_two_listed_masses(text):  # «1 кг, 950 г нетто»
-        labels = ("gross", "net label", "total", "approximate", "container or portion")
-        may_be_size = any(find_phrases(kind, text) for kind in labels)
+        if find_phrases("gross", text) or find_phrases("net label", text):  # so their sum is not proposed
+            raise UsageError("{text}: give only the net mass, or write one mass without the comma", text=text)
+        may_be_size = any(find_phrases(kind, text) for kind in ("total", "approximate", "container or portion"))
     elif _measures_containers(text, drug):
         may_be_size = True
     elif labels_amount("total", text) or labels_amount("quantity", text):

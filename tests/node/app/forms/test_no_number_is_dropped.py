@@ -1138,3 +1138,10 @@ def test_half_after_a_number_and_white_before_a_drug_are_read_exactly(text, gram
 def test_spoken_mass_is_read_whole_or_not_at_all(text, grams):
     drugs = read("items", text)
     assert (drugs and drugs[0]["mass_g"]) == grams
+
+
+@pytest.mark.parametrize(
+    "text", ["героин 1 кг, 950 г без упаковки", "geroin 1 kg, 950 gr qadoqsiz", "героин брутто 1 кг, 950 г нетто"]
+)
+def test_sum_of_a_gross_and_a_net_mass_is_never_proposed(text):
+    assert read("items", text, lambda _question, options: len(options) - 1) is None
