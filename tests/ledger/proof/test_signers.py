@@ -60,3 +60,12 @@ def test_result_is_held_against_a_handover_only_if_its_unit_surely_had_the_exhib
     receipt = Operation(EXHIBIT, GIVER, "mia", 0, "", {}) if has_receipt else None
     statement = SimpleNamespace(step=Operation(STEP, GIVER, "mia", 1, "result", {}), receipt=receipt)
     assert _Chain._is_sure(SimpleNamespace(_signers=make_signers(act)), statement) == is_sure
+
+
+@pytest.mark.parametrize(
+    ("taker", "agency", "is_sure"), [(GIVER, "mia", True), (TAKER, "scc", False)], ids=["own", "other"]
+)
+def test_result_of_one_unit_is_not_held_against_the_receipt_of_another(taker, agency, is_sure):
+    receipt = Operation(b"r" * 32, taker, agency, 1, "take", {})
+    result = Operation(STEP, GIVER, "mia", 2, "result", {})
+    assert make_signers(MISSING_ACT).is_surely_holder(result, receipt) == is_sure
