@@ -1140,6 +1140,10 @@ def test_spoken_mass_is_read_whole_or_not_at_all(text, grams):
     assert (drugs and drugs[0]["mass_g"]) == grams
 
 
+def test_mass_that_includes_its_bag_is_gross():
+    assert read("items", "героин 5 г с учетом пакета")[0]["qualifiers"] == ["gross"]
+
+
 @pytest.mark.parametrize(
     "text", ["героин 1 кг, 950 г без упаковки", "geroin 1 kg, 950 gr qadoqsiz", "героин брутто 1 кг, 950 г нетто"]
 )

@@ -558,4 +558,5 @@ def test_plate_that_is_typed_in_cyrillic_by_its_sound_is_not_missed(town):
 def test_plate_that_is_typed_partly_by_look_and_partly_by_sound_is_not_missed(town, target, typed):
     alert = town.json(f"alert send --to imt-4 --target '{target}' Stop", "Karimov")["ids"][0]
     assert alert[:7] in town.run(f"find '{typed}' --json")[1]
+    assert alert[:7] in town.run(f"find plate:{typed.replace(' ', '')} --json")[1]
     assert alert[:7] not in town.run("find 70K345DA --json")[1]
