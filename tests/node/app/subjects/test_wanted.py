@@ -558,5 +558,10 @@ def test_plate_that_is_typed_in_cyrillic_by_its_sound_is_not_missed(town):
 def test_plate_that_is_typed_partly_by_look_and_partly_by_sound_is_not_missed(town, target, typed):
     alert = town.json(f"alert send --to imt-4 --target '{target}' Stop", "Karimov")["ids"][0]
     assert alert[:7] in town.run(f"find '{typed}' --json")[1]
-    assert alert[:7] in town.run(f"find plate:{typed.replace(' ', '')} --json")[1]
+    assert alert[:7] in town.run(f"find plate:{typed} --json")[1]
     assert alert[:7] not in town.run("find 70K345DA --json")[1]
+
+
+def test_plate_filter_takes_all_three_letters_of_a_plate_that_is_typed_by_sound(town):
+    vehicle = town.json("add vehicle plate=70345DLG", "Tosheva")["ids"][0]
+    assert vehicle[:7] in town.ok("find plate:70 345 ДЛГ")
