@@ -42,6 +42,7 @@ from ledger.search.language.plate_numbers import (
     PLATE_CHARS_MAX,
     has_uzbek_shape,
     list_sound_doubles,
+    move_region,
     plate_readings,
     read_wanted_plates,
 )
@@ -340,13 +341,15 @@ def _list_doubles(sought: Sought) -> list[str]:
 def _list_similar_tokens(sought: Sought) -> list[str]:
     """Return the tokens of the targets that would be this number without its region, series or operator's code.
 
-    A plate also gives the one for which it may have been typed in Cyrillic.
+    A plate also gives the one for which it may have been typed in Cyrillic, or with its region at the other end.
     """
     if sought.kind == "phone":
         parts = [sought.value[-length:] for length in range(PART_CHARS_MIN, NATIONAL_DIGITS)]
     else:
         parts = list_inner_parts(sought.value) if len(sought.value) <= PLATE_CHARS_MAX else []
     tokens = [NumberReading("number", part).token for part in parts if len(part) >= PART_CHARS_MIN]
+    if moved_plate := move_region(sought.value):
+        tokens += (NumberReading("plate", moved_plate).token, NumberReading("number", moved_plate).token)
     return [*tokens, *(NumberReading("plate", plate).token for plate in list_sound_doubles(sought.value))]
 
 

@@ -44,7 +44,7 @@ class Office(World):
         chunks = {"name": "a.jpg", "size": 7, "sha256": "11" * 32, "chunks": "22" * 32}
         self.file = self.step(self.mia, self.first, "attach", **chunks)
 
-    def add(self, by: SigningKey, kind: str, **fields: object) -> EntryId:
+    def add(self, by: SigningKey, kind: str, /, **fields: object) -> EntryId:
         return self.write(by, [("record", encode_record(kind, fields), ())])[0]
 
     def link(self, by: SigningKey, one: EntryId, other: EntryId) -> EntryId:
@@ -181,6 +181,15 @@ class SearchSuite:
         assert entry is not None
         stored = index.documents_of(office.ledger, [entry])[entry.id]
         assert (stored[0], stored[1].fields()) == ("case", {"title": "Denov"})
+
+    def test_selects_the_updates_that_only_an_earlier_alerts_end_may_end(self, index, office) -> None:
+        alert = office.add(office.mia, "alert", to=["post"])
+        update = office.add(office.mia, "alert", kind="update", links=[{"to": alert.hex(), "relation": "updates"}])
+        ends = [(alert, "replaced", []), (alert, "cancelled", [update]), (update, "cancelled", [])]
+        for record, cause, expected in ends:
+            office.step(office.mia, record, "end", cause=cause)
+            office.follow(index)
+            assert (index.updates_behind_ends("mia"), index.updates_behind_ends("scc")) == (expected, [])
 
     def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)

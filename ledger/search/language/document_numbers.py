@@ -5,6 +5,7 @@ from typing import Final
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold
+from ledger.search.language.labels import cut_before_labels
 from ledger.search.language.name_words import COUNTRY
 from ledger.search.language.selectors import CASE_ENDING
 
@@ -22,6 +23,12 @@ _WITH_SERIES: Final = re.compile(r"[A-Z]{1,2}\d{7,8}")
 _WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
 _JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
 _APART: Final = re.compile(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
+_SLOT: Final = re.compile(r"\b(?:imei|име[йи]|sim|сим)[ -]?[12](?=[\s:])", re.IGNORECASE)  # of a phone with two cards
+# An IMEI, a VIN, a parcel or a container. It is whole as it stands, so nothing beside it is its series.
+LONG_NUMBER: Final = re.compile(
+    r"(?<![\w+/-])(?:(?=(?:[A-Z]{0,12}\d){5})[A-Z\d]{13,24}|[A-Z]{3}U ?\d{7})(?![\w/-])", re.ASCII
+)
+_BETWEEN_SOLID: Final = re.compile(r"(?<=\d{9}) (?=\d{9})")
 _ENDING: Final = re.compile(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
 _AFTER_SERIES: Final = re.compile(
     r"(?<=\b[A-ZА-Я]{2})(?i:,? ?(?:№|номер|nomer|raqami|number)| (?:seriya|серия)\w{0,2},?(?: №| raqami)?) ?(?=\d{7}\b)"
@@ -32,12 +39,15 @@ DECLARATION: Final = re.compile(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2}
 
 
 def separate_numbers(text: str) -> str:
-    """Return a running text in which no number is joined with a country, a date, a line's number or an ending.
+    """Return a running text in which no number is joined with another, a label, a country, a date or an ending.
 
     >>> separate_numbers("2. серия AA номер 1234567 UZB")
     'серия AA 1234567 ,'
     """
-    return _APART.sub(",", _AFTER_SERIES.sub(" ", _ENDING.sub("", drop_line_number(text))))
+    text = _AFTER_SERIES.sub(" ", _ENDING.sub("", drop_line_number(text)))
+    text = cut_before_labels(_SLOT.sub(", ", text))
+    text = LONG_NUMBER.sub(r", \g<0>, ", _BETWEEN_SOLID.sub(", ", text))
+    return _APART.sub(",", text)
 
 
 def latinize_series(text: str) -> str:

@@ -19,6 +19,9 @@ _LABELS: Final[dict[str, str]] = {  # the name of each is a `LabelKind`, or "any
 _ANY_LABEL: Final = "|".join(f"(?P<{kind}>{pattern})" for kind, pattern in _LABELS.items())
 _LEADING: Final = re.compile(rf"\s*(?:{_ANY_LABEL})(?:[\s:.#№=-]+|(?=[\d+(]))(?=\S)", re.IGNORECASE)
 _INNER: Final = re.compile(rf"(?<=\s)(?:{_LABELS['any']})[\s:.]+(?=\d)", re.IGNORECASE)  # серия AA номер 1234567
+_BEFORE_NEXT: Final = re.compile(
+    rf"(?<=\d) (?=(?:{_LABELS['phone']}|{_LABELS['number']})\b)(?<=[\d -]{{8}})", re.IGNORECASE
+)
 _LABELS_MAX: Final = 3  # паспорт серии №
 _VALUE_WORDS_MAX: Final = 6  # +998 90 123 45 67
 _VALUE_START: Final = re.compile(r"(?:[^\W\d]{1,3} )?\S*\d")
@@ -45,6 +48,15 @@ def split_label(text: str) -> Labelled:
             break
         kind, text = kind or _kind_of(label), text[label.end() :]
     return Labelled(kind, _INNER.sub("", text))
+
+
+def cut_before_labels(text: str) -> str:
+    """Return a text with a comma between a long number and the label of the next one.
+
+    >>> cut_before_labels("STIR 301 234 567 TEL 901234567")
+    'STIR 301 234 567, TEL 901234567'
+    """
+    return _BEFORE_NEXT.sub(", ", text)
 
 
 def drop_labels(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:

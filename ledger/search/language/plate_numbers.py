@@ -91,6 +91,14 @@ def list_sound_doubles(plate: str) -> list[str]:
     return [double for double in map("".join, spellings) if double != plate]
 
 
+def move_region(plate: str) -> str | None:
+    """Return an Uzbek plate with its region last, as Russian plates have it, or the reverse. None for any other."""
+    if has_uzbek_shape(plate):
+        return plate[2:] + plate[:2] if plate[2].isalpha() else None
+    region_first = plate[-2:] + plate[:-2]
+    return region_first if has_uzbek_shape(region_first) and plate[0].isalpha() else None  # 123ABC01 is Kazakh
+
+
 def has_uzbek_shape(plate: str) -> bool:
     return _UZBEK.fullmatch(plate) is not None
 

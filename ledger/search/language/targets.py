@@ -5,15 +5,21 @@ from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.records.lookalikes import LOOKALIKES, compact_number
-from ledger.search.language.document_numbers import DECLARATION, isolate_document, latinize_series, separate_numbers
-from ledger.search.language.folding import fold
+from ledger.search.language.document_numbers import (
+    DECLARATION,
+    LONG_NUMBER,
+    isolate_document,
+    latinize_series,
+    separate_numbers,
+)
+from ledger.search.language.folding import fold, words_of
 from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import HOME_CODE, read_phone
-from ledger.search.language.plate_numbers import latinize_plates, read_plate, read_wanted_plates
+from ledger.search.language.plate_numbers import latinize_plates, move_region, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import find_unknown_plates
 
@@ -21,16 +27,19 @@ NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
 
 _CLAUSE_END: Final = re.compile(r"[,;()]")
-_BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) ")
+_BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")
+_TURKISH_PLATE: Final = r"\d\d ?[A-Z]{1,3} ?\d{2,4}\b"
+_TRUCK_BEFORE_TRAILER: Final = re.compile(rf"\b({_TURKISH_PLATE})(?: | ?[-–—] ?)(?={_TURKISH_PLATE})")
 _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
+_NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SHORT_MAKE: Final = re.compile(
     r"(?<!\d )(?<![\w-])(?i:daf|man|bmw|kia|byd|jac|faw|howo|ford|audi|opel|lada|[gvum]az|zil"
     r"|даф|ман|бмв|[гвум]аз|зил) "
-    r"(?=\d\d ?[A-Z]{1,3} ?\d{2,4}\b|[A-Z]{1,3}[ -]?\d{3})"
+    rf"(?={_TURKISH_PLATE}|[A-Z]{{1,3}}[ -]?\d{{3}})"
 )
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
@@ -87,7 +96,8 @@ def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]
     """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
     if not beside or looks_like_name(person):
         return False
-    has_ordinary_word = any(word.islower() or word in ("VIN", "IMEI") for word in person.name.split())
+    labels = {"VIN", "IMEI", *(number.value.rstrip("0123456789") for number in beside)}  # or a container's letters
+    has_ordinary_word = any(word.islower() or word in labels for word in person.name.split())
     return has_ordinary_word or any(number.kind == "plate" for number in beside)
 
 
@@ -158,9 +168,21 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
     return tuple(dict.fromkeys(readings))
 
 
+def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
+    """Return the numbers and the words of names that only the old one of two running texts has."""
+    kept_numbers, kept_words = set(find_numbers(new_text)), set(words_of(fold(new_text)))
+    dropped = [number.value for number in find_numbers(old_text) if number not in kept_numbers]
+    for word in _NAME_WORD.findall(old_text):
+        folded = fold(word)
+        if word[0].isupper() and folded not in kept_words and (is_surname(folded) or is_given_name(folded)):
+            dropped.append(word)
+    return [*dict.fromkeys(dropped)]
+
+
 def _tidy(text: str) -> str:
-    """Return a text without the short makes that would be read as letters of a foreign plate: "DAF 34 KRS 226"."""
-    return _SHORT_MAKE.sub("", latinize_plates(latinize_series(text)))
+    """Return a text in which no foreign plate runs into a short make or a trailer: "DAF 34 KRS 226 34 TRM 882"."""
+    text = _SHORT_MAKE.sub("", latinize_plates(latinize_series(text)))
+    return _TRUCK_BEFORE_TRAILER.sub(r"\1, ", text)
 
 
 def _spell_out_phones(text: str) -> str:
@@ -186,11 +208,10 @@ def _find_other_numbers(text: str) -> list[str]:
     solid = {compact_number(word) for word in text.split()}
     in_capitals = [value for value in numbers(text) if value in solid or not _WORD.search(value)]
     in_any_case = [value for value in numbers(text.upper()) if value in solid or _SERIES.fullmatch(value)]
+    standing_alone = [*_CONTAINER.findall(text.upper()), *map(compact_number, LONG_NUMBER.findall(text))]
     values = [
         value
-        for value in dict.fromkeys(
-            [*in_capitals, *in_any_case, *_CONTAINER.findall(text.upper()), *find_unknown_plates(text)]
-        )
+        for value in dict.fromkeys([*in_capitals, *in_any_case, *standing_alone, *find_unknown_plates(text)])
         if not (split_label(value).kind or _YEARS.fullmatch(value))
     ]
     return [value for value in values if not any(value != other and value in other for other in values)]
@@ -235,6 +256,8 @@ def _read_whole_number(text: str) -> tuple[NumberReading, ...]:
         return (NumberReading("number", document),)
     value = separate_numbers(value).strip(" ,")
     compact, known_plates = compact_number(value), plates(value)
+    if known_plates and label != "number" and move_region(compact):  # D 456 LA 01 ends with a Kazakh plate
+        return tuple(NumberReading("plate", plate) for plate in dict.fromkeys([compact, *known_plates]))
     if any(compact_number(part) != compact for part in (*known_plates, *_PASSPORT.findall(value))):
         return ()
     words = (re.sub(r"\W", "", word) for word in re.split(r"[\s-]", value))  # Yo'ldoshev is one word

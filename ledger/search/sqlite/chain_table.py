@@ -42,6 +42,15 @@ WHERE this.record IN ({{}}) AND this.relation = 'updates' AND NOT this.is_retrac
     AND NOT EXISTS (SELECT 1 FROM links WHERE (source, relation, target) = (next.record, own.relation, own.target))
   )
 """  # noqa: S608
+_UNENDED_SQL: Final = """
+WITH RECURSIVE ancestors(latest, record) AS (
+  SELECT record, record FROM chain_members
+  WHERE agency = ? AND relation = 'updates' AND replacers = x'' AND NOT has_other_ends AND NOT is_retracted
+  UNION SELECT latest, target FROM ancestors CROSS JOIN links ON source = record WHERE +relation = 'updates'
+)
+SELECT DISTINCT latest FROM ancestors LEFT JOIN chain_members USING (record)
+WHERE has_other_ends IS NOT 0 ORDER BY latest
+"""
 _BATCH_RECORDS: Final = 500
 
 
@@ -81,6 +90,11 @@ def read_passing_updates(db: sqlite3.Connection, records: Sequence[bytes]) -> di
             step_names = frozenset(steps.split(",") if steps else ())
             passing[record] = PassingUpdate(successor, bool(is_marked), bool(has_same_targets), step_names)
     return passing
+
+
+def read_updates_behind_ends(db: sqlite3.Connection, agency: str) -> list[EntryId]:
+    """Answer `Index.updates_behind_ends`."""
+    return [record for (record,) in db.execute(_UNENDED_SQL, (agency,))]
 
 
 def _split(joined: bytes) -> tuple[bytes, ...]:

@@ -62,7 +62,9 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
     op = "review"
     agency: str | None = None  # "*" for all agencies; by default the node's own
     limit: int | None = None  # rows at most; "count" still counts all
-    lapsing: bool = False  # instead, list the alerts that only the lack of a review ends, now or within a month
+    # Instead, list the alerts that only the lack of a review ends, now or within a month, and the updates that were
+    # cancelled by somebody who did not have them.
+    lapsing: bool = False
     # A term that the agency considers for one type. The answer then says how many records it would close at once.
     term_type: str = ""
     term_months: int = 0

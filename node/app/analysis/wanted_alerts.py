@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_given_name
+from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.language.same_name import compare_words
 from ledger.search.language.selectors import numbers, plates
@@ -68,6 +68,7 @@ def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
     """Return whether words that are no whole name or number are in a target. The list says nothing about those."""
     targets = list_alert_targets(alert)
     target_words = words_of(fold(" ".join(targets)))
+    given_names = _list_given_names(targets)
     for sought_value in sought:
         if sought_value.kind != "name":
             if not plates(sought_value.value) and any(
@@ -76,10 +77,18 @@ def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
                 return True
             continue
         person = describe_suspect(sought_value.value)
-        is_whole_name = person.born or person.fathers or any(map(is_given_name, person.names))
+        has_given_name = any(is_given_name(word) or word in given_names for word in person.names)
+        is_whole_name = person.born or person.fathers or has_given_name
         if not is_whole_name and any(compare_words(word, other) for word in person.names for other in target_words):
             return True
     return False
+
+
+def _list_given_names(targets: Iterable[str]) -> set[str]:
+    """Return the given names of the people in these targets, and of their fathers. No list has all rare ones."""
+    persons = [person for target in targets for person in read_target(target).persons]
+    own_names = {given for person in persons for surname, given in person.readings if is_surname(surname)}
+    return own_names | {father.name for person in persons for father in person.fathers}
 
 
 def _read_selector(selector: str) -> list[Sought]:

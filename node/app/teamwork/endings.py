@@ -1,4 +1,4 @@
-"""Lists what is about to end by age, or has ended so: alerts that lack a review, and watched targets.
+"""Lists what ends although nobody decided that: unreviewed alerts, old watches, and updates that were cancelled unseen.
 
 Each stays on the list until somebody renews it or ends it on purpose.
 """
@@ -8,7 +8,7 @@ from typing import Literal, NamedTuple
 
 from ledger.search.reviews import day_of
 from node.api.calls.hits import EndingWatchRow
-from node.api.calls.upkeep import ReviewRequest
+from node.api.calls.upkeep import ReviewRequest, ReviewRow
 from node.api.request import Purpose, send
 from node.api.row_state import is_in_force, is_lapsed
 from node.app.core.officer_files import officer_of
@@ -21,7 +21,7 @@ from node.text.summaries import row_text
 
 
 class Ending(NamedTuple):
-    kind: Literal["alert", "watch"]
+    kind: Literal["alert", "watch", "update"]
     id: str  # of the alert; of the watched record, or else of the target
     short: str
     end_ms: int
@@ -31,12 +31,18 @@ class Ending(NamedTuple):
     is_sealed: bool = False
 
     @property
+    def needs_new_alert(self) -> bool:
+        return self.is_unattended or self.kind == "update"
+
+    @property
     def has_ended(self) -> bool:
         return self.end_ms <= wall_ms()
 
     @property
     def sentence(self) -> str:
         """When it ends or ended, and what that means."""
+        if self.kind == "update":
+            return _("CANCELLED by somebody who had not seen this update; send anew what is still wanted")
         if self.kind == "watch":
             text = _("NOT WATCHED since {day}") if self.has_ended else _("watched only until {day}")
         elif self.is_masked and self.has_ended:
@@ -54,7 +60,7 @@ class Ending(NamedTuple):
     def renewing_command(self) -> str:
         if self.kind == "watch":
             return f"hamkor hits --renew {self.short}"
-        return "hamkor alert send" if self.is_unattended else f"hamkor review keep {self.short} --reason …"
+        return "hamkor alert send" if self.needs_new_alert else f"hamkor review keep {self.short} --reason …"
 
     @property
     def ending_command(self) -> str:
@@ -62,7 +68,7 @@ class Ending(NamedTuple):
 
 
 def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[Ending]:
-    """Return the alerts that only the lack of a review ends, now or within a month.
+    """Return the alerts that only the lack of a review ends, now or within a month, and updates cancelled unseen.
 
     They are those of the officer's agency, and those that nobody answers for.
     """
@@ -73,7 +79,7 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
         node.coverage.add_older_answer(request.op)
     return [
         Ending(
-            "alert",
+            "update" if _was_cancelled_unseen(row) else "alert",
             row["id"],
             row["short"],
             row["closes_ms"],
@@ -83,8 +89,13 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
             is_sealed=bool(row.get("sealed")),
         )
         for row in answer["rows"]
-        if "closes_ms" in row and (is_in_force(row) or is_lapsed(row))
+        if "closes_ms" in row and (is_in_force(row) or is_lapsed(row) or _was_cancelled_unseen(row))
     ]
+
+
+def _was_cancelled_unseen(row: ReviewRow) -> bool:
+    """Only such a row closes at the time of its cancellation. Any other closes when its review is overdue."""
+    return "end" in row and row["end"]["time_ms"] == row["closes_ms"]
 
 
 def list_endings(lapsing_alerts: Iterable[Ending], watches: Iterable[EndingWatchRow]) -> list[Ending]:

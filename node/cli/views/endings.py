@@ -1,4 +1,4 @@
-"""Prints what is about to end by age, or has ended so."""
+"""Prints what ends although nobody decided that."""
 
 from collections.abc import Sequence
 
@@ -13,7 +13,9 @@ from node.text.i18n import _
 def ending_lines(endings: Sequence[Ending], review_count: int, rows_max: int, more: str) -> list[str]:
     """Return the list under its title, and the count of the records to review. `more` is how to see all rows."""
     listed = cut_list(endings, rows_max, more)
-    lines: list[str] = [bold(_("ending by age"))] if endings else []
+    has_update = any(ending.kind == "update" for ending in endings)
+    title = _("Still wanted?") if has_update else _("ending by age")
+    lines: list[str] = [bold(title)] if endings else []
     for ending in listed.rows:
         head = f"  {ending.short}  {ending.sentence}"
         lines.append(red(head) + "  " + fit(ending.what, max(terminal_width() - len(head) - 2, len(head))))

@@ -282,3 +282,29 @@ def test_country_that_one_side_leaves_out_is_a_doubt_and_hides_no_alert(target, 
 def test_plural_at_the_end_of_an_uzbek_list_hides_nobody(name, ending):
     wanted = WantedList([WantedAlert("a", ["Мирзаев Шухрат Олимович 1991"])])
     assert wanted.compare(list_all_sought({"suspects": [name + ending]}))
+
+
+@pytest.mark.parametrize("form", [
+    "IMEI1 {} IMEI2 {}", "IMEI1: {} IMEI2: {}", "IMEI 1 {} IMEI 2 {}", "imei-1 {} imei-2 {}", "ИМЕЙ1:{} ИМЕЙ2:{}",
+    "IMEI {} IMEI {}", "IMEI {} {}", "IMEI {} IMSI {}", "Samsung A52 IMEI1 {} IMEI2 {}", "{} - {}", "A52 {} SN {}",
+])  # fmt: skip
+def test_both_numbers_of_a_handset_are_wanted(form):
+    imeis = ["490154203237518", "352099001761481"]
+    assert [value for kind, value in read_alert_target(form.format(*imeis)) if kind != "name"] == imeis
+
+
+@pytest.mark.parametrize(("target", "values"), [
+    ("34 BCD 771 - 34 TRM 882", ["34BCD771", "34TRM882"]),
+    ("34 BCD 771 34 TRM 882", ["34BCD771", "34TRM882"]),
+    ("34BCD771-34TRM882", ["34BCD771", "34TRM882"]),
+    ("WGM 12345 — WGM 54321", ["WGM12345", "WGM54321"]),
+    ("PINFL 31505851234567 INN 301234567", ["31505851234567", "301234567"]),
+    ("IMEI 35-693803-564380-9 IMEI 49-015420-323751-8", ["356938035643809", "490154203237518"]),
+    ("MSKU 1234567 TGHU 7654321", ["MSKU1234567", "TGHU7654321"]),
+    ("BMW XWB3L32EDCA123456 2015", ["XWB3L32EDCA123456"]),
+    ("RR123456789UZ RR987654321UZ", ["RR123456789UZ", "RR987654321UZ"]),
+    ("402123456 402654321", ["402123456", "402654321"]),
+    ("SIM1 901234567 SIM2 931234567", ["+998901234567", "+998931234567"]),
+])  # fmt: skip
+def test_two_numbers_in_one_target_are_not_joined(target, values):
+    assert [value for _kind, value in read_alert_target(target)] == values

@@ -1,7 +1,7 @@
 """The rules for writing alerts: a correction must reach the alert in force, and no ended alert returns by itself."""
 
 import re
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
@@ -19,7 +19,9 @@ from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import name_reviving_command, stays_ended_notice
+from protocol.codec import Value
 from protocol.entry import EntryId
+from protocol.field_meanings import texts_holding
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
 _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but a plate such as 01A111BC does not
@@ -67,7 +69,7 @@ class AlertRules(AddressedRules):
                 text = _("alert {id} is cancelled, so this update will not be in force").format(id=earlier.short)
                 yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
             elif link["relation"] == "updates" and not earlier.values.get("targets"):
-                yield from _warn_of_dropped_numbers(earlier, change)
+                yield from _warn_of_dropped_targets(earlier, change)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
@@ -155,9 +157,11 @@ class AlertRules(AddressedRules):
                 yield from warn_if_not_in_force(self.session, target.record.hex())
             elif target is not None and self._weakens(change, target):  # a person may expect those alerts to return
                 yield from map(stays_ended_notice, target.follows)
+            if target is not None and change.step == "retract" and not (is_restored or change.is_imported):
+                yield from _name_remaining_update(target)
             if target is not None and change.alters("handling") and not change.is_imported:
                 yield from self._describe_moved_review(target)
-            if change.alters("instruction", "targets") and not change.is_imported:
+            if change.alters("instruction", "headline", "targets") and not change.is_imported:
                 yield from self._warn_of_unlisted_plates(change, target.short if target else entry_id.hex()[:7])
 
     def _describe_moved_review(self, before: Target) -> Iterator[Notice]:
@@ -174,23 +178,33 @@ class AlertRules(AddressedRules):
             return
         from ledger.search.language.selectors import plates  # imported late: most alerts have targets
 
-        if named_plates := plates(str(change.after.get("instruction", ""))):
+        if named_plates := plates(_join_texts(change.after)):
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")
             advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} targets={','.join(named_plates)}")
             yield Notice(text.format(plates=", ".join(named_plates)), advice)
 
 
-def _warn_of_dropped_numbers(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
-    """An alert without targets wants what its text names, and an update replaces that text."""
-    from ledger.search.language.targets import find_numbers  # imported late: most alerts have targets
+def _join_texts(alert: Mapping[str, Value]) -> str:
+    return "; ".join(text for _field, text in texts_holding(alert, "prose"))
 
-    new_texts = [str(update.fields.get("instruction", "")), *names(update.fields.get("targets"))]
-    still_named = {number for text in new_texts for number in find_numbers(text)}
-    numbers = find_numbers(str(earlier.values.get("instruction", "")))
-    if dropped := [number.value for number in numbers if number not in still_named]:
+
+def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
+    """An alert without targets wants what its text names, and an update replaces that text."""
+    from ledger.search.language.targets import list_dropped_targets  # imported late: most alerts have targets
+
+    new_text = "; ".join([_join_texts(update.fields), *names(update.fields.get("targets"))])
+    if dropped := list_dropped_targets(_join_texts(earlier.values), new_text):
         text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
         notice = Notice(text.format(numbers=", ".join(dropped)), is_alarm=True, kind="target")
         yield RuleFinding(notice, question=_("Send it?"))
+
+
+def _name_remaining_update(retracted: Target) -> Iterator[Notice]:
+    """Whoever retracts an alert that was updated may believe that the search is over."""
+    if retracted.end_cause == "replaced" and retracted.successor:
+        text = _("This does not end the update {id}.").format(id=retracted.successor[:7])
+        advice = _("to cancel it: {command}").format(command=f"hamkor alert cancel {retracted.successor[:7]}")
+        yield Notice(text, advice, is_alarm=True)
 
 
 def explain_targets(

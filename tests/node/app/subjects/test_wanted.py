@@ -565,3 +565,38 @@ def test_plate_that_is_typed_partly_by_look_and_partly_by_sound_is_not_missed(to
 def test_plate_filter_takes_all_three_letters_of_a_plate_that_is_typed_by_sound(town):
     vehicle = town.json("add vehicle plate=70345DLG", "Tosheva")["ids"][0]
     assert vehicle[:7] in town.ok("find plate:70 345 ДЛГ")
+
+
+@pytest.mark.parametrize(("target", "name"), [
+    ("Ochilov Bekzod Doston o'g'li 1999", "Ochilov Doston"),
+    ("Hamroyev Bekzod 1981 va Sultonov Doston 1992", "Hamroyev Doston"),
+])  # fmt: skip
+def test_relative_with_a_rare_given_name_is_only_mentioned(net, target, name):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": [target]})
+    assert [row.get("wanted") for row in client.find(name)] == ["known"]
+
+
+@pytest.mark.parametrize(("target", "typed"), [
+    ("01 X 456 YA", "X456YA01"), ("01 D 456 LA", "D 456 LA 01"), ("D456LA 01", "01D456LA"),
+])  # fmt: skip
+def test_plate_with_its_region_last_is_possibly_wanted(net, target, typed):
+    client = net.client("mia")
+    alert = client.add("alert", ALERT | {"targets": [target]}).id
+    found = client.find(typed)
+    assert kinds_by_alert(found.notices) | {row["id"]: row["wanted"] for row in found} == {alert: "possibly_wanted"}
+
+
+def test_update_says_which_name_or_headline_it_takes_off_the_list(town):
+    words = "alert send --to scc-hq 'Stop Yoqubov Temur 1980' --headline 20A555BB --yes"
+    said = town.ok(words, "Karimov")
+    assert "20A555BB: only in the text" in said
+    update = f"alert send --update {said.split()[0]} --yes"
+    assert "no longer wanted" not in town.ok(f"{update} 'Yoqubov Temur is armed'", "Karimov")
+    assert "20A555BB, Yoqubov, Temur: no longer wanted" in town.ok(f"{update} Armed --headline Car", "Karimov")
+
+
+def test_retracting_an_updated_alert_says_that_its_update_stays(town):
+    alert = town.json("alert send --to scc-hq --target 10C101AA Stop --yes", "Karimov")["ids"][0]
+    update = town.json(f"alert send --update {alert} More --yes", "Karimov")["ids"][0]
+    assert f"does not end the update {update[:7]}" in town.ok(f"retract {alert} mistake", "Karimov")

@@ -390,3 +390,48 @@ def test_cancelling_by_the_first_id_names_the_targets_that_were_last_in_force(to
     update = town.json(f"alert send --update {first} --target 30K246MM --yes", "Karimov")["ids"][0]
     cancellation = town.json(f"alert cancel {first} Found --yes", "Karimov")["ids"][0]
     assert [link["to"] for link in town.json(f"show {cancellation}")["links"]] == [update]
+
+
+def update_beside_a_cancellation(town, protection=""):
+    """Return an update that adds a plate, by an officer who has not heard that the alert is cancelled."""
+    alert = town.json(f"alert send --to imt-4 --target {PLATE} Stop {protection} --yes", "Karimov")["ids"][0]
+    town.carry("mia-hq", "imt-4")
+    town.ok(f"alert cancel {alert} found --yes", "Karimov")
+    words = f"alert send --update {alert} --target {PLATE} --target 10A202BB Both --yes"
+    update = town.json(words, "Yusupov", "imt-4")["ids"][0]
+    town.carry("imt-4", "mia-hq")
+    town.carry("mia-hq", "imt-4")
+    return update
+
+
+@pytest.mark.parametrize("protection", ["", "--sealed"])
+def test_update_that_was_cancelled_unseen_is_listed_for_both_writers_until_one_decides(town, protection):
+    update = update_beside_a_cancellation(town, protection)
+    for officer, node in (("Karimov", "mia-hq"), ("Yusupov", "imt-4")):
+        (ending,) = town.json("news", officer, node)["endings"]
+        assert (ending["id"], ending["kind"]) == (update, "update")
+        assert "10A202BB" in ending["what"]
+    assert "had not seen this update" in town.run("news", "Yusupov", "imt-4")[1]
+    town.ok(f"alert cancel {update} over --yes", "Karimov")
+    assert not town.json("news", "Karimov").get("endings")
+
+
+def test_update_that_was_cancelled_knowingly_is_not_listed(town):
+    alert = send_alert(town)
+    for text in ("Armed", "Alone"):
+        town.ok(f"alert send --update {alert} {text} --yes", "Karimov")
+    town.ok(f"alert cancel {alert} found --yes", "Karimov")
+    assert not town.json("news", "Karimov").get("endings")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.live
+def test_page_confirms_the_end_of_an_update_that_was_cancelled_unseen(town):
+    update, key = update_beside_a_cancellation(town), Path("Karimov.key").resolve()
+    with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
+        window = served.window
+        window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
+        address = re.search(rf'(?s)id="ending-{update[:7]}.*?action="([^"]+)', window.get("/"))[1]
+        window.send(address, {"reason": "over", ":passphrase": PASSPHRASE})
+        assert 'id="endings"' not in window.get("/")
