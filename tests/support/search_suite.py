@@ -189,7 +189,7 @@ class SearchSuite:
         for record, cause, expected in ends:
             office.step(office.mia, record, "end", cause=cause)
             office.follow(index)
-            assert (index.updates_behind_ends("mia"), index.updates_behind_ends("scc")) == (expected, [])
+            assert (index.possibly_crossed_alerts("mia"), index.possibly_crossed_alerts("scc")) == (expected, [])
 
     def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)

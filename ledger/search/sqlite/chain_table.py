@@ -42,14 +42,19 @@ WHERE this.record IN ({{}}) AND this.relation = 'updates' AND NOT this.is_retrac
     AND NOT EXISTS (SELECT 1 FROM links WHERE (source, relation, target) = (next.record, own.relation, own.target))
   )
 """  # noqa: S608
-_UNENDED_SQL: Final = """
+_POSSIBLY_CROSSED_SQL: Final = """
 WITH RECURSIVE ancestors(latest, record) AS (
   SELECT record, record FROM chain_members
-  WHERE agency = ? AND relation = 'updates' AND replacers = x'' AND NOT has_other_ends AND NOT is_retracted
+  WHERE agency = :agency AND relation = 'updates' AND replacers = x'' AND NOT has_other_ends AND NOT is_retracted
   UNION SELECT latest, target FROM ancestors CROSS JOIN links ON source = record WHERE +relation = 'updates'
 )
-SELECT DISTINCT latest FROM ancestors LEFT JOIN chain_members USING (record)
-WHERE has_other_ends IS NOT 0 ORDER BY latest
+SELECT latest FROM ancestors LEFT JOIN chain_members USING (record) WHERE has_other_ends IS NOT 0
+UNION SELECT record FROM chain_members
+CROSS JOIN steps change INDEXED BY steps_changes USING (record)
+CROSS JOIN steps ending INDEXED BY steps_record USING (record)
+WHERE agency = :agency AND change.type IN ('amend', 'accept', 'retract')
+  AND ending.type = 'end' AND ending.author != change.author
+ORDER BY 1
 """
 _BATCH_RECORDS: Final = 500
 
@@ -92,9 +97,9 @@ def read_passing_updates(db: sqlite3.Connection, records: Sequence[bytes]) -> di
     return passing
 
 
-def read_updates_behind_ends(db: sqlite3.Connection, agency: str) -> list[EntryId]:
-    """Answer `Index.updates_behind_ends`."""
-    return [record for (record,) in db.execute(_UNENDED_SQL, (agency,))]
+def read_possibly_crossed_alerts(db: sqlite3.Connection, agency: str) -> list[EntryId]:
+    """Answer `Index.possibly_crossed_alerts`."""
+    return [record for (record,) in db.execute(_POSSIBLY_CROSSED_SQL, {"agency": agency})]
 
 
 def _split(joined: bytes) -> tuple[bytes, ...]:

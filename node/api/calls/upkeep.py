@@ -62,8 +62,8 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
     op = "review"
     agency: str | None = None  # "*" for all agencies; by default the node's own
     limit: int | None = None  # rows at most; "count" still counts all
-    # Instead, list the alerts that only the lack of a review ends, now or within a month, and the updates that were
-    # cancelled by somebody who did not have them.
+    # Instead, list the alerts that only the lack of a review ends, now or within a month, and those whose row has
+    # "crossed".
     lapsing: bool = False
     # A term that the agency considers for one type. The answer then says how many records it would close at once.
     term_type: str = ""

@@ -92,7 +92,10 @@ def list_alerts_to_cancel(session: Session, chain: AlertChain) -> list[Target]:
     """Return the alerts on which a cancellation writes its end: the latest, and the first for unknown updates."""
     members = {row["id"]: row for row in (*chain.latest, *chain.first)}
     alerts = [chain.load(session, row) for row in members.values()]
-    return [alert for alert in alerts if ENDED + "cancelled" not in alert.live or alert.end_cause != "cancelled"]
+    alerts = [alert for alert in alerts if ENDED + "cancelled" not in alert.live or alert.end_cause != "cancelled"]
+    if chain.named.crossed and chain.named not in alerts:  # a further end settles that
+        alerts.append(chain.named)
+    return alerts
 
 
 def restore_alert(session: Session, id_: str) -> WriteResult:

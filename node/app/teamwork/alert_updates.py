@@ -22,8 +22,11 @@ from protocol.limits import NEVER_MS
 _PRECEDENCES: Final = (None, "routine", "priority", "immediate", "flash")
 
 
-def list_replaced_alerts(session: Session, chain: AlertChain) -> list[Target]:
-    """Return the alerts of a chain that are not ended, the named one first. Raises UsageError if there is none."""
+def list_replaced_alerts(session: Session, chain: AlertChain, *, with_crossed: bool = True) -> list[Target]:
+    """Return the alerts of a chain that are not ended, the named one first. Raises UsageError if there is none.
+
+    `with_crossed` adds the named one if its end has crossed a change. It is replaced again, like a rival update.
+    """
     short, members = chain.named.record.hex()[:7], [row for row in chain.latest if not row["cause"]]
     if not members:
         is_retracted = chain.members[chain.named.record.hex()]["is_retracted"]
@@ -36,7 +39,8 @@ def list_replaced_alerts(session: Session, chain: AlertChain) -> list[Target]:
             ),
         )
     alerts = [chain.load(session, row) for row in members]
-    return sorted(alerts, key=lambda alert: (alert is not chain.named, alert.record))
+    alerts.sort(key=lambda alert: (alert is not chain.named, alert.record))
+    return [*alerts, chain.named] if with_crossed and chain.named.crossed else alerts
 
 
 def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:

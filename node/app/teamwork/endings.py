@@ -1,27 +1,28 @@
-"""Lists what ends although nobody decided that: unreviewed alerts, old watches, and updates that were cancelled unseen.
+"""Lists what ends although nobody decided that: unreviewed alerts, old watches, and changes that an end has crossed.
 
 Each stays on the list until somebody renews it or ends it on purpose.
 """
 
 from collections.abc import Iterable, Iterator
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from ledger.search.reviews import day_of
 from node.api.calls.hits import EndingWatchRow
-from node.api.calls.upkeep import ReviewRequest, ReviewRow
+from node.api.calls.upkeep import ReviewRequest
 from node.api.request import Purpose, send
-from node.api.row_state import is_in_force, is_lapsed
+from node.api.row_state import is_in_force, is_lapsed, public_cause_in
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
+from node.text.record_state import describe_crossed_change
 from node.text.summaries import row_text
 
 
 class Ending(NamedTuple):
-    kind: Literal["alert", "watch", "update"]
+    kind: str  # "alert", "watch", or the "crossed" of an alert's row
     id: str  # of the alert; of the watched record, or else of the target
     short: str
     end_ms: int
@@ -29,10 +30,15 @@ class Ending(NamedTuple):
     is_masked: bool = False  # a marked alert was not read, so it may have expired long ago
     is_unattended: bool = False  # its agency can no longer review it, so another must send it anew
     is_sealed: bool = False
+    is_cancelled: bool = False
+
+    @property
+    def is_crossed(self) -> bool:
+        return self.kind not in ("alert", "watch")
 
     @property
     def needs_new_alert(self) -> bool:
-        return self.is_unattended or self.kind == "update"
+        return self.is_unattended or self.is_cancelled
 
     @property
     def has_ended(self) -> bool:
@@ -41,8 +47,8 @@ class Ending(NamedTuple):
     @property
     def sentence(self) -> str:
         """When it ends or ended, and what that means."""
-        if self.kind == "update":
-            return _("CANCELLED by somebody who had not seen this update; send anew what is still wanted")
+        if self.is_crossed:
+            return describe_crossed_change(self.kind)
         if self.kind == "watch":
             text = _("NOT WATCHED since {day}") if self.has_ended else _("watched only until {day}")
         elif self.is_masked and self.has_ended:
@@ -60,6 +66,8 @@ class Ending(NamedTuple):
     def renewing_command(self) -> str:
         if self.kind == "watch":
             return f"hamkor hits --renew {self.short}"
+        if self.is_crossed and not self.is_cancelled:
+            return f"hamkor alert send --update {self.short} --target …"
         return "hamkor alert send" if self.needs_new_alert else f"hamkor review keep {self.short} --reason …"
 
     @property
@@ -68,7 +76,7 @@ class Ending(NamedTuple):
 
 
 def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[Ending]:
-    """Return the alerts that only the lack of a review ends, now or within a month, and updates cancelled unseen.
+    """Return the alerts that only the lack of a review ends, now or within a month, and the crossed ones.
 
     They are those of the officer's agency, and those that nobody answers for.
     """
@@ -79,7 +87,7 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
         node.coverage.add_older_answer(request.op)
     return [
         Ending(
-            "update" if _was_cancelled_unseen(row) else "alert",
+            row.get("crossed", "alert"),
             row["id"],
             row["short"],
             row["closes_ms"],
@@ -87,15 +95,11 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
             is_masked=bool(row.get("masked")),
             is_unattended=bool(row.get("unattended")) or agency not in (None, row["author"]["agency"]),
             is_sealed=bool(row.get("sealed")),
+            is_cancelled=public_cause_in(row) == "cancelled",
         )
         for row in answer["rows"]
-        if "closes_ms" in row and (is_in_force(row) or is_lapsed(row) or _was_cancelled_unseen(row))
+        if "closes_ms" in row and (is_in_force(row) or is_lapsed(row) or "crossed" in row)
     ]
-
-
-def _was_cancelled_unseen(row: ReviewRow) -> bool:
-    """Only such a row closes at the time of its cancellation. Any other closes when its review is overdue."""
-    return "end" in row and row["end"]["time_ms"] == row["closes_ms"]
 
 
 def list_endings(lapsing_alerts: Iterable[Ending], watches: Iterable[EndingWatchRow]) -> list[Ending]:

@@ -138,6 +138,8 @@ def _list_refs(target: Target, step: str, fields: Mapping[str, Value]) -> tuple[
     replaced = [slot for slot, value in new_values if value is None or slot.startswith((FIELD, RETRACTED, REVIEWED))]
     if step in _COMPARED_STEPS:
         replaced += [FIELD + "seal_no", FIELD + "net_mass_g"]
+    if step == "end" and "cause" in fields:  # so that a change which its writer did not see is noticed
+        replaced += sorted(slot for slot in target.live if slot.startswith((FIELD, RETRACTED)))
     return target.refs(replaced, *answered)
 
 

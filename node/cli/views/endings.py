@@ -13,8 +13,8 @@ from node.text.i18n import _
 def ending_lines(endings: Sequence[Ending], review_count: int, rows_max: int, more: str) -> list[str]:
     """Return the list under its title, and the count of the records to review. `more` is how to see all rows."""
     listed = cut_list(endings, rows_max, more)
-    has_update = any(ending.kind == "update" for ending in endings)
-    title = _("Still wanted?") if has_update else _("ending by age")
+    has_crossed = any(ending.is_crossed for ending in endings)
+    title = _("Still wanted?") if has_crossed else _("ending by age")
     lines: list[str] = [bold(title)] if endings else []
     for ending in listed.rows:
         head = f"  {ending.short}  {ending.sentence}"

@@ -20,6 +20,7 @@ from ledger.records.view import short_id
 from ledger.search.alert_chain import AlertChains, LaterAlert, rank
 from ledger.search.alert_ends import is_unattended, list_ends
 from ledger.search.alert_outline import list_all_targets, relation_of
+from ledger.search.crossed_ends import find_crossed_change
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
@@ -76,6 +77,8 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
             "time_ms": end.step.time_ms,
             "author": writer_row(ledger, end.step.author, end.step.op),
         }
+        if crossed := find_crossed_change(ledger, chains, alert):
+            keys["crossed"] = crossed
     # Another agency's cancellation is binding if its writer could end the alert.
     later_alerts = [
         later._replace(is_binding=True) if end and later.alert.author == end.step.author else later

@@ -10,7 +10,7 @@ from keys.keyfile import read_owner
 from ledger.search.reviews import DAY_MS, day_of
 from node.home import open_home
 from node.system.clock import wall_ms
-from tests.support.page_world import AGREE, serving_home
+from tests.support.page_world import AGREE, form_inputs, serving_home
 from tests.support.sealed_town import PASSPHRASE, town
 
 __all__ = ["town"]
@@ -435,3 +435,86 @@ def test_page_confirms_the_end_of_an_update_that_was_cancelled_unseen(town):
         address = re.search(rf'(?s)id="ending-{update[:7]}.*?action="([^"]+)', window.get("/"))[1]
         window.send(address, {"reason": "over", ":passphrase": PASSPHRASE})
         assert 'id="endings"' not in window.get("/")
+
+
+UPDATE, CANCEL = "alert send --update {} Armed --yes", "alert cancel {} found --yes"
+
+
+def act_on_one_alert(town, ours, theirs, *, protection="", is_apart=True):
+    """Return an alert on which its sender and then a colleague on another node have acted."""
+    words = f"add alert kind=alert status=actual to[]=imt-4 targets[]={PLATE} instruction=Stop valid_until=+1d"
+    alert = town.json(f"{words} {protection} --yes", "Karimov")["ids"][0]
+    town.carry("mia-hq", "imt-4")
+    town.ok(ours.format(alert) + " --why check" * ours.startswith("fix"), "Karimov")
+    if not is_apart:
+        town.carry("mia-hq", "imt-4")
+    town.ok(theirs.format(alert), "Yusupov", "imt-4")
+    town.carry("imt-4", "mia-hq")
+    town.carry("mia-hq", "imt-4")
+    return alert
+
+
+def list_kinds(town, officer="Karimov", node="mia-hq"):
+    return [ending["kind"] for ending in town.json("news", officer, node).get("endings", ())]
+
+
+@pytest.mark.parametrize(
+    "protection",
+    ["", *(pytest.param(words, marks=pytest.mark.slow) for words in ("handling.tlp=AMBER", "--to mia-hq,imt-4"))],
+)
+@pytest.mark.parametrize(("ours", "theirs", "kind", "decision"), [
+    ("fix {} targets=25A171MA", UPDATE, "correction", f"{UPDATE} --target 25A171MA"),
+    ("fix {} valid_until=+9d", UPDATE, "correction", CANCEL),
+    ("fix {} targets+=25A171MA", CANCEL, "correction", CANCEL),
+    ("retract {} wrong", UPDATE, "retraction", CANCEL),
+    ("retract {} wrong", UPDATE, "retraction", f"{UPDATE} --target {PLATE}"),
+])  # fmt: skip
+def test_change_that_an_end_has_crossed_is_listed_until_somebody_decides(
+    town, protection, ours, theirs, kind, decision
+):
+    alert = act_on_one_alert(town, ours, theirs, protection=protection)
+    assert list_kinds(town) == list_kinds(town, "Yusupov", "imt-4") == [kind]
+    town.ok(decision.format(alert), "Karimov")
+    assert list_kinds(town) == []
+
+
+def test_crossed_correction_is_shown_at_the_roadside_and_no_script_settles_it_by_chance(town):
+    alert = act_on_one_alert(town, "fix {} targets+=25A171MA", UPDATE)
+    assert "may not have seen its correction" in town.run("find 25A171MA", "Yusupov", "imt-4")[1]
+    town.ok(UPDATE.format(alert), "Karimov")
+    assert (list_wanted(town), list_kinds(town)) == ([PLATE], ["correction"])
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.live
+def test_page_takes_a_crossed_correction_into_a_new_update(town):
+    alert, key = act_on_one_alert(town, "fix {} targets+=25A171MA", UPDATE), Path("Karimov.key").resolve()
+    with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
+        window, address = served.window, f"/r/{alert[:20]}/update"
+        window.send("/enter", {"officer": read_owner(key).public.hex(), ":passphrase": PASSPHRASE})
+        assert address in window.get("/")
+        window.send(address, form_inputs(window.get(address)) | {":passphrase": PASSPHRASE}, press=[AGREE])
+    assert (sorted(list_wanted(town)), list_kinds(town)) == (["25A171MA", PLATE], [])
+
+
+def test_crossed_correction_is_settled_by_making_it_in_the_update_too(town):
+    alert = act_on_one_alert(town, "fix {} targets=25A171MA", UPDATE)
+    town.ok(f"fix {town.json(f'show {alert}')['followed_by'][0]['id']} targets=25A171MA", "Karimov")
+    assert list_kinds(town) == []
+
+
+@pytest.mark.parametrize(("ours", "theirs"), [
+    ("fix {} targets=25A171MA", CANCEL), ("fix {} targets=25A171MA", f"{UPDATE} --target {PLATE}"),
+    (CANCEL, "fix {} targets=25A171MA"), (UPDATE, "retract {} old"),
+])  # fmt: skip
+def test_nothing_is_crossed_if_the_second_writer_had_the_first_ones_step(town, ours, theirs):
+    act_on_one_alert(town, ours, theirs, is_apart=False)
+    assert list_kinds(town) == []
+
+
+def test_crossed_correction_is_listed_until_its_update_has_expired_too(town, later):
+    act_on_one_alert(town, "fix {} targets=25A171MA", f"{UPDATE} --until +5d")
+    for days, expected in ((3, ["correction"]), (7, [])):
+        later(days)
+        assert list_kinds(town) == expected

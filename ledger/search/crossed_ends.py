@@ -1,0 +1,64 @@
+"""Finds the change that an alert's end has crossed: two officers acted on the alert, and neither knew of the other.
+
+The end holds all the same (SPEC.md 11.2). But a wanted car may be off the list, or an innocent one on it, although
+nobody decided that. So the agency is asked.
+"""
+
+from typing import Final, Literal, TypeAlias
+
+from ledger.entries.ledger import Ledger
+from ledger.records.document import FIELD, RETRACTED, Document, SlotValue
+from ledger.records.handling import document_mark
+from ledger.search.alert_chain import AlertChains
+from ledger.search.alert_ends import list_ends
+from protocol.body import last_seen, parse_step
+
+CrossedChange: TypeAlias = Literal["update", "correction", "retraction"]
+
+_DECISIVE_FIELDS: Final = ("targets", "to", "valid_until", "status")
+
+
+def find_crossed_change(ledger: Ledger, chains: AlertChains, alert: Document) -> CrossedChange | None:
+    """Return what the writers of an ended alert's ends may not have known. It never depends on a marked value."""
+    ends = list_ends(ledger, alert)
+    if not ends:  # so the cancellation of an earlier alert ends it, whose writer would have ended this one too
+        is_latest = all(later.agency != alert.agency for later in chains.list_followers(alert.record))
+        return "update" if is_latest and alert.retracted is None else None
+    crossed_slots = {
+        slot
+        for slot, values in alert.slots.items()
+        if slot.startswith((FIELD, RETRACTED))
+        for change in values.values()
+        if change.op != alert.record and all(_were_apart(ledger, change, end.step) for end in ends)
+    }
+    if not crossed_slots:
+        return None
+    is_cancelled = ends[0].cause == "cancelled"
+    if alert.retracted is not None:
+        return "retraction" if RETRACTED in crossed_slots and not is_cancelled else None
+    if document_mark(alert):
+        return "correction"
+    if is_cancelled:
+        return "correction" if FIELD + "targets" in crossed_slots else None
+    corrected_fields = [name for name in _DECISIVE_FIELDS if FIELD + name in crossed_slots]
+    return "correction" if corrected_fields and not _is_taken_up(chains, alert, corrected_fields) else None
+
+
+def _were_apart(ledger: Ledger, change: SlotValue, end: SlotValue) -> bool:
+    """Return whether nothing shows that one writer had the other's step. Ends before 0.8 name no corrections."""
+    if change.author == end.author:
+        return False
+    change_entry, end_entry = ledger.entry(change.op), ledger.entry(end.op)
+    if change_entry is None or change_entry.body is None or end_entry is None or change.op in end_entry.refs:
+        return False
+    return last_seen(change.author, change_entry.seq, parse_step(change_entry.body).saw, end.author) < end_entry.seq
+
+
+def _is_taken_up(chains: AlertChains, alert: Document, corrected_fields: list[str]) -> bool:
+    """Return whether one of an alert's updates has the corrected values too."""
+    fields = alert.fields()
+    for later in chains.follow(alert.record, alert.agency):
+        update = chains.read_alert(later.alert.record) if later.is_binding and not later.alert.is_marked else None
+        if update is not None and all(update.fields().get(name) == fields.get(name) for name in corrected_fields):
+            return True
+    return False
