@@ -19,6 +19,14 @@ def extract_message(type_name: str, fields: Mapping[str, Value]) -> str:
     return f"{text} ({', '.join(targets)})" if targets else text
 
 
+def with_all_sides(alert: Mapping[str, Value], sides: Mapping[str, list[Value]]) -> dict[str, Value]:
+    """Return an alert's fields for `extract_message`, with the targets and texts of all `sides` of its conflicts."""
+    fields = dict(alert)
+    for name in sides.keys() & {"headline", "instruction", "targets"}:
+        fields[name] = [text for side in sides[name] for text in names(side)]
+    return fields
+
+
 def request_kind(fields: Mapping[str, Value]) -> str:
     """Return "task" or "question" for a request (`rfi`). One without a kind, or of an unknown one, is a question."""
     return "task" if fields.get("kind") == "task" else "question"

@@ -7,19 +7,33 @@ nobody decided that. So the agency is asked.
 from typing import Final, Literal, TypeAlias
 
 from ledger.entries.ledger import Ledger
+from ledger.records.amendments import CONTENT_FIELDS
 from ledger.records.document import FIELD, RETRACTED, Document, SlotValue
 from ledger.records.handling import document_mark
+from ledger.records.state import RecordState
 from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_ends import list_ends
 from protocol.body import last_seen, parse_step
 
-CrossedChange: TypeAlias = Literal["update", "correction", "retraction"]
+CrossedChange: TypeAlias = Literal["update", "correction", "retraction", "conflict"]
 
-_DECISIVE_FIELDS: Final = ("targets", "to", "valid_until", "status")
+_DECISIVE_FIELDS: Final = (*CONTENT_FIELDS["alert"], "to")
 
 
-def find_crossed_change(ledger: Ledger, chains: AlertChains, alert: Document) -> CrossedChange | None:
-    """Return what the writers of an ended alert's ends may not have known. It never depends on a marked value."""
+def find_crossed_change(ledger: Ledger, chains: AlertChains, state: RecordState) -> CrossedChange | None:
+    """Return what an officer who ended an alert, or set its end, may not have known. It depends on no marked value."""
+    alert = state.document
+    if alert is None:
+        return None
+    if state.end is not None:
+        return _find_unseen_change(ledger, chains, alert)
+    conflicts = alert.conflicts().keys()  # until one is settled, an arbitrary side counts
+    is_decisive = bool(conflicts) if state.mark else not conflicts.isdisjoint(("valid_until", "status"))
+    is_open = is_decisive and alert.retracted is None and not chains.cause_of_end(chains.outline_of(alert))
+    return "conflict" if is_open else None
+
+
+def _find_unseen_change(ledger: Ledger, chains: AlertChains, alert: Document) -> CrossedChange | None:
     ends = list_ends(ledger, alert)
     if not ends:  # so the cancellation of an earlier alert ends it, whose writer would have ended this one too
         is_latest = all(later.agency != alert.agency for later in chains.list_followers(alert.record))
@@ -38,7 +52,7 @@ def find_crossed_change(ledger: Ledger, chains: AlertChains, alert: Document) ->
         return "retraction" if RETRACTED in crossed_slots and not is_cancelled else None
     if document_mark(alert):
         return "correction"
-    if is_cancelled:
+    if is_cancelled and alert.fields().get("targets"):  # without any, its text says what is wanted
         return "correction" if FIELD + "targets" in crossed_slots else None
     corrected_fields = [name for name in _DECISIVE_FIELDS if FIELD + name in crossed_slots]
     return "correction" if corrected_fields and not _is_taken_up(chains, alert, corrected_fields) else None

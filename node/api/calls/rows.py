@@ -135,7 +135,7 @@ class Validity(TypedDict, total=False):
     followed_by: list[RelatedAlert]  # later alerts that cancel or update it, the decisive one first
     follows: list[RelatedAlert]  # the alerts that it cancels or updates
     end: AlertEndRow
-    crossed: str  # "update", "correction" or "retraction": what the writer of `end` may not have seen
+    crossed: str  # a change that another officer may not have seen: see `ledger/search/crossed_ends.py`
     rivals: list[str]  # other updates of the same alert, which are in force too
     unattended: bool  # an alert is in force or has lapsed, and its agency was removed or can no longer read it
     handover: CaseHandoverRow  # of a case that was ever transferred, or that continues another

@@ -40,7 +40,7 @@ def list_replaced_alerts(session: Session, chain: AlertChain, *, with_crossed: b
         )
     alerts = [chain.load(session, row) for row in members]
     alerts.sort(key=lambda alert: (alert is not chain.named, alert.record))
-    return [*alerts, chain.named] if with_crossed and chain.named.crossed else alerts
+    return [*alerts, chain.named] if with_crossed and chain.named.crossed and chain.named.end_cause else alerts
 
 
 def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:

@@ -66,6 +66,8 @@ class Ending(NamedTuple):
     def renewing_command(self) -> str:
         if self.kind == "watch":
             return f"hamkor hits --renew {self.short}"
+        if self.kind == "conflict":
+            return f"hamkor conflicts {self.short}"
         if self.is_crossed and not self.is_cancelled:
             return f"hamkor alert send --update {self.short} --target …"
         return "hamkor alert send" if self.needs_new_alert else f"hamkor review keep {self.short} --reason …"

@@ -14,7 +14,7 @@ from node.api.feed_cursor import is_same_place
 from node.api.request import Purpose, as_value
 from node.api.row_state import is_lapsed
 from node.api.table import spec_of
-from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets
+from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets, read_wanted_alert
 from node.requests.backend import Backend
 from node.requests.feed.reader import FeedReader
 from protocol.codec import Value
@@ -130,6 +130,7 @@ def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
     fields = alert["fields"]
     if not is_on_wanted_list(alert) or fields.get("status") == "exercise":
         return
+    instruction = extract_message("alert", {"instruction": [*read_wanted_alert(alert).texts]})
     for text in list_alert_targets(alert):
         for kind, value in read_alert_target(text):
             yield {
@@ -137,7 +138,7 @@ def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
                 "value": value,
                 "written": text,
                 "alert": alert["id"],
-                "instruction": extract_message("alert", {**fields, "targets": None}),
+                "instruction": instruction,
                 "until_ms": expiry_ms("alert", fields),
                 "marked": alert["marked"],
                 "sealed": bool(alert.get("sealed")),

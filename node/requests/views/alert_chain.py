@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.records.field_values import expiry_ms, extract_message, names
+from ledger.records.field_values import expiry_ms, extract_message, names, with_all_sides
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState
 from ledger.records.view import short_id
 from ledger.search.alert_chain import AlertChains, LaterAlert, rank
 from ledger.search.alert_ends import is_unattended, list_ends
-from ledger.search.alert_outline import list_all_targets, relation_of
+from ledger.search.alert_outline import relation_of
 from ledger.search.crossed_ends import find_crossed_change
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
@@ -28,7 +28,6 @@ from node.api.row_state import is_lapsed
 from node.requests.views.case_handovers import describe_case_handover
 from node.requests.views.rows import writer_row
 from protocol import list_limits
-from protocol.codec import Value
 from protocol.ids import EntryId
 
 if TYPE_CHECKING:
@@ -77,8 +76,8 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
             "time_ms": end.step.time_ms,
             "author": writer_row(ledger, end.step.author, end.step.op),
         }
-        if crossed := find_crossed_change(ledger, chains, alert):
-            keys["crossed"] = crossed
+    if crossed := find_crossed_change(ledger, chains, state):
+        keys["crossed"] = crossed
     # Another agency's cancellation is binding if its writer could end the alert.
     later_alerts = [
         later._replace(is_binding=True) if end and later.alert.author == end.step.author else later
@@ -187,9 +186,10 @@ def decisive_alerts_first(rows: Iterable[RelatedAlert]) -> list[RelatedAlert]:
     return sorted(by_id.values(), key=lambda row: rank(row["binding"], row["order_ms"], bytes.fromhex(row["id"])))
 
 
-def with_all_targets(alert: Document) -> dict[str, Value]:
-    """Return an alert's fields, with the targets of all sides of a conflict."""
-    return alert.fields() | {"targets": [*list_all_targets(alert)]}
+def alert_message(alert: Document) -> str:
+    """Return what an alert tells its readers, with all sides of a conflict."""
+    values = {name: [side.value for side in sides] for name, sides in alert.conflicts().items()}
+    return extract_message("alert", with_all_sides(alert.fields(), values))
 
 
 def _alert_row(ledger: Ledger, alert: Document) -> RelatedAlert:
@@ -202,5 +202,5 @@ def _alert_row(ledger: Ledger, alert: Document) -> RelatedAlert:
         "marked": document_mark(alert),
         "to": names(fields.get("to")),
         "relation": relation_of(alert),
-        "text": extract_message("alert", with_all_targets(alert)),
+        "text": alert_message(alert),
     }

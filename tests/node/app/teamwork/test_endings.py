@@ -466,6 +466,9 @@ def list_kinds(town, officer="Karimov", node="mia-hq"):
     ("fix {} targets=25A171MA", UPDATE, "correction", f"{UPDATE} --target 25A171MA"),
     ("fix {} valid_until=+9d", UPDATE, "correction", CANCEL),
     ("fix {} targets+=25A171MA", CANCEL, "correction", CANCEL),
+    ("fix {} instruction=Dangerous", UPDATE, "correction", CANCEL),
+    ("fix {} valid_until=+9d", "fix {} valid_until=+2d --why check", "conflict", UPDATE),
+    ("fix {} status=test", "fix {} status=exercise --why check", "conflict", CANCEL),
     ("retract {} wrong", UPDATE, "retraction", CANCEL),
     ("retract {} wrong", UPDATE, "retraction", f"{UPDATE} --target {PLATE}"),
 ])  # fmt: skip
@@ -518,3 +521,18 @@ def test_crossed_correction_is_listed_until_its_update_has_expired_too(town, lat
     for days, expected in ((3, ["correction"]), (7, [])):
         later(days)
         assert list_kinds(town) == expected
+
+
+def test_conflict_about_an_alerts_end_is_listed_until_both_ends_have_passed(town, later):
+    act_on_one_alert(town, "fix {} valid_until=+9d", "fix {} valid_until=+2d")
+    later(4)
+    assert list_kinds(town) == ["conflict"]
+    assert "may be off the wanted list" in town.run(f"find {PLATE}")[1]
+    later(11)
+    assert list_kinds(town) == []
+
+
+def test_roadside_gets_both_instructions_of_a_conflict(town):
+    act_on_one_alert(town, "fix {} instruction=Dangerous", "fix {} instruction=Harmless")
+    for command in (f"find {PLATE}", "alert list", "wanted"):
+        assert {"Dangerous", "Harmless"} <= set(re.findall(r"\w+", town.ok(command)))
