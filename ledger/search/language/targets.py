@@ -1,6 +1,7 @@
 """Reads what the target of an alert is: plates, phones, other numbers and persons. Nothing else answers that."""
 
 import re
+from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -166,6 +167,14 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         if not any(spelling in value or value in spelling for value in known_values):
             readings.append(NumberReading("number", number))
     return tuple(dict.fromkeys(readings))
+
+
+def list_untargeted_plates(text: str, targets: Iterable[str]) -> list[str]:
+    """Return the plates of any shape that a running text has, and none of these targets."""
+    unknown_shapes = find_unknown_plates(_tidy(text))
+    found_plates = [value for kind, value in find_numbers(text) if kind == "plate" or value in unknown_shapes]
+    targeted = {number.value for target in targets for number in read_target_numbers(target)} if found_plates else ()
+    return [plate for plate in found_plates if plate not in targeted]
 
 
 def list_dropped_targets(old_text: str, new_text: str) -> list[str]:

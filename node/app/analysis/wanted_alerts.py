@@ -60,7 +60,7 @@ def respell_as_wanted(alerts: Iterable[WantingAlert]) -> str:
     for _row, match in alerts:
         persons = read_target(match.target).persons if match.person is not None and not match.doubt else ()
         if len(persons) == 1:
-            return " ".join([*persons[0].names, *filter(None, [persons[0].born.partition("-")[0]])])
+            return " ".join([*words_of(fold(persons[0].name)), *filter(None, [persons[0].born.partition("-")[0]])])
     return ""
 
 

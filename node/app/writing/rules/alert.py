@@ -70,6 +70,7 @@ class AlertRules(AddressedRules):
                 yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
             elif link["relation"] == "updates" and not earlier.values.get("targets"):
                 yield from _warn_of_dropped_targets(earlier, change)
+                yield from _warn_of_first_targets(change.fields)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
@@ -102,6 +103,8 @@ class AlertRules(AddressedRules):
         return [] if not change.step and change.after.get("kind") != "alert" else super().list_new_addressees(change)
 
     def _check_correction(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
+        if not change.before.get("targets"):
+            yield from _warn_of_first_targets(change.after)
         ends_ms = expiry_ms("alert", change.after)
         cause = target.cause.removeprefix("expired") or ("expired" if ends_ms and ends_ms <= self.now_ms else "")
         if change.alters("handling"):  # it may move the review day, so `follow_up` looks at the result
@@ -173,14 +176,16 @@ class AlertRules(AddressedRules):
             yield Notice(_("With this, alert {id} is in force again.").format(id=before.short), is_alarm=True)
 
     def _warn_of_unlisted_plates(self, change: RecordChange, short_id: str) -> Iterator[Notice]:
-        """Warn if an alert has no targets although its text names plates. Only targets reach the wanted list."""
-        if change.after.get("targets") or change.after.get("kind") == "cancel":
+        """Warn of the plates that only an alert's text names. Only targets reach the cameras."""
+        if change.after.get("kind") == "cancel":
             return
-        from ledger.search.language.selectors import plates  # imported late: most alerts have targets
+        from ledger.search.language.targets import list_untargeted_plates  # imported late: see `explain_targets`
 
-        if named_plates := plates(_join_texts(change.after)):
+        targets = names(change.after.get("targets"))
+        if named_plates := list_untargeted_plates(_join_texts(change.after), targets):
+            assignment = f"targets{'+=' if targets else '='}{','.join(named_plates)}"
             text = _("{plates}: only in the text, so not on the wanted list for cameras.")
-            advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} targets={','.join(named_plates)}")
+            advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} {assignment}")
             yield Notice(text.format(plates=", ".join(named_plates)), advice)
 
 
@@ -197,6 +202,16 @@ def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[
         text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
         notice = Notice(text.format(numbers=", ".join(dropped)), is_alarm=True, kind="target")
         yield RuleFinding(notice, question=_("Send it?"))
+
+
+def _warn_of_first_targets(alert: Mapping[str, Value]) -> Iterator[RuleFinding]:
+    """An alert that gets its first target no longer wants all that its text names."""
+    from ledger.search.language.targets import list_dropped_targets  # imported late: see `explain_targets`
+
+    targets = names(alert.get("targets"))
+    if targets and (others := list_dropped_targets(_join_texts(alert), "; ".join(targets))):
+        text = _("{names}: only possibly wanted from now on, unless you add that to the targets too.")
+        yield RuleFinding(Notice(text.format(names=", ".join(others)), is_alarm=True, kind="target"))
 
 
 def _name_remaining_update(retracted: Target) -> Iterator[Notice]:

@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import shlex
 from itertools import chain, repeat
 from pathlib import Path
@@ -600,3 +601,24 @@ def test_retracting_an_updated_alert_says_that_its_update_stays(town):
     alert = town.json("alert send --to scc-hq --target 10C101AA Stop --yes", "Karimov")["ids"][0]
     update = town.json(f"alert send --update {alert} More --yes", "Karimov")["ids"][0]
     assert f"does not end the update {update[:7]}" in town.ok(f"retract {alert} mistake", "Karimov")
+
+
+@pytest.mark.parametrize(("words", "plates"), [
+    ("'Задержать Нексию 50 Д 614 НС'", ["50D614NS"]), ("'Задержать DAF 34 TRM 882'", ["34TRM882"]),
+    ("--target 'Ortiqov Vali 1980' 'Едет на 50 D 617 LB'", ["50D617LB"]),
+    ("--target 50D617LB 'Едет на 50 D 617 LB, тел. 90 123 45 67'", []),
+])  # fmt: skip
+def test_sender_hears_of_each_plate_that_cameras_do_not_get(town, words, plates):
+    assert re.findall(r"(\w+): only in the text", town.ok(f"alert send --to scc-hq {words} --yes", "Karimov")) == plates
+
+
+@pytest.mark.parametrize("command", ["fix {} targets=75X808XA", "alert send --update {} --target 75X808XA --yes"])
+def test_first_target_says_who_is_then_only_possibly_wanted(town, command):
+    alert = town.json("alert send --to scc-hq 'Stop 75X808XA, Zokirov Farhod 1981' --yes", "Karimov")["ids"][0]
+    assert "Zokirov, Farhod: only possibly wanted" in town.ok(command.format(alert), "Karimov")
+
+
+def test_given_name_that_the_alert_writes_apart_is_a_full_match(net):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": ["Abdullayev Abdul Aziz 1992"]})
+    assert [row["wanted"] for row in client.find("Abdullayev Abdulaziz 1992")] == ["wanted"]

@@ -170,7 +170,7 @@ def test_alert_that_was_cancelled_too_stays_ended_when_its_retraction_is_undone(
     assert tell(KARIMOV.draft_step(send(), "retract", reason="right", undo=True)) == []
 
 
-def test_plates_that_are_only_in_the_text_are_pointed_out_when_an_alert_wants_nothing():
+def test_plates_that_are_only_in_the_text_are_pointed_out():
     fields = {"kind": "alert", "status": "actual", "to": ["scc-hq"], "instruction": "Stop 01A111BC and 01A222BC"}
     warning = (
         "01A111BC, 01A222BC: only in the text, so not on the wanted list for cameras. "
