@@ -260,7 +260,7 @@ def test_the_camera_records_each_sighting_once_and_learns_of_new_alerts(office, 
             process.stdin.write(f"{line}\n")
             process.stdin.flush()
 
-        for line in ("1 01A999AA", "2 01A111AA", "2 01A111AA"):
+        for line in ("0", "1 01A999AA", "2 01A111AA", "2 01 a 111 aa"):
             show(line)
         assert [process.stdout.readline() for _ in range(2)] == ["01A111AA is wanted\n"] * 2
         second = office.write(0, *alert, "targets[]=01A222AA", by=2)

@@ -39,8 +39,14 @@ _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SHORT_MAKE: Final = re.compile(
     r"(?<!\d )(?<![\w-])(?i:daf|man|bmw|kia|byd|jac|faw|howo|ford|audi|opel|lada|[gvum]az|zil"
-    r"|даф|ман|бмв|[гвум]аз|зил) "
-    rf"(?={_TURKISH_PLATE}|[A-Z]{{1,3}}[ -]?\d{{3}})"
+    r"|даф|киа|ман|бмв|[гвум]аз|зил) "
+    r"(?=\d{2,4} ?[^\W\d]{1,3}[ -]?\d|[A-Z]{1,3}[ -]?\d{3})"
+)
+_SIGN: Final = r" ?[/|.]? ?"
+_PLATE_WITH_SIGNS: Final = re.compile(  # 30/K548MA, and «г/н50H731XA»
+    rf"(?:(?<![\w/.])|(?<=[гГ]/[нН]))(?:01|[1-9][05]){_SIGN}"
+    rf"(?:[^\W\d]{_SIGN}\d{{3}}{_SIGN}[^\W\d]{{2}}|(?<!\.)\d{{3}}{_SIGN}[A-ZА-Я]{{3}})\b"
+    r"(?! \d{2,3}\b)"  # 123 ABC 01 / 456 DEF 01 are two Kazakh plates
 )
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
@@ -190,8 +196,15 @@ def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
 
 def _tidy(text: str) -> str:
     """Return a text in which no foreign plate runs into a short make or a trailer: "DAF 34 KRS 226 34 TRM 882"."""
+    text = _PLATE_WITH_SIGNS.sub(_set_plate_apart, text)
     text = _SHORT_MAKE.sub("", latinize_plates(latinize_series(text)))
     return _TRUCK_BEFORE_TRAILER.sub(r"\1, ", text)
+
+
+def _set_plate_apart(match: re.Match[str]) -> str:
+    """Return a plate with spaces for its signs, and with one before it if it touches its label."""
+    plate = re.sub(r" ?[/|.] ?", " ", match[0])
+    return f" {plate}" if match.start() and match.string[match.start() - 1].isalpha() else plate
 
 
 def _spell_out_phones(text: str) -> str:

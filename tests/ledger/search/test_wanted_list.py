@@ -84,7 +84,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Karimov Olim, tel. 90 123 45 67/68", {"phones": ["+998901234568"]}, "wanted"),
         ("DAF 34 ABC 123", {"plate": "34ABC123"}, "wanted"),
         ("Volvo 35 DEF 789 TR", {"plate": "35DEF789"}, "similar"),
-        ("MAN 01 H 012345", {"plate": "01H012345"}, "similar"),
+        ("MAN 01 H 012345", {"plate": "01H012345"}, "wanted"),
         ("16 PRS 333", {"plate": "TR16PRS333"}, "similar"),
         ("34 GHK 111 / 34 LMN 222", {"plate": "34LMN222"}, "wanted"),
         ("34 GHK 111 va 34 LMN 222", {"plate": "34GHK111"}, "wanted"),
@@ -304,7 +304,17 @@ def test_both_numbers_of_a_handset_are_wanted(form):
     ("BMW XWB3L32EDCA123456 2015", ["XWB3L32EDCA123456"]),
     ("RR123456789UZ RR987654321UZ", ["RR123456789UZ", "RR987654321UZ"]),
     ("402123456 402654321", ["402123456", "402654321"]),
+    ("123 ABC 01 / 456 DEF 01", ["123ABC01", "456DEF01"]),
     ("SIM1 901234567 SIM2 931234567", ["+998901234567", "+998931234567"]),
 ])  # fmt: skip
 def test_two_numbers_in_one_target_are_not_joined(target, values):
     assert [value for _kind, value in read_alert_target(target)] == values
+
+
+@pytest.mark.parametrize(("target", "plate"), [
+    ("Kia 30 H 045678", "30H045678"), ("киа 30 н 045678", "30H045678"), ("MAN 1234 AB-7", "1234AB7"),
+    ("Нексия 30/K548MA", "30K548MA"), ("Nexia 30 | 548 KMA", "30548KMA"), ("Нексия г/н50H731XA", "50H731XA"),
+    ("Nexia 30/K/548/MA", "30K548MA"), ("Nexia 30.K.548.MA", "30K548MA"),
+])  # fmt: skip
+def test_cameras_get_the_whole_plate_and_no_word_beside_it(target, plate):
+    assert [value for _kind, value in read_alert_target(target)] == [plate]
