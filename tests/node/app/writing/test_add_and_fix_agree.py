@@ -54,7 +54,9 @@ NOT_COMPARED = {  # and why
     "tags": "a record gains them with `tag`, which the refusal of `fix` names",
     "links": "a record gains them with `link`, which the refusal of `fix` names",
 }
-ONLY_FOR_CORRECTIONS = re.compile("differ by a factor|This ends alert|Every agency will read|To hand it over")
+ONLY_FOR_CORRECTIONS = re.compile(
+    "differ by a factor|This ends alert|Every agency will read|To hand it over|wanted from now on"
+)
 # Whether the comparison was complete. It is made for every new operation, but for a correction only if that moves it.
 OF_COMPARISON = re.compile("whether other operations overlap|operations overlap: talk|not heard from|no connection to")
 FIELDS = [
@@ -98,7 +100,7 @@ def outcome(town, line, record=""):
         town.ok(f"retract {written} done", "Karimov")  # so that it is no prior record of the next
     shown = {*change_lines(before, after)} if record else ()
     said = {line for line in err.splitlines() if line not in shown and not ONLY_FOR_CORRECTIONS.search(line)}
-    said = {line for line in said if not OF_COMPARISON.search(line)}
+    said = {re.sub("fix [0-9a-f]{7}", "fix ID", line) for line in said if not OF_COMPARISON.search(line)}
     if "targets=" not in line:  # a correction explains only the targets that it brings
         said = {told for told in said if not told.startswith("Target «")}
     return status, after if status == 0 else None, said
