@@ -38,6 +38,7 @@ from ledger.search.language.person_comparison import (
     list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
+from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE, set_plates_apart
 from ledger.search.language.plate_numbers import (
     PLATE_CHARS_MAX,
     has_uzbek_shape,
@@ -389,13 +390,19 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
     for _field, text in texts_holding(fields, "prose", "label"):
         yield from (Sought("number", number) for number in (find_declarations(text) if "/" in text else ()))
     for _field, text in texts_holding(fields, "prose"):
-        known_plates = find_plates(text)
+        with_plates_apart = set_plates_apart(text) if _MAY_HAVE_NUMBER.search(text) else text
+        known_plates = find_plates(text if with_plates_apart == text else f"{text}; {with_plates_apart}")
         yield from (Sought("plate", plate) for plate in known_plates)
-        unknown_plates = find_unknown_plates(text, with_parts=True)
+        unknown_plates = find_unknown_plates(with_plates_apart, with_parts=True)
         others = (
             other for other in unknown_plates if not any(plate in other or other in plate for plate in known_plates)
         )
         yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
+        yield from (
+            Sought("number", compact_number(match[0]))
+            for match in NUMBER_LIKE_PLATE.finditer(with_plates_apart)
+            if match["uzbek"]
+        )
         if _MAY_HAVE_LONG_NUMBER.search(text):
             yield from _list_long_numbers(text)
     for _field, text in texts_holding(fields, "person", "own_name"):

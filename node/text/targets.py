@@ -6,12 +6,15 @@ from itertools import product
 from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
+from ledger.search.language.document_numbers import LONG_NUMBER
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.name_words import is_surname
+from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.people_lists import BETWEEN_NAMES
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames, read_person
-from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
-from ledger.search.language.plate_numbers import read_plate
+from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS, ascii_digits
+from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
+from ledger.search.language.plate_numbers import latinize_plates, list_sound_doubles, read_plate
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, find_plates, looks_like_name, read_target
 from ledger.search.language.unused_words import denies
@@ -32,6 +35,8 @@ _NOT_THIS_ONE: Final = re.compile(
 )
 _ALTERNATIVE: Final = re.compile(r" \(?(?:или|либо|yoki|ёки|or) | ?[/\\] ?|\(")
 _PLATE_CHARS: Final = 16  # with its spaces
+_PLATE_GROUPS: Final = 4
+_SERIES_AND_DIGITS: Final = re.compile(r"(?:[A-Z]{0,3}|[A-Z]{3}U)\d+")  # as of a passport or a container
 _DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
 _DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
@@ -115,7 +120,12 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
         compared = {word for reading_words in person.readings for word in reading_words}
         fathers = words_of(fold(" ".join(father.typed for father in person.fathers)))
         unused = [word for word in re.findall(r"\w+", person.text) if word.istitle() and is_surname(fold(word))]
-        if unused := [word for word in unused if fold(word) not in {*compared, *fathers, *person.names}]:
+        unused = [word for word in unused if fold(word) not in {*compared, *fathers, *person.names}]
+        companions = [word for words in BETWEEN_NAMES.split(person.text)[1:] for word in re.findall(r"\w+", words)]
+        unused += (
+            word for word in companions if word.istitle() and is_given_name(fold(word)) and word not in person.name
+        )
+        if unused:
             return _("{word} is not compared. If it is another name, make it a target of its own.").format(
                 word=unused[0]
             )
@@ -133,10 +143,29 @@ def _list_alternative_plates(target: str) -> Iterator[str]:
                 yield from sorted(first ^ second)
 
 
+def _list_overlapping_plates(target: str, values: list[str]) -> Iterator[str]:
+    """Yield the plates that begin inside one that is compared: "Camry 70 123 ABC 02" is read as 70 123 ABC."""
+    words, compared = target.split(), "".join(values)
+    for start in range(1, len(words)):
+        if any(value.startswith(words[start - 1]) for value in values):
+            following = find_plates(" ".join(words[start : start + _PLATE_GROUPS]))
+            yield from (plate for plate in following if plate not in compared)
+
+
+def _has_unknown_shape(number: str, target: str) -> bool:
+    """Return whether a number may be a mistyped plate or phone, or may have taken in a word beside it."""
+    if number.isdigit():
+        return f"+{number}" in re.sub(r"[ ().-]", "", target) or number.startswith(HOME_CODE)
+    if _SERIES_AND_DIGITS.fullmatch(number) or NUMBER_LIKE_PLATE.fullmatch(number):
+        return False
+    return number not in LONG_NUMBER.findall(target.upper())
+
+
 def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
     """Name the first digits that are in no plate, phone or number, wherever in the target they stand."""
     values = [number.value for number in reading.numbers]
-    for digits in (*_list_alternative_plates(target), *_OTHER_DIGITS.findall(ascii_digits(target))):
+    other_plates = (*_list_alternative_plates(target), *_list_overlapping_plates(target, values))
+    for digits in (*other_plates, *_OTHER_DIGITS.findall(ascii_digits(target))):
         if not any(_DIALLED_PREFIX.sub("", digits) in value for value in values):
             text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
             return text.format(digits=digits)
@@ -144,4 +173,10 @@ def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
         if value.isdigit() and len(value) < NATIONAL_DIGITS:
             text = _("{digits} may be only a part of a phone or number. The whole is then only possibly wanted.")
             return text.format(digits=value)
+    for number in reading.numbers:
+        if number.kind == "number" and _has_unknown_shape(number.value, target):
+            text = _("{number} has no known shape and is wanted exactly so. Check it; set other words off with commas.")
+            return text.format(number=number.value)
+    if latinize_plates(target) != target and any(map(list_sound_doubles, values)):
+        return _("Cameras look for exactly these Latin letters. Check them, since the plate was typed in Cyrillic.")
     return ""

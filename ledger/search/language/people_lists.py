@@ -9,7 +9,9 @@ from ledger.search.language.fragments import find_initials
 from ledger.search.language.person_comparison import describe_person
 from ledger.search.language.person_names import is_other_surname
 
-_BETWEEN_PEOPLE: Final = re.compile(r"[,;\n]| (?:и|va|and) |(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
+BETWEEN_NAMES: Final = re.compile(r" (?:и|va|ва|and|hamda|ҳамда|bilan|билан|со?|with|[+&]) ")
+_BETWEEN_PEOPLE: Final = re.compile(BETWEEN_NAMES.pattern + r"|[,;\n]|(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
+_COMPANION: Final = re.compile(r"(?:[а-я]+ )?[А-ЯЁ]\w+[оеё]в(?:ым|ой) [А-ЯЁ]\w+[ое][мй]\b")  # с братом Каримовым Олимом
 
 
 def split_people(text: str) -> list[str]:
@@ -26,7 +28,7 @@ def split_people(text: str) -> list[str]:
 
 
 def _has_whole_name(text: str) -> bool:
-    if _begins_with_two_names(text):
+    if _begins_with_two_names(text) or _COMPANION.match(text):
         return True
     if not any(map(name_words.is_surname, words_of(fold(text)))):  # which spares «1980 г.р.» a whole reading
         return False

@@ -224,7 +224,7 @@ def _find_contradiction(one: PersonDescription, other: PersonDescription) -> Dou
     shorter, longer = sorted((one.born, other.born), key=len)
     if not longer.startswith(shorter):
         return "date_of_birth"
-    fathers = [*product(one.fathers, other.fathers)]
+    fathers = [*product(one.fathers, other.fathers)] or [*product(one.father_as_surname, other.father_as_surname)]
     return "patronymic" if fathers and not any(_is_same_father(*both) for both in fathers) else ""
 
 

@@ -20,7 +20,8 @@ from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
 from ledger.search.language.person_names import pair_other_surnames, read_person
 from ledger.search.language.phone_numbers import HOME_CODE, read_phone
-from ledger.search.language.plate_numbers import latinize_plates, move_region, read_plate, read_wanted_plates
+from ledger.search.language.plate_bounds import set_plates_apart
+from ledger.search.language.plate_numbers import move_region, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import find_unknown_plates
 
@@ -29,25 +30,12 @@ TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs g
 
 _CLAUSE_END: Final = re.compile(r"[,;()]")
 _BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")
-_TURKISH_PLATE: Final = r"\d\d ?[A-Z]{1,3} ?\d{2,4}\b"
-_TRUCK_BEFORE_TRAILER: Final = re.compile(rf"\b({_TURKISH_PLATE})(?: | ?[-–—] ?)(?={_TURKISH_PLATE})")
 _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
-_SHORT_MAKE: Final = re.compile(
-    r"(?<!\d )(?<![\w-])(?i:daf|man|bmw|kia|byd|jac|faw|howo|ford|audi|opel|lada|[gvum]az|zil"
-    r"|даф|киа|ман|бмв|[гвум]аз|зил) "
-    r"(?=\d{2,4} ?[^\W\d]{1,3}[ -]?\d|[A-Z]{1,3}[ -]?\d{3})"
-)
-_SIGN: Final = r" ?[/|.]? ?"
-_PLATE_WITH_SIGNS: Final = re.compile(  # 30/K548MA, and «г/н50H731XA»
-    rf"(?:(?<![\w/.])|(?<=[гГ]/[нН]))(?:01|[1-9][05]){_SIGN}"
-    rf"(?:[^\W\d]{_SIGN}\d{{3}}{_SIGN}[^\W\d]{{2}}|(?<!\.)\d{{3}}{_SIGN}[A-ZА-Я]{{3}})\b"
-    r"(?! \d{2,3}\b)"  # 123 ABC 01 / 456 DEF 01 are two Kazakh plates
-)
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
@@ -103,7 +91,7 @@ def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]
     """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
     if not beside or looks_like_name(person):
         return False
-    labels = {"VIN", "IMEI", *(number.value.rstrip("0123456789") for number in beside)}  # or a container's letters
+    labels = {"VIN", "IMEI", *(letters for number in beside for letters in re.findall("[A-Z]+", number.value))}
     has_ordinary_word = any(word.islower() or word in labels for word in person.name.split())
     return has_ordinary_word or any(number.kind == "plate" for number in beside)
 
@@ -195,16 +183,7 @@ def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
 
 
 def _tidy(text: str) -> str:
-    """Return a text in which no foreign plate runs into a short make or a trailer: "DAF 34 KRS 226 34 TRM 882"."""
-    text = _PLATE_WITH_SIGNS.sub(_set_plate_apart, text)
-    text = _SHORT_MAKE.sub("", latinize_plates(latinize_series(text)))
-    return _TRUCK_BEFORE_TRAILER.sub(r"\1, ", text)
-
-
-def _set_plate_apart(match: re.Match[str]) -> str:
-    """Return a plate with spaces for its signs, and with one before it if it touches its label."""
-    plate = re.sub(r" ?[/|.] ?", " ", match[0])
-    return f" {plate}" if match.start() and match.string[match.start() - 1].isalpha() else plate
+    return set_plates_apart(latinize_series(text))
 
 
 def _spell_out_phones(text: str) -> str:

@@ -12,7 +12,7 @@ from node.api.row_state import binding_successor
 from node.app.teamwork.alert_cards import AlertCard
 from node.client import Node
 from node.text.i18n import _
-from node.text.record_state import cause_word, describe_absence, sender_name
+from node.text.record_state import cause_word, describe_absence, describe_foreign_cancellation, sender_name
 
 
 class AlertCardChange(NamedTuple):
@@ -44,7 +44,9 @@ def choose_word(card: AlertCard) -> str:
         return cause_word(card.cause) or _("NO LONGER IN FORCE")
     if card.is_back:
         return _("IN FORCE AGAIN")
-    return cause_word("cancelled") if card.ends_search else ""
+    if card.ends_search:
+        return cause_word("cancelled")
+    return _("DOES NOT END") if describe_foreign_cancellation(card.state) else ""
 
 
 def _describe_ending(card: AlertCard, word: str) -> AlertCardChange:

@@ -318,3 +318,34 @@ def test_two_numbers_in_one_target_are_not_joined(target, values):
 ])  # fmt: skip
 def test_cameras_get_the_whole_plate_and_no_word_beside_it(target, plate):
     assert [value for _kind, value in read_alert_target(target)] == [plate]
+
+
+@pytest.mark.parametrize("plate", ["34 KRS 226", "01 H 123456"])
+@pytest.mark.parametrize("form", [
+    "Nexia 3 {}", "ВАЗ 2107 {}", "BMW X5 {}", "Volvo FH12 {}", "{} oq", "{} 2019", "д/р {}", "{} с прицепом",
+    "{}_Cobalt",
+])  # fmt: skip
+def test_plate_that_looks_like_a_number_takes_in_no_neighbour(form, plate):
+    assert read_alert_target(form.format(plate)) == [("other", plate.replace(" ", ""))]
+    assert WantedList([WantedAlert("a", [plate])]).compare(list_all_sought({"text": form.format(plate)}))
+
+
+def test_end_of_a_plate_and_a_model_make_no_turkish_plate():
+    assert read_alert_target("A 123 BC 77 DAF 105") == [("plate", "A123BC77")]
+
+
+@pytest.mark.parametrize("word", ["ва", "hamda", "bilan", "+"])
+def test_second_person_of_a_pair_is_wanted(word):
+    wanted = WantedList([WantedAlert("a", [f"Rahimov Vali {word} Karimov Olim"])])
+    assert [match.kind for match in wanted.compare(read_sought("Karimov Olim"))] == ["wanted"]
+
+
+def test_son_who_has_his_grandfathers_name_is_only_possibly_his_father():
+    wanted = WantedList([WantedAlert("a", ["Нурлан уулу Асан"])])
+    assert [match.doubt for match in wanted.compare(read_sought("Асан уулу Нурлан"))] == ["patronymic"]
+    assert [match.doubt for match in wanted.compare(read_sought("Asan Nurlan uulu"))] == [""]
+
+
+def test_companion_of_a_suspect_is_compared():
+    wanted = WantedList([WantedAlert("a", ["Каримов Олим"])])
+    assert wanted.compare(list_all_sought({"suspects": ["Рахимов Вали с братом Каримовым Олимом"]}))

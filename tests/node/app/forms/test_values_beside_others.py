@@ -365,3 +365,19 @@ def test_writer_is_told_that_a_part_of_the_day_is_no_hour(town):
 def test_doubted_town_is_no_position(town):
     line = "add seizure region=UZ-SU items='опий 5 г' seized_at=now position=Термез?"
     assert "doubtful" in town.refused(line, "Karimov")
+
+
+@pytest.mark.parametrize(("target", "doubt"), [
+    ("01A123B", "no known shape"), ("+998 90 123 45 6", "no known shape"), ("oq AG 1234 BH", "no known shape"),
+    ("Camry 70 123 ABC 02", "123ABC02 is not compared"), ("Собировы Анвар и Ботир", "Ботир is not compared"),
+    ("40 Д 318 РС", "Latin letters"),
+])  # fmt: skip
+def test_sender_is_warned_of_a_target_that_cameras_may_miss(target, doubt):
+    assert doubt in describe_target(target).doubt
+
+
+@pytest.mark.parametrize(
+    "target", ["34 KRS 226", "AB 1234567", "VIN XWB3L32EDCA123456", "MSKU 1234567", "10 B 555 CA 01 A 123 BC"]
+)
+def test_usual_number_is_not_doubted(target):
+    assert describe_target(target).doubt == ""

@@ -7,6 +7,7 @@ import pytest
 from node.app.core.officer_files import own_file, write_own
 from node.app.reading.reader import open_reading
 from node.app.teamwork.alarm_cards import in_order_of_precedence
+from node.app.teamwork.alert_card_changes import choose_word
 from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_alarm_cards, read_alert_memory
 from node.system import clock
@@ -181,6 +182,7 @@ def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_
     own, foreign = send(), send(UMAROV, to=["scc-hq"])
     cancellation = cancel(own, foreign)
     assert {id_: card.ends_search for id_, card in list_cards().items()} == {cancellation: False}
+    assert choose_word(list_cards()[cancellation]) == "DOES NOT END"
 
 
 @pytest.mark.slow

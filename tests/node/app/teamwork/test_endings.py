@@ -536,3 +536,13 @@ def test_roadside_gets_both_instructions_of_a_conflict(town):
     act_on_one_alert(town, "fix {} instruction=Dangerous", "fix {} instruction=Harmless")
     for command in (f"find {PLATE}", "alert list", "wanted"):
         assert {"Dangerous", "Harmless"} <= set(re.findall(r"\w+", town.ok(command)))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("protection", ["", "--to mia-hq,imt-4"])
+def test_crossed_change_is_no_question_for_another_agency_or_after_an_erasure(town, protection):
+    alert = act_on_one_alert(town, "fix {} targets+=25A171MA", CANCEL, protection=protection)
+    assert (list_kinds(town), list_kinds(town, "Umarov")) == (["correction"], [])
+    for name in ("Karimov", "mia"):
+        town.ok(f"erase {alert} --reason order --ground court --yes", name)
+    assert list_kinds(town) == []
