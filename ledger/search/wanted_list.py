@@ -132,6 +132,7 @@ class WantedMatch(NamedTuple):
     target: str  # as the alert has it; "" if only its text names what is sought
     doubt: WantedDoubt = ""
     person: PersonVerdict | None = None
+    sought: Sought | None = None  # which of the compared values it is about
 
     @property
     def kind(self) -> Literal["wanted", "possibly_wanted"]:
@@ -157,9 +158,9 @@ class WantedList:
 
     def compare(self, sought: Iterable[Sought]) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
-        matches = (
-            [match for sought_value in sought for match in self._compare_one(sought_value)] if self._alerts else []
-        )
+        if not self._alerts:
+            return []
+        matches = [match._replace(sought=value) for value in sought for match in self._compare_one(value)]
         surest: dict[str, WantedMatch] = {}
         for match in sorted(matches, key=lambda match: match.rank, reverse=True):
             surest.setdefault(match.alert, match)

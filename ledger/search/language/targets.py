@@ -89,6 +89,9 @@ def looks_like_name(person: PersonDescription) -> bool:
 
 def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]) -> bool:
     """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
+    plate_letters = {word for kind, value in beside if kind == "plate" for word in re.findall("[A-Z]+", value)}
+    if not plate_letters.isdisjoint(person.name.translate(LOOKALIKES).split()) and len(person.names) == 2:
+        return True  # «прицеп 30 4471 BA»
     if not beside or looks_like_name(person):
         return False
     labels = {"VIN", "IMEI", *(letters for number in beside for letters in re.findall("[A-Z]+", number.value))}

@@ -7,6 +7,7 @@ from itertools import chain
 from typing import Final, NamedTuple
 
 from ledger.search.language.folding import fold
+from ledger.search.wanted_list import read_sought
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
@@ -146,7 +147,7 @@ def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: 
     Unless `with_all_updates`, the latest of an alert's many updates stands for those before it.
     """
     subject = read_subject(words)
-    if subject is None:
+    if subject is None or (subject.kind == "Person" and len(read_sought(words)) > 1):
         return None
     updates_max = None if with_all_updates else list_limits.LATER_UPDATES
     lookup = look_up(session, node, words, partial(_list_matches, subject, updates_max))

@@ -56,6 +56,12 @@ class Lookup(NamedTuple, Generic[_Listing]):
     connections: "Connections | None"  # if the words are a plate, phone or person that a record names
     wanting: "Sequence[WantingAlert]" = ()  # what the wanted list says. The rows of the alerts above are labelled by it
 
+    @property
+    def has_unlisted_alert(self) -> bool:
+        """Whether an alert certainly wants something that the words name, although it does not match them all."""
+        alerts = self.connections.alerts if self.connections else ()
+        return any(alert.lead.is_own and not alert.has_doubt for alert in alerts)
+
 
 def look_up(
     session: Session,
@@ -85,11 +91,11 @@ def look_up(
     wanting: Sequence[WantingAlert] = ()
     if _may_be_wanted(query, found_rows):
         from node.app.analysis.connections import add_own_alerts  # imported late: see `_FILTER`
-        from node.app.analysis.wanted_alerts import compare_look_up, respell_as_wanted
+        from node.app.analysis.wanted_alerts import compare_look_up
 
-        wanting, own_alerts = compare_look_up(session, node, query, cast("list[SearchMatch]", found_rows))
+        wanting, own_alerts, respelt = compare_look_up(session, node, query, cast("list[SearchMatch]", found_rows))
         is_missed = own_alerts and not matches.rows and '"' not in query  # words in quotes are meant as they are
-        if may_respell and is_missed and (respelt := respell_as_wanted(wanting)):
+        if may_respell and is_missed and respelt:
             return look_up(session, node, respelt, list_matches, may_respell=False)
         connections = add_own_alerts(connections, own_alerts)
     if not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):

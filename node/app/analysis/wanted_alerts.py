@@ -6,17 +6,18 @@ from typing import NamedTuple
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
+from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.language.same_name import compare_words
 from ledger.search.language.selectors import numbers, plates
 from ledger.search.language.targets import read_target
 from ledger.search.query import split_query
-from ledger.search.wanted_list import Sought, read_sought
+from ledger.search.wanted_list import Sought, WantedMatch, read_sought
 from node.api.calls.search import SearchMatch
 from node.api.row_state import is_in_force
 from node.api.wanted_alerts import list_alert_targets
 from node.app.core.session import Session
-from node.app.reading.discreet_search import open_discreet_search
+from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.subjects.identity import Likeness, Subject, is_unlikely_name, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
 from node.app.subjects.wanted import WantingAlert, grade_match, label_alert, load_wanted
@@ -27,6 +28,7 @@ from node.text.record_state import is_alert_in_force
 class WantedAnswer(NamedTuple):
     alerts: list[WantingAlert]  # the certain ones first
     own_alerts: list[LinkedRecord[SearchMatch]]  # the same, for a list that may lack them; none if it has filters
+    respelt: str = ""  # the name as the alerts have it, if they all agree and the words name nothing else
 
 
 def compare_look_up(session: Session, node: Node, query: str, found: Iterable[SearchMatch]) -> WantedAnswer:
@@ -41,7 +43,7 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
     if not sought or ((has_filters or not is_certain) and not found_alerts):
         return WantedAnswer([], [])
     with open_discreet_search(session, node) as search:
-        alerts = load_wanted(search, sought).compare(sought)
+        alerts = _compare_words(search, words, sought)
     alerts = [alert for alert in alerts if is_certain or alert.match.target or alert.match.person is None]
     matches = {alert.row["id"]: alert.match for alert in alerts}
     for row in found_alerts:
@@ -49,19 +51,46 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
             label_alert(row, matches.get(row["id"]))
     if has_filters:
         return WantedAnswer(alerts, [])
-    subject = read_subject(words or selectors[0])  # `sought` came from one of the two
-    subject = subject or Subject("Number", sought[0].value, name=words)
-    lead = SubjectLead(subject, Likeness.SAME)
-    return WantedAnswer(alerts, [LinkedRecord(row, lead, grade_match(match)) for row, match in alerts])
+    own_alerts = [
+        LinkedRecord(row, SubjectLead(_to_subject(match.sought), Likeness.SAME), grade_match(match))
+        for row, match in alerts
+        if match.sought is not None
+    ]
+    spellings = {_spell_as_wanted(alert.match) for alert in alerts}
+    is_one_name = [value.kind for value in sought] == ["name"] and len(spellings) == 1
+    return WantedAnswer(alerts, own_alerts, spellings.pop() if is_one_name else "")
 
 
-def respell_as_wanted(alerts: Iterable[WantingAlert]) -> str:
-    """Return the name and year by which an alert certainly wants the person who was looked up, or "" if none does."""
-    for _row, match in alerts:
-        persons = read_target(match.target).persons if match.person is not None and not match.doubt else ()
-        if len(persons) == 1:
-            return " ".join([*words_of(fold(persons[0].name)), *filter(None, [persons[0].born.partition("-")[0]])])
-    return ""
+def _compare_words(search: DiscreetSearch, words: str, sought: list[Sought]) -> list[WantingAlert]:
+    """Words beside a plate may be its make or a foreign name, so they are compared with the wanted persons alone."""
+    has_name = any(value.kind == "name" for value in sought)
+    names = (
+        []
+        if has_name
+        else [Sought("name", part) for part in split_people(words) if len(describe_suspect(part).words) > 1]
+    )
+    loaded = load_wanted(search, [*sought, *names])
+    alerts = loaded.compare(sought)
+    listed_ids = {match.alert for _row, match in alerts}
+    alerts += (
+        alert
+        for alert in loaded.compare(names)
+        if alert.match.alert not in listed_ids and read_target(alert.match.target).persons
+    )
+    return sorted(alerts, key=lambda alert: alert.match.rank, reverse=True)
+
+
+def _to_subject(sought: Sought) -> Subject:
+    """A search may name a driver and his truck, of which an alert wants only one."""
+    kind = {"plate": "Vehicle", "phone": "Phone"}.get(sought.kind, "Number")
+    person = read_subject(sought.value) if sought.kind == "name" else None
+    return person or Subject(kind, sought.value, name=sought.value.strip())
+
+
+def _spell_as_wanted(match: WantedMatch) -> str:
+    """Return the name and year by which an alert certainly wants the person who was looked up, or "" if it does not."""
+    persons = read_target(match.target).persons if match.person is not None and not match.doubt else ()
+    return " ".join([*words_of(fold(persons[0].name)), persons[0].year]).strip() if len(persons) == 1 else ""
 
 
 def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:

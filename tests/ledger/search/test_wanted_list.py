@@ -314,7 +314,7 @@ def test_two_numbers_in_one_target_are_not_joined(target, values):
 @pytest.mark.parametrize(("target", "plate"), [
     ("Kia 30 H 045678", "30H045678"), ("киа 30 н 045678", "30H045678"), ("MAN 1234 AB-7", "1234AB7"),
     ("Нексия 30/K548MA", "30K548MA"), ("Nexia 30 | 548 KMA", "30548KMA"), ("Нексия г/н50H731XA", "50H731XA"),
-    ("Nexia 30/K/548/MA", "30K548MA"), ("Nexia 30.K.548.MA", "30K548MA"),
+    ("Nexia 30/K/548/MA", "30K548MA"), ("Nexia 30.K.548.MA", "30K548MA"), ("прицеп 30 4471 BA", "304471BA"),
 ])  # fmt: skip
 def test_cameras_get_the_whole_plate_and_no_word_beside_it(target, plate):
     assert [value for _kind, value in read_alert_target(target)] == [plate]

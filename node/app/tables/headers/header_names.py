@@ -136,7 +136,8 @@ def names_by_field(type_name: str) -> Mapping[str, Sequence[str]]:
     simple_fields = {
         name: ()
         for name, schema in type_schema(type_name)["properties"].items()
-        if resolve(schema).get("type") not in ("object", "array") and not name.startswith("import_")
+        if name in ("to", "targets") or resolve(schema).get("type") not in ("object", "array")
+        if not name.startswith("import_")
     }
     return {**simple_fields, **_MARKINGS}
 

@@ -27,6 +27,7 @@ from node.app.tables.importing.kept_values import with_kept_values
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.rows.row_ids import quoted
 from node.app.tables.table_rows import ImportedRow
+from node.app.writing.addressees import expand_every_unit
 from node.system.clock import wall_ms
 from node.text.field_problems import problem_message
 from node.text.i18n import _, translate
@@ -118,7 +119,9 @@ class RowChecker:
         if source and not row.key:
             return Notice(_("the row's key is empty"))
         try:
-            written = row.fields if row.record else self._ledger_names.read(type_name, row.fields)
+            written: Mapping[str, Value] = row.fields
+            if not row.record:
+                written = self._ledger_names.read(type_name, expand_every_unit(self._session, type_name, written))
             fields = self._filler_of_type(type_name, is_export=bool(row.record))(written)
             if row.record:
                 self._check_exported_phones(row.record, fields)

@@ -88,7 +88,8 @@ def find(
         return STATUS
     lists_followed = session.json or format_ != "ids"
     has_followed = lists_followed and lookup.connections and lookup.connections.followed.records
-    is_found = outcome.matches or has_followed or (partly and lookup.partial_matches)
+    has_alert = lists_followed and lookup.has_unlisted_alert
+    is_found = outcome.matches or has_followed or has_alert or (partly and lookup.partial_matches)
     return 0 if is_found else session.coverage.empty_status
 
 

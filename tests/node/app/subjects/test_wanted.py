@@ -622,3 +622,39 @@ def test_given_name_that_the_alert_writes_apart_is_a_full_match(net):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["Abdullayev Abdul Aziz 1992"]})
     assert [row["wanted"] for row in client.find("Abdullayev Abdulaziz 1992")] == ["wanted"]
+
+
+def test_search_for_several_things_gives_the_alert_of_each(net):
+    client = net.client("mia")
+    others = ("AE7700112", "35ZRT771", "Qosimov Anvar 1980")
+    for target in ("Hamidov Olim 1975", *others):
+        client.add("alert", ALERT | {"targets": [target]})
+    for other in others:
+        alerts = client.find(f"Hamidov Olim 1975, {other}").linked_alerts
+        named = {(alert["via"]["value"], *alert["record"]["fields"]["targets"]) for alert in alerts}
+        assert named == {("Hamidov Olim 1975",) * 2, (other, other)}
+
+
+def test_wanted_namesake_is_not_lost_when_a_name_is_respelt(net):
+    client = net.client("mia")
+    for year in (1980, 1992):
+        client.add("alert", ALERT | {"targets": [f"Abdullayev Abdul Aziz {year}"]})
+    assert len(client.find("Abdullayev Abdulaziz").linked_alerts) == 2
+
+
+def test_table_of_alerts_needs_no_map_and_may_address_all(town):
+    rows = 'alert,actual,all,Stop,34 KLT 582\nalert,actual,"scc-hq, mia-hq",Detain,"Karimov Ali, 1980"\n'
+    Path("wanted.csv").write_text(f"kind,status,to,instruction,targets\n{rows}")
+    town.ok("import wanted.csv --type alert --yes", "Karimov")
+    assert "scc-hq" in town.json("find 34KLT582", "Karimov")["hits"][0]["fields"]["to"]
+    fields = town.json("find Detain", "Karimov")["hits"][0]["fields"]
+    assert (sorted(fields["to"]), fields["targets"]) == (["mia-hq", "scc-hq"], ["Karimov Ali, 1980"])
+    assert "Stop" in town.ok("find 34KLT582 Yilmaz Mehmet", "Karimov")
+
+
+def test_foreign_driver_is_wanted_beside_a_plate_but_a_make_is_not(net):
+    client = net.client("mia")
+    for target in ("Yilmaz Mehmet", "Chevrolet Cobalt 10A111AA"):
+        client.add("alert", ALERT | {"targets": [target]})
+    assert [alert["record"]["wanted"] for alert in client.find("Yilmaz Mehmet 01B555BC").linked_alerts] == ["wanted"]
+    assert not client.find("Chevrolet Cobalt 01B555BC").linked_alerts
