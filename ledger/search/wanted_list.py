@@ -19,6 +19,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import takewhile
+from string import ascii_lowercase
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
 from ledger.records.lookalikes import compact_number
@@ -54,6 +55,7 @@ from ledger.search.language.targets import (
     NumberKind,
     NumberReading,
     complete_imei,
+    drop_software_version,
     find_declarations,
     find_numbers,
     find_plates,
@@ -77,6 +79,8 @@ _NATIONAL_PHONE: Final = re.compile(  # wherever it begins in a run of digits, u
     r"(?<![\d+])(?<!99\d[ .-])(?<!99\d \()(?<!\+\d\d[ .-])(?=(\d\d\)?[ .–-]?\d{3}[ .–-]?\d\d[ .–-]?\d\d)(?!\d))"
 )
 _NEIGHBOURS_CODES: Final = ("+992", "+996", "+93")  # their national numbers are as long as ours
+_IMEI_LABEL: Final = re.compile("imei|име[йи]", re.IGNORECASE)
+_CONTAINER_WITHOUT_CHECK_DIGIT: Final = re.compile(r"^[A-Z]{3}U\d{6}(?=\d$)")
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _NO_WORD: Final = '"zq"'
@@ -173,6 +177,8 @@ class WantedList:
         exact, parts, is_beginning = list_number_keys(sought)
         for token in exact:
             yield from (self._match(place, sought.doubt) for place in self._numbers.get(token, ()))
+            for place in self._handsets.get(token, ()):
+                yield self._match(place, sought.doubt if _IMEI_LABEL.search(place.target) else "similar")
         for part in parts:
             for token in self._list_beginning_with(part) if is_beginning else [part]:
                 yield from (self._match(place, "similar") for place in self._similar_numbers.get(token, ()))
@@ -198,6 +204,15 @@ class WantedList:
             for number in (number for text in alert.texts for number in find_numbers(text)):
                 places[number.token].append(_Place(position, ""))
         return places
+
+    @cached_property
+    def _handsets(self) -> Mapping[str, list[_Place]]:
+        """The places of the numbers of 16 digits, under the printed IMEI that each may stand for."""
+        handsets: dict[str, list[_Place]] = defaultdict(list)
+        for token, places in self._numbers.items():
+            if imei := drop_software_version(token.lstrip(ascii_lowercase)):
+                handsets[NumberReading("number", imei).token] += places
+        return handsets
 
     @cached_property
     def _similar_numbers(self) -> Mapping[str, list[_Place]]:
@@ -349,6 +364,7 @@ def _list_similar_tokens(sought: Sought) -> list[str]:
         parts = [sought.value[-length:] for length in range(PART_CHARS_MIN, NATIONAL_DIGITS)]
     else:
         parts = list_inner_parts(sought.value) if len(sought.value) <= PLATE_CHARS_MAX else []
+    parts += _CONTAINER_WITHOUT_CHECK_DIGIT.findall(sought.value)
     tokens = [NumberReading("number", part).token for part in parts if len(part) >= PART_CHARS_MIN]
     if moved_plate := move_region(sought.value):
         tokens += (NumberReading("plate", moved_plate).token, NumberReading("number", moved_plate).token)

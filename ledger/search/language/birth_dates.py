@@ -33,8 +33,10 @@ _AFTER: Final = re.compile(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r
 _BEFORE: Final = re.compile(
     rf"(?<![a-z])(?:(?:data|god|date of|year of) )?{_BORN_WORD}(?: (?:sanasi|yili|in|on|v))?[ :-]*$"
 )
-_OTHER_EVENT_BEFORE: Final = re.compile(r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from) $")  # «в розыске с 2024»
-_OTHER_EVENT_AFTER: Final = re.compile(r"[ -]*(?:yil)?(?:dan|gacha)(?![a-z])")
+_OTHER_EVENT_BEFORE: Final = re.compile(  # «в розыске с 2024», «паспорт выдан 12.03.2019»
+    r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from|(?:vidan[ao]?|vidachi|issued(?: on)?|berilgan(?: sana\w*)?):?) $"
+)
+_OTHER_EVENT_AFTER: Final = re.compile(r"[ -]*(?:yil)?(?:dan|gacha|da berilgan)(?![a-z])")
 _ROUGH_BEFORE: Final = re.compile(  # «примерно 1980», or the end of «1980-1985»
     rf"(?:(?<![a-z])(?:primerno|priblizitelno|predpolojitelno|okolo|prim|ok|taxminan|about|approx|around|circa|ca?)\.?|~"
     rf"|{_YEAR} ?(?:[-–—/]|ili|yoki|or))[ (]*$"

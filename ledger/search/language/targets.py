@@ -36,6 +36,7 @@ _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many let
 _NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
+_SOFTWARE_VERSION: Final = re.compile(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
@@ -129,6 +130,11 @@ def complete_imei(number: str) -> str | None:
     return f"{number}{-total % 10}"
 
 
+def drop_software_version(number: str) -> str | None:
+    """Return the printed IMEI of 16 digits, if they are one as operators write it. They may also be a bank card's."""
+    return complete_imei(number[:IMEI_DIGITS]) if len(number) == IMEI_DIGITS + 2 and number.isdigit() else None
+
+
 def read_alert_target(text: str) -> list[tuple[TargetKind, str]]:
     """Return `read_target` as (kind, value) for programs. What is not understood is "other", and never dropped.
 
@@ -186,7 +192,7 @@ def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
 
 
 def _tidy(text: str) -> str:
-    return set_plates_apart(latinize_series(text))
+    return set_plates_apart(latinize_series(_SOFTWARE_VERSION.sub("", text)))
 
 
 def _spell_out_phones(text: str) -> str:

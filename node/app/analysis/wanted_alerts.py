@@ -1,6 +1,7 @@
 """Says what the wanted list has to say about the words of a look-up, and about each alert that they find."""
 
 from collections.abc import Iterable
+from string import hexdigits
 from typing import NamedTuple
 
 from ledger.records.lookalikes import compact_number
@@ -8,9 +9,11 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import describe_suspect
+from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
 from ledger.search.language.same_name import compare_words
 from ledger.search.language.selectors import numbers, plates
 from ledger.search.language.targets import read_target
+from ledger.search.language.unknown_plates import find_unknown_plates
 from ledger.search.query import split_query
 from ledger.search.wanted_list import Sought, WantedMatch, read_sought
 from node.api.calls.search import SearchMatch
@@ -132,4 +135,7 @@ def _is_surely_meant(sought: Sought) -> bool:
     """Return False for what may be ordinary words, an amount or an id. Any two words can be read as a name."""
     if sought.kind == "name":
         return read_subject(sought.value) is not None and not is_unlikely_name(sought.value)
-    return sought.kind != "number" or bool(numbers(sought.value))
+    if sought.kind != "number" or numbers(sought.value) or NUMBER_LIKE_PLATE.fullmatch(sought.value):
+        return True
+    may_be_id = not sought.value.strip(hexdigits)
+    return not may_be_id and bool(find_unknown_plates(sought.value))

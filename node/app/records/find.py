@@ -161,7 +161,11 @@ def expand_saved_searches(home: Home, words: str, *, keeps_unknown: bool = False
     parts = []
     for word in words.split(" "):
         if word.startswith("@") and word[1:] not in queries and not keeps_unknown:
-            raise _unknown_search_error(word)
+            raise UsageError(
+                "there is no saved search {name}; to look up a user name, leave out the @",
+                hint=translatable("see: hamkor searches"),
+                name=word,
+            )
         parts.append(queries.get(word[1:], word) if word.startswith("@") else word)
     return " ".join(parts)
 

@@ -658,3 +658,22 @@ def test_foreign_driver_is_wanted_beside_a_plate_but_a_make_is_not(net):
         client.add("alert", ALERT | {"targets": [target]})
     assert [alert["record"]["wanted"] for alert in client.find("Yilmaz Mehmet 01B555BC").linked_alerts] == ["wanted"]
     assert not client.find("Chevrolet Cobalt 01B555BC").linked_alerts
+
+
+@pytest.mark.parametrize(("target", "words", "verdict"), [
+    ("IMEI 3520990017614823", "352099001761481", "wanted"),
+    ("IMEI 3520990017614823", "3520990017614807", "wanted"),
+    ("IMEI 352099001761481", "352099001761481 / 01", "wanted"),
+    ("IMEI 352099001761481/01", "352099001761480", "wanted"),
+    ("MSKU 123456", "MSKU1234567", "possibly_wanted"),
+    ("karta 8600123456789012", "8600123456789020", "possibly_wanted"),
+    ("Вольво, турецкий номер 06 KLM 914", "Volvo 35 DEF 111", "known"),
+    ("Volvo KLM 914", "Volvo RST 111", "known"),
+    ("To‘rayev Bekzod 1986", "Тураев Бекзод, паспорт AB1112223 выдан 12.03.2019", "wanted"),
+])  # fmt: skip
+def test_roadside_gets_one_verdict_wherever_the_alert_is_listed(net, target, words, verdict):
+    client = net.client("mia")
+    client.add("alert", ALERT | {"targets": [target]})
+    found = client.find(words)
+    rows = [*found, *found.partial, *(alert["record"] for alert in found.linked_alerts)]
+    assert {row.get("wanted") for row in rows} == {verdict}

@@ -592,7 +592,7 @@ def test_search_is_saved_used_listed_and_forgotten(office: Office, found: str) -
     assert found in office.ok(0, "find", "@shahri", "since:2019 until:2019", "--format", "ids")
     assert "@shahri" in office.ok(0, "searches")
     office.ok(0, "searches", "--forget", "shahri")
-    assert "no saved search" in office.run(0, "find", "@shahri")[2]
+    assert "no saved search @shahri; to look up a user name" in office.run(0, "find", "@shahri")[2]
 
 
 @pytest.mark.slow
