@@ -5,6 +5,7 @@ from string import hexdigits
 from typing import NamedTuple
 
 from ledger.records.lookalikes import compact_number
+from ledger.search.language.document_numbers import LONG_NUMBER
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
@@ -138,4 +139,4 @@ def _is_surely_meant(sought: Sought) -> bool:
     if sought.kind != "number" or numbers(sought.value) or NUMBER_LIKE_PLATE.fullmatch(sought.value):
         return True
     may_be_id = not sought.value.strip(hexdigits)
-    return not may_be_id and bool(find_unknown_plates(sought.value))
+    return not may_be_id and bool(LONG_NUMBER.fullmatch(sought.value) or find_unknown_plates(sought.value))

@@ -65,3 +65,11 @@ def test_form_that_copies_another_agencys_limited_record_says_so_even_if_its_lin
     window.send("/purpose", {"why": "case 7", ":back": f"/r/{tip}"})
     address = window.request("GET", f"/r/{tip}/new/alert", Accept="application/json").json["go"]
     assert "Without the consent of scc" in window.get(address)
+
+
+def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window):
+    alert = send(KARIMOV, "scc-hq", "25L901AA")
+    update = town.json(f"alert send --update {alert} --sealed More --yes", "Karimov")["ids"][0]
+    answer = window.post(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": "25L901AA", "text": "informer"})
+    assert update[:7] in str(answer.json)
+    assert "informer" not in town.ok(f"show {alert}", "Karimov")

@@ -51,7 +51,7 @@ class AlertRules(AddressedRules):
         from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
 
         if step.step == "sighting":
-            return sighting.check_sighting(step, alert, self.now_ms)
+            return sighting.check_sighting(self.session, step, alert, self.now_ms)
         return sighting.check_urgent_comment(alert, self.agency)
 
     def _check_sequel(self, change: RecordChange) -> Iterator[RuleFinding]:

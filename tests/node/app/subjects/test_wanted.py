@@ -677,3 +677,15 @@ def test_roadside_gets_one_verdict_wherever_the_alert_is_listed(net, target, wor
     found = client.find(words)
     rows = [*found, *found.partial, *(alert["record"] for alert in found.linked_alerts)]
     assert {row.get("wanted") for row in rows} == {verdict}
+
+
+@pytest.mark.parametrize(("change", "words"), [
+    ("--target 25H802AA", ""), ("--sealed", ""), ("--sealed --target 25H802AA", "--target 25H802AA"),
+])  # fmt: skip
+def test_stop_on_a_replaced_alert_signs_no_withdrawn_plate_and_publishes_no_secret(town, change, words):
+    alert = town.json("alert send --to scc-hq --target 25H801AA Stop --yes", "Karimov")["ids"][0]
+    town.ok(f"alert send --update {alert} Again --yes", "Karimov")
+    update = town.json(f"alert send --update {alert} {change} More --yes", "Karimov")["ids"][0]
+    assert f"its update {update[:7]}" in town.refused(f"alert sighting {alert} stopped informer {words}", "Karimov")
+    assert "informer" not in town.ok(f"show {alert}", "Umarov")
+    town.ok(f"alert sighting {update} stopped informer {words}", "Karimov")
