@@ -94,7 +94,7 @@ def test_a_short_history_keeps_the_laws():
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed < 3)) for seed in LONG_RUN_SEEDS])
+@pytest.mark.parametrize("seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed == 1)) for seed in LONG_RUN_SEEDS])
 def test_nothing_returns_and_nothing_else_changes(seed):
     play_laws(seed)
 

@@ -22,6 +22,6 @@ def test_past_stays_after_a_move() -> None:
 
 @pytest.mark.slow
 @pytest.mark.history
-@pytest.mark.parametrize("number", [pytest.param(2, marks=pytest.mark.ci), *range(3, 8)])
+@pytest.mark.parametrize("number", range(2, 8))
 def test_past_stays_after_any_events(number: int) -> None:
     play(number)

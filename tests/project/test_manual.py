@@ -136,7 +136,7 @@ def test_setup_script_makes_a_network_and_signs_nothing_when_repeated(tmp_path_f
     "pages",
     [
         pytest.param(GUIDES, id="one demo"),
-        *(pytest.param([page], id=page, marks=[pytest.mark.ci] if page == "case" else []) for page in GUIDES),
+        *(pytest.param([page], id=page) for page in GUIDES),
     ],
 )
 def test_guides_print_what_they_show(pages: Sequence[str], tmp_path_factory: pytest.TempPathFactory) -> None:

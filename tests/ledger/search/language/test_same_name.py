@@ -25,7 +25,7 @@ from tests.bench.names import (
 from tests.support.name_index import Index
 from tests.support.wanted_names import REQUIRED_SCHEMES, make_people
 
-SIZES = [(25, 7), pytest.param(1000, 1, marks=[pytest.mark.slow, pytest.mark.ci])]
+SIZES = [(25, 7), pytest.param(1000, 1, marks=pytest.mark.slow)]
 
 
 @pytest.mark.parametrize(("count", "seed"), SIZES)
