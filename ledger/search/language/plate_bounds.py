@@ -51,10 +51,16 @@ def _put_between_commas(match: re.Match[str]) -> str:
     """Leave alone what only looks like a plate, because it ends or begins another number: "A 123 BC 77 DAF 105"."""
     before = match.string[max(0, match.start() - _NEIGHBOUR_CHARS) : match.start()]
     after = match.string[match.end() : match.end() + _NEIGHBOUR_CHARS]
-    apart = (", " if before else "") + match[0] + ("," if after else "")
+    apart = match[0]
+    if before:
+        apart = f", {apart}"
+    if after:
+        apart += ","
+    if match["uzbek"]:
+        return apart
     lost_numbers = _list_known_numbers(before + match[0] + after) - _list_known_numbers(before + apart + after)
     may_be_longer = re.search(r"\b[A-Z]{1,2}[ -]$", before) or re.match(r"[ -][A-Z]{1,2}\b", after)
-    return match[0] if (lost_numbers or may_be_longer) and not match["uzbek"] else apart
+    return match[0] if lost_numbers or may_be_longer else apart
 
 
 def _list_known_numbers(text: str) -> set[str]:

@@ -67,12 +67,9 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
 
 def _compare_words(search: DiscreetSearch, words: str, sought: list[Sought]) -> list[WantingAlert]:
     """Words beside a plate may be its make or a foreign name, so they are compared with the wanted persons alone."""
-    has_name = any(value.kind == "name" for value in sought)
-    names = (
-        []
-        if has_name
-        else [Sought("name", part) for part in split_people(words) if len(describe_suspect(part).words) > 1]
-    )
+    if any(value.kind == "name" for value in sought):
+        return load_wanted(search, sought).compare(sought)
+    names = [Sought("name", part) for part in split_people(words) if len(describe_suspect(part).words) > 1]
     loaded = load_wanted(search, [*sought, *names])
     alerts = loaded.compare(sought)
     listed_ids = {match.alert for _row, match in alerts}
