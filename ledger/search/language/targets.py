@@ -91,7 +91,8 @@ def looks_like_name(person: PersonDescription) -> bool:
 def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]) -> bool:
     """Return whether two words are the «белая Нексия» beside a plate, and not the "Wang Lei" beside a passport."""
     plate_letters = {word for kind, value in beside if kind == "plate" for word in re.findall("[A-Z]+", value)}
-    if not plate_letters.isdisjoint(person.name.translate(LOOKALIKES).split()) and len(person.names) == 2:
+    has_plate_letters = not plate_letters.isdisjoint(person.name.translate(LOOKALIKES).split())
+    if has_plate_letters and len(person.names) == 2 and not any(map(is_surname, person.names)):
         return True  # «прицеп 30 4471 BA»
     if not beside or looks_like_name(person):
         return False

@@ -349,3 +349,7 @@ def test_son_who_has_his_grandfathers_name_is_only_possibly_his_father():
 def test_companion_of_a_suspect_is_compared():
     wanted = WantedList([WantedAlert("a", ["Каримов Олим"])])
     assert wanted.compare(list_all_sought({"suspects": ["Рахимов Вали с братом Каримовым Олимом"]}))
+
+
+def test_driver_whose_plate_spells_his_name_is_wanted():
+    assert ("name", "karimov ali") in read_alert_target("KARIMOV ALI 01 777 ALI")
