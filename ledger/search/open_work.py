@@ -146,6 +146,7 @@ class OpenWorkIndex(Protocol):
     def alert_signals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return each author's latest sightings, stops and urgent comments on each such alert from or to the unit.
 
+        An alert that has ended counts too if its update or cancellation is not in this index.
         Of a marked alert without a purpose, they are the latest sightings and comments, whatever they say.
         """
 

@@ -17,17 +17,24 @@ _PRESSING: Final = f"(SELECT rowid FROM words WHERE words MATCH 'text : {PRESSIN
 _IS_SENT: Final = "w.author IN (SELECT number FROM authors WHERE unit = :unit OR key = :key)"
 _IS_RECEIVED: Final = "EXISTS (SELECT 1 FROM work_units u WHERE u.doc = w.doc AND u.type = w.type AND u.unit = :unit)"
 _ANSWERS: Final = "('reply', 'refuse', 'delay')"
-# The alerts that may be in force and meet a condition, and those that they have replaced.
+# An alert that only a step has ended may live on in a sealed update, which is not in this index.
+_HAS_SEQUEL_HERE: Final = (
+    "EXISTS (SELECT 1 FROM successors s WHERE s.earlier = w.record AND s.doc != w.doc"
+    " AND s.agency = (SELECT agency FROM authors WHERE number = w.author))"
+)
+# The unexpired alerts that meet a condition, and those that they have replaced.
 _LIVE_ALERTS: Final = f"""
 WITH RECURSIVE live (doc, record, is_marked) AS (
   SELECT w.doc, w.record, w.is_marked FROM work w INDEXED BY work_end
-  WHERE w.type = 'alert' AND w.end_ms > :now AND w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED} AND ({{}})
+  WHERE w.type = 'alert' AND w.end_ms > :now AND w.stage <= {NOTABLE} AND {{}}
   UNION SELECT w.doc, w.record, w.is_marked FROM live CROSS JOIN successors s ON s.doc = live.doc
   CROSS JOIN work w INDEXED BY work_alerts ON w.type = 'alert' AND w.record = s.earlier
 )
 """  # noqa: S608
-_SENT_ALERTS_SQL: Final = f"{_LIVE_ALERTS.format(_IS_SENT)} SELECT record FROM live ORDER BY doc"  # noqa: S608
-_ALERT_STEPS_SQL: Final = f"""{_LIVE_ALERTS.format(f"{_IS_SENT} OR {_IS_RECEIVED}")},
+_SENT_ALERTS_SQL: Final = (
+    f"{_LIVE_ALERTS.format(f'NOT {IS_SUPERSEDED} AND {_IS_SENT}')} SELECT record FROM live ORDER BY doc"  # noqa: S608
+)
+_ALERT_STEPS_SQL: Final = f"""{_LIVE_ALERTS.format(f"NOT {_HAS_SEQUEL_HERE} AND ({_IS_SENT} OR {_IS_RECEIVED})")},
 signals AS (
   SELECT s.id, s.record, s.type, s.author, s.seq, live.is_marked AND NOT :purpose AS is_masked,
     (:purpose OR NOT live.is_marked) AND s.arrival IN {_PRESSING} AS is_pressing

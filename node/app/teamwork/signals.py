@@ -27,7 +27,7 @@ from node.api.calls.states import StateRow
 from node.api.calls.teamwork import RfiRow, RfisRequest
 from node.api.errors import UnknownRequestError
 from node.api.request import Purpose, send
-from node.api.row_state import is_in_force
+from node.api.row_state import is_in_force, list_update_ids
 from node.app.reading.linked import load_states_by_id
 from node.client import Node
 from node.text.changes import describe_step
@@ -72,18 +72,12 @@ class Listener:
         ended = [alert for alert in states.values() if alert["cause"] not in ("", "cancelled")]
         # Nearly always the latest update decides. An earlier one can outlast it only if their writers were apart.
         for part in (slice(1), slice(1, None)):
-            later_ids = {alert["id"]: _list_update_ids(alert)[part] for alert in ended if alert["id"] not in in_force}
+            later_ids = {alert["id"]: list_update_ids(alert)[part] for alert in ended if alert["id"] not in in_force}
             states |= self.load_states({id_ for ids in later_ids.values() for id_ in ids} - states.keys())
             for alert_id, ids in later_ids.items():
                 if updates := [states[id_] for id_ in ids if id_ in states and is_in_force(states[id_])]:
                     in_force[alert_id] = updates[0]
         return in_force
-
-
-def _list_update_ids(alert: StateRow) -> list[str]:
-    return [
-        later["id"] for later in alert.get("followed_by") or () if later["binding"] and later["relation"] == "updates"
-    ]
 
 
 @dataclass(frozen=True, slots=True)

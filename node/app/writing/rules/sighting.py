@@ -4,22 +4,19 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, UsageError
+from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import names, time_ms
 from ledger.search.wanted_list import is_meant_target, read_sought
-from node.api.calls.states import StatesRequest
-from node.api.request import send
-from node.api.row_state import binding_successor
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
-from node.app.reading.reader import open_reading
 from node.app.subjects.identity import read_subject
 from node.app.subjects.wanted import load_wanted
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.rules.common import RuleFinding
+from node.app.writing.rules.replaced_alert import find_latest_update, is_protected_alike
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.labels import label, value_text
@@ -31,9 +28,9 @@ _CLOCK_SLACK_MS: Final = 10 * 60_000  # by which a camera's clock may be ahead o
 
 
 def check_sighting(session: Session, step: RecordChange, alert: Target, now_ms: int) -> Iterator[RuleFinding]:
-    if update := _find_update_in_force(session, alert):
+    if update := find_latest_update(session, alert):
         yield from _check_against_update(step, alert, update)
-    yield from _warn_if_ended(alert)
+    yield from _warn_if_ended(update or alert)
     seen_ms = time_ms(step.fields.get("seen_at"))
     if seen_ms is not None and seen_ms > now_ms + _CLOCK_SLACK_MS:
         time = value_text(step.fields["seen_at"])
@@ -43,28 +40,6 @@ def check_sighting(session: Session, step: RecordChange, alert: Target, now_ms: 
     if typed and targets and not is_meant_target(str(typed), targets):
         text = _("{target} is not among the targets of alert {id}").format(target=typed, id=alert.short)
         yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
-
-
-def _find_update_in_force(session: Session, alert: Target) -> Target | None:
-    latest, passed = alert, set[str]()
-    while latest.cause == "replaced":
-        successor_id = latest.successor or _find_sealed_successor(session, latest)
-        if not successor_id or successor_id in passed:
-            return None
-        passed.add(successor_id)
-        try:
-            latest = target_of(session, successor_id, "alert")
-        except (BusyError, IndexBehindError, StorageError):
-            raise
-        except HamkorError:  # it was erased, or this officer cannot read it
-            return None
-    return latest if passed and not latest.cause else None
-
-
-def _find_sealed_successor(session: Session, alert: Target) -> str:
-    with open_reading(session) as node:
-        rows = send(node, StatesRequest(records=[alert.record]))["rows"]
-    return next((successor["id"] for row in rows if (successor := binding_successor(row))), "")
 
 
 def _check_against_update(step: RecordChange, alert: Target, update: Target) -> Iterator[RuleFinding]:
@@ -77,7 +52,7 @@ def _check_against_update(step: RecordChange, alert: Target, update: Target) -> 
     may_have_other_targets = alert.marked or update.marked or targets != _list_targets(update)
     if not typed and may_have_other_targets:
         yield RuleFinding.miss(error)
-    elif (alert.marked, alert.readers) != (update.marked, update.readers):
+    elif not is_protected_alike(alert, update):
         is_own_target = typed and (alert.marked or is_meant_target(typed, targets))
         yield RuleFinding.fault(error) if is_own_target else RuleFinding.miss(error)
 

@@ -1,13 +1,17 @@
 """A sighting names its target and time without a guess, and appears in that target's story."""
 
+from unittest.mock import patch
+
 import pytest
 
 from keys.errors import UsageError
 from node.app.analysis.dossier import load_dossier
+from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.subjects.sightings import load_sightings_since
 from node.app.teamwork.sightings import report_sighting
-from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, TOSHEVA, listening, town
+from node.app.writing.path import preview
+from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, TOSHEVA, UMAROV, listening, town
 
 __all__ = ["town"]
 
@@ -82,3 +86,36 @@ def test_sighting_is_as_protected_as_its_alert_and_goes_with_it(town, name, read
     assert step in list_latest()
     TOSHEVA.step(alert, "retract", reason="wrong")
     assert step not in list_latest()
+
+
+@pytest.mark.parametrize("is_cancelled", [False, True])
+def test_remark_on_a_plain_alert_needs_a_yes_once_a_sealed_update_has_replaced_it(town, is_cancelled):
+    alert = send("01B901BC")
+    town.ok(f"alert send --update {alert} Again --yes", "Tosheva")
+    assert KARIMOV.check_step(alert, "comment", text="informer") == []
+    update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
+    if is_cancelled:
+        town.ok(f"alert cancel {update} Found --yes", "Tosheva")
+    for step in ("comment", "ack"):
+        [doubt] = [text for text in KARIMOV.check_step(alert, step, text="informer") if text.startswith("doubt")]
+        assert update[:7] in doubt
+    assert not any(text.startswith("doubt") for text in KARIMOV.check_step(alert, "ack"))
+    assert UMAROV.check_step(alert, "comment", text="Why?") == []
+
+
+def test_locked_key_is_opened_before_a_remark_that_may_answer_a_sealed_update(town):
+    alert = send("01B902BC")
+    update = town.json(f"alert send --update {alert} --sealed --to sss-hq More --yes", "Tosheva")["ids"][0]
+    session = UMAROV.start_session()
+    _path, key = session.memory.unlocked.popitem()
+    with patch.object(Session, "unlock", return_value=key), listening() as listener:
+        preview(session, [UMAROV.draft_step(alert, "comment", text="informer")])
+    assert any(update[:7] in notice.text for notice in listener.notices)
+
+
+def test_sighting_that_reaches_the_card_of_an_update_is_not_said_to_reach_nobody(town):
+    alert = send("01B903BC")
+    update = town.json(f"alert send --update {alert} Again --yes", "Tosheva")["ids"][0]
+    assert KARIMOV.check_step(alert, "sighting", outcome="seen") == []
+    town.ok(f"alert cancel {update} Found --yes", "Tosheva")
+    assert "may reach nobody" in str(KARIMOV.check_step(alert, "sighting", outcome="seen"))

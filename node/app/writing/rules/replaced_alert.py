@@ -1,0 +1,55 @@
+"""Keeps what is written on a replaced alert from giving away what only its protected update says."""
+
+from collections.abc import Iterator
+
+from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError
+from node.api.calls.states import StatesRequest
+from node.api.request import send
+from node.api.row_state import list_update_ids
+from node.app.core.session import Session
+from node.app.reading.reader import open_reading
+from node.app.writing.change import RecordChange
+from node.app.writing.rules.common import RuleFinding
+from node.app.writing.target import Target, target_of
+from node.text.i18n import _
+from node.text.notices import Notice
+
+
+def check_remark(session: Session, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
+    """Ask, and do not refuse: a text or file may be meant for the very readers whom the update has left out."""
+    has_content = step.fields.get("text") or (step.step == "attach" and not step.fields.get("detach"))
+    if step.readers or not has_content:
+        return
+    update = find_latest_update(session, alert)
+    if update is not None and update.is_secret and not is_protected_alike(alert, update):
+        text = _("This goes to all readers of the replaced alert {id}, without the protection of its update {update}.")
+        notice = Notice(text.format(id=alert.short, update=update.short), is_alarm=True)
+        yield RuleFinding(notice, question=_("Send it?"))
+
+
+def is_protected_alike(alert: Target, update: Target) -> bool:
+    return (alert.marked, alert.readers) == (update.marked, update.readers)
+
+
+def find_latest_update(session: Session, alert: Target) -> Target | None:
+    """Return the last update of a replaced alert that the officer can read. This logs no reading of a marked one."""
+    latest, passed = alert, set[str]()
+    while latest.end_cause:
+        successor_id = _find_update_id(session, latest)
+        if not successor_id or successor_id in passed:
+            break
+        passed.add(successor_id)
+        try:
+            latest = target_of(session, successor_id, "alert")
+        except (BusyError, IndexBehindError, StorageError):
+            raise
+        except HamkorError:  # it was erased, or this officer cannot read it
+            break
+    return None if latest is alert else latest
+
+
+def _find_update_id(session: Session, alert: Target) -> str:
+    session.signer(session.key[0])  # signing needs the key anyway, and a locked one would miss a sealed update
+    with open_reading(session) as node:
+        rows = send(node, StatesRequest(records=[alert.record]))["rows"]
+    return next((update_id for row in rows for update_id in list_update_ids(row)), "")
