@@ -70,7 +70,13 @@ def describe_target(target: str) -> TargetDescription:
         doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
         return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
     doubt = _find_doubt(reading, persons) or _find_doubt_of_numbers(target, reading)
-    return TargetDescription("; ".join([*numbers, *map(_describe_person, persons)]), doubt)
+    return TargetDescription("; ".join([*numbers, *map(_describe_person, persons), *_name_unused(reading)]), doubt)
+
+
+def _name_unused(reading: UnderstoodTarget) -> Iterator[str]:
+    """Nothing tells "Wang Lei" beside a plate from "Toyota Camry", so the sender is told and not asked."""
+    text = _("«{words}» is taken for a description (a person needs a target of their own)")
+    return (text.format(words=words) for words in reading.descriptions if words.istitle())
 
 
 def denies_target(target: str) -> bool:
@@ -149,6 +155,8 @@ def _list_overlapping_plates(target: str, values: list[str]) -> Iterator[str]:
     for start in range(1, len(words)):
         if any(value.startswith(words[start - 1]) for value in values):
             following = find_plates(" ".join(words[start : start + _PLATE_GROUPS]))
+            if plate := read_plate(" ".join(words[start : start + _PLATE_GROUPS - 1])):  # as the Turkmen AG 1234 BH
+                following.append(plate)
             yield from (plate for plate in following if plate not in compared)
 
 

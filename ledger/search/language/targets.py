@@ -68,6 +68,7 @@ class UnderstoodTarget(NamedTuple):
     numbers: tuple[NumberReading, ...]
     persons: tuple[PersonDescription, ...]  # each with a surname and a given name
     is_ambiguous: bool  # it is one plate or phone, and `numbers` are its possible readings
+    descriptions: tuple[str, ...] = ()  # the pairs of words beside a number that are not taken for a name
 
 
 @lru_cache(_CACHED_TARGETS_MAX)
@@ -78,10 +79,11 @@ def read_target(text: str) -> UnderstoodTarget:
         return UnderstoodTarget(several, (), is_ambiguous=False)
     if whole_number := _read_whole_number(text):
         return UnderstoodTarget(whole_number, (), is_ambiguous=len(whole_number) > 1)
-    persons = (describe_person(part, may_be_declined=True) for part in split_people(text))
+    persons = [describe_person(part, may_be_declined=True) for part in split_people(text)]
     found_numbers = _find_wanted_numbers(text)
-    named = (person for person in persons if person.readings and not _only_describes(person, found_numbers))
-    return UnderstoodTarget(found_numbers, tuple(named), is_ambiguous=False)
+    named = tuple(person for person in persons if person.readings and not _only_describes(person, found_numbers))
+    descriptions = tuple(person.name for person in persons if person.readings and person not in named)
+    return UnderstoodTarget(found_numbers, named, is_ambiguous=False, descriptions=descriptions)
 
 
 def looks_like_name(person: PersonDescription) -> bool:

@@ -381,3 +381,10 @@ def test_sender_is_warned_of_a_target_that_cameras_may_miss(target, doubt):
 )
 def test_usual_number_is_not_doubted(target):
     assert describe_target(target).doubt == ""
+
+
+@pytest.mark.parametrize(("target", "left_out"), [
+    ("Camry 70 AG 1234 BH", "AG1234BH"), ("Wang Lei, 80 F 404 FA", "Wang Lei"), ("Li Wei 01A123BC", "Li Wei"),
+])  # fmt: skip
+def test_sender_is_told_of_a_plate_or_foreign_name_that_will_not_be_wanted(target, left_out):
+    assert left_out in " ".join(describe_target(target))
