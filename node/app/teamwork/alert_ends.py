@@ -10,11 +10,10 @@ from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, 
 from keys.translatable import translatable
 from ledger.records.document import ENDED
 from node.api.calls.records import ChainMember
-from node.api.calls.states import StatesRequest
-from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.reading.linked import load_states_by_id
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
 from node.app.writing.path import write_changes
@@ -81,9 +80,9 @@ def _load_alert(session: Session, id_: str) -> Target:
 def _list_linked_ids(session: Session, chain: AlertChain) -> set[str]:
     """Return the alerts that the members follow, and the sealed ones that may follow a plain member that has ended."""
     ids = {earlier for row in chain.members.values() for earlier in row["follows"]}
-    if ended_ids := [bytes.fromhex(row["id"]) for row in chain.latest if row["cause"]]:
+    if ended_ids := [row["id"] for row in chain.members.values() if row["cause"]]:
         with open_reading(session) as node:
-            rows = send(node, StatesRequest(records=ended_ids))["rows"]
+            rows = load_states_by_id(node, ended_ids, {}, is_shown=False).values()
         ids.update(later["id"] for row in rows for later in row.get("followed_by", ()) if later["binding"])
     return ids
 

@@ -12,10 +12,12 @@ from ledger.search.reviews import asked_ms
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
 from node.app.teamwork.reviews import load_usual_review_ms
+from node.app.writing.path import notify_once
 from node.app.writing.target import Target
 from node.text.changes import change_lines
 from node.text.i18n import _
 from node.text.labels import is_bookkeeping, label
+from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.limits import NEVER_MS
 
@@ -40,7 +42,19 @@ def list_replaced_alerts(session: Session, chain: AlertChain, *, with_crossed: b
         )
     alerts = [chain.load(session, row) for row in members]
     alerts.sort(key=lambda alert: (alert is not chain.named, alert.record))
+    alerts = _keep_same_readers(session, chain.named, alerts)
     return [*alerts, chain.named] if with_crossed and chain.named.crossed and chain.named.end_cause else alerts
+
+
+def _keep_same_readers(session: Session, named: Target, rivals: Sequence[Target]) -> list[Target]:
+    """Return the rivals that have the first one's readers. Merging others would spread a secret or end a search."""
+    others = [alert for alert in rivals if alert.audiences != rivals[0].audiences]
+    if others and rivals[0] is not named:
+        ids = ", ".join(alert.short for alert in rivals)
+        raise UsageError("the updates {ids} have different readers; say which one to update", ids=ids)
+    text = _("The update {id} has other readers, so it stays in force. To end it alone, retract it.")
+    notify_once(session, (Notice(text.format(id=alert.short), is_alarm=True) for alert in others))
+    return [alert for alert in rivals if alert.audiences == rivals[0].audiences]
 
 
 def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:
@@ -84,13 +98,16 @@ def find_kept_review_ms(session: Session, alerts: Sequence[Target], update: Mapp
 
 def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[str, Value]) -> Iterator[str]:
     """Yield a line for each field in which an update differs from an alert that it replaces."""
+    is_masked = any(alert.marked for alert in alerts) and not session.purpose()  # the update has the values of all
     for alert in alerts:
         yield _("This replaces alert {id}. What is not listed here stays as it is:").format(id=alert.record.hex()[:7])
         before = list_kept_fields([alert])
         changed = [name for name in {**before, **update} if before.get(name) != update.get(name)]
         changed = [name for name in changed if name not in ("kind", "links") and not is_bookkeeping(name)]
-        if alert.marked and not session.purpose():
+        if is_masked:
             yield from (f"  {label(name)}" for name in changed)
+            if "targets" in changed:
+                yield _("Targets that this update does not list are no longer wanted.")
         else:
             lines = change_lines(*({name: fields.get(name) for name in changed} for fields in (before, update)))
             yield from (f"  {line}" for line in lines)

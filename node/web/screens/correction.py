@@ -13,6 +13,7 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.core.named_marks import list_edited_parts
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question
+from node.app.merging.three_way import ThreeWayMerge
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
 from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
@@ -37,6 +38,8 @@ def show_form(call: PageCall, *, is_update: bool = False) -> Response:
         return call.go(f"/r/{id_}")
     if is_update:
         alerts = list_replaced_alerts(call.session, load_chain(call.session, id_))
+        if not call.session.why and (marked := next((alert for alert in alerts if alert.marked), None)):
+            return call.go(f"/r/{marked.record.hex()[:20]}")
         target = replace(target, values=list_kept_fields(alerts))
     questions = _list_questions(call, target.type, is_update=is_update)
     key = f"/r/{target.record.hex()[:20]}/{'update' if is_update else 'correct'}"
@@ -92,6 +95,14 @@ def correct(call: PageCall, *, is_update: bool = False) -> Response:
 
 def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_ids: list[str]) -> WriteResult:
     """Replace an alert with one that differs in these fields, and add its id to `new_ids`."""
+    named_mark_parts = list_edited_parts(alert.values, changed)
+    current = list_kept_fields(list_replaced_alerts(call.session, load_chain(call.session, alert.record.hex())))
+    merge = ThreeWayMerge(
+        overrides=True
+    )  # a colleague may have added a target or an addressee since the form was opened
+    for name in changed.keys() & {"targets", "to"}:
+        shown, typed, present = (fields.get(name) or [] for fields in (alert.values, changed, current))
+        changed[name] = merge.apply(name, shown, typed, present) or None
     to = names(changed.pop("to", None))
     written = send_alert(
         call.session,
@@ -100,7 +111,7 @@ def _send_update(call: PageCall, alert: Target, changed: dict[str, Value], new_i
         to=to,
         replaces=alert.record.hex(),
         fields=changed,
-        named_mark_parts=list_edited_parts(alert.values, changed),
+        named_mark_parts=named_mark_parts,
     )
     new_ids += [new_id.hex()[:20] for new_id in written.ids]
     return written

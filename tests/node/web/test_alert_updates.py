@@ -54,3 +54,16 @@ def test_comment_is_withdrawn_and_restored_from_the_history(units: Units, window
     assert units.run("tosheva", "show", record)["retracted"] is None
     window.send(action.replace("retract", "restore"))
     assert "[WITHDRAWN]" not in window.get(f"/r/{record}")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_open_update_form_keeps_the_target_that_a_colleague_adds_meanwhile(units: Units, window: Window) -> None:
+    alert = units.write("tosheva", "alert", "send", "--to", "oct", "--target", "01A445AA", "Stop", "--yes")
+    form = form_inputs(window.get(f"/r/{alert}/update")) | {"targets": ["01A446AA"]}
+    units.write("tosheva", "fix", alert, "targets+=01A447AA")
+    update = window.send(f"/r/{alert}/update", form, press=[AGREE]).removeprefix("/r/")
+    assert sorted(units.run("tosheva", "show", update)["fields"]["targets"]) == ["01A446AA", "01A447AA"]
+
+    units.write("tosheva", "fix", update, "handling.tlp=AMBER")
+    assert update in window.request("GET", f"/r/{alert}/update", Accept="application/json").json["go"]

@@ -35,9 +35,10 @@ class AlertRules(AddressedRules):
         if change.target is not None and (change.step == "sighting" or change.fields.get("urgent")):
             yield from self._check_signal(change, change.target)
         if change.target is not None and change.target.end_cause and change.step != "sighting":
-            from node.app.writing.rules.replaced_alert import check_remark  # imported late: it is seldom needed
+            from node.app.writing.rules import replaced_alert  # imported late: it is seldom needed
 
-            yield from check_remark(self.session, change, change.target)
+            yield from replaced_alert.check_remark(self.session, change, change.target)
+            yield from replaced_alert.check_mark(self.session, change, change.target)
         if change.target is not None and change.assigned and not (change.target.is_masked or change.is_restored):
             yield from self._check_correction(change, change.target)
         if not (change.step or change.is_imported or change.position):

@@ -1,8 +1,9 @@
-"""Keeps what is written on a replaced alert from giving away what only its protected update says."""
+"""The rules for writing on a replaced alert whose update has another mark or other readers."""
 
 from collections.abc import Iterator
 
 from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError
+from ledger.records.handling import handling_level, is_weaker
 from node.api.calls.states import StatesRequest
 from node.api.request import send
 from node.api.row_state import list_update_ids
@@ -27,8 +28,20 @@ def check_remark(session: Session, step: RecordChange, alert: Target) -> Iterato
         yield RuleFinding(notice, question=_("Send it?"))
 
 
+def check_mark(session: Session, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
+    if step.alters("handling") and (update := find_latest_update(session, alert)):
+        yield from map(RuleFinding, warn_of_unmarked_update(handling_level(step.after.get("handling")), update))
+
+
+def warn_of_unmarked_update(mark: str, update: Target) -> Iterator[Notice]:
+    """Whoever marks a replaced alert may believe that its updates are marked with it."""
+    if is_weaker(update.marked, mark):
+        text = _("The update {id} does not have the mark {mark}, and further updates will not get it.")
+        yield Notice(text.format(id=update.short, mark=mark), command=f"hamkor fix {update.short}", is_alarm=True)
+
+
 def is_protected_alike(alert: Target, update: Target) -> bool:
-    return (alert.marked, alert.readers) == (update.marked, update.readers)
+    return (alert.marked, alert.audiences) == (update.marked, update.audiences)
 
 
 def find_latest_update(session: Session, alert: Target) -> Target | None:

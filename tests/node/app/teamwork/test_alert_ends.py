@@ -203,3 +203,43 @@ def test_driver_does_not_stay_wanted_because_the_senders_colleagues_cannot_read_
     assert wanted(town) == [PLATE]
     follow(town, "cancel", alert)
     assert wanted(town) == []
+
+
+def update_apart(town, words):
+    """Return an alert, Karimov's update of it with these words, and the plain one that Yusupov sent meanwhile."""
+    alert = send(town)
+    town.carry("mia-hq", "imt-4")
+    ours, theirs = follow(town, "update", alert, words), follow(town, "update", alert, "Too", "Yusupov", "imt-4")
+    town.carry("imt-4", "mia-hq")
+    return alert, ours, theirs
+
+
+@pytest.mark.parametrize("named", [0, 2], ids=["first", "rival"])
+def test_cancellation_also_ends_a_sealed_update_that_has_a_plain_rival(town, named):
+    ids = update_apart(town, f"Hush --sealed --target {OTHER_PLATE}")
+    assert wanted(town) == [PLATE, OTHER_PLATE]
+    follow(town, "cancel", ids[named])
+    assert wanted(town) == []
+
+
+def test_rival_updates_with_different_readers_are_not_merged(town):
+    alert, sealed, plain = update_apart(town, f"Hush --sealed --target {OTHER_PLATE}")
+    assert sealed[:7] in town.refused(f"alert send --update {alert} Both --yes", "Karimov")
+    assert f"{sealed[:7]} has other readers" in town.ok(f"alert send --update {plain} Both --yes", "Karimov")
+    assert OTHER_PLATE not in town.ok("wanted", "Umarov", "imt-4")
+    town.ok(f"retract {sealed} Twice", "Karimov")
+    assert wanted(town) == [PLATE]
+
+
+def test_merging_rival_updates_shows_no_marked_target_without_a_purpose(town):
+    alert, marked, _plain = update_apart(town, f"Hush --target {OTHER_PLATE}")
+    town.ok(f"fix {marked} handling.tlp=AMBER", "Karimov")
+    assert OTHER_PLATE not in town.ok(f"alert send --update {alert} Both --yes", "Karimov")
+    assert "no longer wanted" in town.ok(f"alert send --update {alert} --target {PLATE} --yes", "Karimov")
+
+
+def test_marking_a_replaced_alert_says_that_its_updates_are_not_marked(town):
+    alert = send(town)
+    update = follow(town, "update", alert)
+    assert f"update {update[:7]} does not have the mark" in town.ok(f"fix {alert} handling.tlp=AMBER", "Karimov")
+    assert "does not have the mark" in town.ok(f"alert send --update {alert} Hush --yes", "Karimov")
