@@ -45,6 +45,11 @@ class AlertChain:
         alerts = (row for row in self.members.values() if row["relation"] != "cancels")
         return [row for row in alerts if self.members.keys().isdisjoint(row["follows"])]
 
+    @property
+    def has_unreadable_update(self) -> bool:
+        followed_ids = {earlier for row in self.members.values() for earlier in row["follows"]}
+        return any(row["cause"] == "replaced" and row["id"] not in followed_ids for row in self.latest)
+
     def load(self, session: Session, member: ChainMember) -> Target:
         return self.named if member["id"] == self.named.record.hex() else _load_alert(session, member["id"])
 

@@ -243,3 +243,11 @@ def test_marking_a_replaced_alert_says_that_its_updates_are_not_marked(town):
     update = follow(town, "update", alert)
     assert f"update {update[:7]} does not have the mark" in town.ok(f"fix {alert} handling.tlp=AMBER", "Karimov")
     assert "does not have the mark" in town.ok(f"alert send --update {alert} Hush --yes", "Karimov")
+
+
+def test_colleague_who_cannot_read_a_sealed_update_is_told_that_he_does_not_cancel_it(town):
+    alert = send(town)
+    follow(town, "update", alert, "Hush --sealed")
+    town.carry("mia-hq", "imt-4")
+    assert "its readers must cancel it" in town.ok(f"alert cancel {alert} Found --yes", "Yusupov", "imt-4")
+    assert "its readers must cancel it" not in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
