@@ -248,9 +248,11 @@ class LawHistory:
     def correct_targets_apart(self, _officer):
         self.heal()
         for row in self.pick("Karimov", "alert", "alert"):
-            for officer in ("Karimov", "Yusupov"):
-                self.run(officer, f"fix {row['id']} targets={self.new_plate()} {WHY}", named=[row["id"]])
+            plates = {officer: self.new_plate() for officer in ("Karimov", "Yusupov")}
+            for officer, plate in plates.items():
+                self.run(officer, f"fix {row['id']} targets={plate} {WHY}", named=[row["id"]])
             self.heal()
+            assert {(row["id"], plate) for plate in plates.values()} <= self.wanted("scc-hq"), "a target was lost"
 
     def acknowledge(self, _officer):
         for row in self.pick("Yusupov", "alert", "alert", "update"):

@@ -64,8 +64,13 @@ FAULTS = {
         "not owing_units",
     ),
     "a list shows one side of a conflict": (
-        "ledger/search/alert_outline.py",
-        'alert.conflicts().get("targets", ())',
+        "node/requests/views/alert_chain.py",
+        "with_all_sides(alert.fields(), values)",
+        "alert.fields()",
+    ),
+    "cameras get one side of a conflict": (
+        "node/api/wanted_alerts.py",
+        'alert.get("conflicts", {}).get(field, ())',
         "()",
     ),
 }
@@ -77,6 +82,7 @@ FINDING_SEEDS = {  # for the faults that seed 1 does not find
     "a step sees only its own log": 9,
     "the handover waits for all addressees": 9,
     "a list shows one side of a conflict": 2,
+    "cameras get one side of a conflict": 2,
 }
 
 
