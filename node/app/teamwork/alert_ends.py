@@ -37,7 +37,16 @@ class AlertChain:
         """The alerts that no update replaces. There are several if officers updated one alert while apart."""
         alerts = [row for row in self.members.values() if row["relation"] != "cancels" and not row["is_retracted"]]
         replaced_ids = {earlier for row in alerts for earlier in row["follows"]}
-        return [row for row in alerts if row["id"] not in replaced_ids]
+        outdated_ids = self._with_earlier(replaced_ids)  # an update between them may have been retracted
+        return [row for row in alerts if row["id"] not in (outdated_ids if row["cause"] else replaced_ids)]
+
+    def _with_earlier(self, ids: Collection[str]) -> set[str]:
+        reached, waiting = set[str](), [*ids]
+        while waiting:
+            if (id_ := waiting.pop()) in self.members and id_ not in reached:
+                reached.add(id_)
+                waiting += self.members[id_]["follows"]
+        return reached
 
     @property
     def first(self) -> list[ChainMember]:

@@ -10,6 +10,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from keys.workplace import workplace_of
 from ledger.search.language.person_comparison import describe_suspect
+from ledger.search.language.target_parts import spell_person
 from ledger.search.wanted_list import Sought, is_meant_target, read_sought
 from node.api.calls.search import FindRequest
 from node.app.core.interaction import agreed, notify
@@ -107,17 +108,11 @@ def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str,
     """Return for each alert the typed words that it wants. The others may be what only a sealed alert wants."""
     targets: dict[str, list[str]] = {}
     for sought_value in sought:
-        text = _keep_person(sought_value.value) if sought_value.kind == "name" else sought_value.value
+        text = spell_person(describe_suspect(sought_value.value)) if sought_value.kind == "name" else sought_value.value
         for row, match in loaded.compare([sought_value]):
             if not match.doubt:
                 targets.setdefault(row["id"], []).append(text)
     return {alert_id: ", ".join(dict.fromkeys(texts)) for alert_id, texts in targets.items()}
-
-
-def _keep_person(words: str) -> str:
-    """Return the name and date of birth in the officer's own words."""
-    person = describe_suspect(words)
-    return " ".join(filter(None, (person.name, *(father.typed for father in person.fathers), person.born)))
 
 
 def _compare_with_wanted(

@@ -23,9 +23,11 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
     steps = step_operations(ledger, states.index.stops_on(chain))
     if not steps:
         return []
-    from ledger.search.wanted_list import is_still_target  # imported late: it loads the comparison of persons
+    from ledger.search.language.target_parts import split_targets  # imported late: both load the comparison of persons
+    from ledger.search.wanted_list import is_still_target
 
     targets = [*list_all_targets(alert)]
+    part_count = len(split_targets(targets))
     stops: list[StopRow] = [
         {
             "id": step.id.hex(),
@@ -33,7 +35,7 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
             "time_ms": time_ms(step.fields.get("seen_at")) or step.time_ms,
             "target": str(step.fields.get("target", "")),
             "place": str(step.fields.get("place", "")),
-            "has_other_targets": len(targets) > 1,
+            "has_other_targets": part_count > 1 and targets != [step.fields.get("target")],
         }
         for step in steps
         if step.fields.get("outcome") == "stopped" and is_still_target(step.fields, targets)

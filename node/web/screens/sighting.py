@@ -1,12 +1,15 @@
 """The form with which an officer on the road reports that a wanted target was stopped, or only seen."""
 
 from collections.abc import Callable, Sequence
-from typing import Final
+from typing import Final, cast
 
 from starlette.responses import Response
 
 from ledger.records.field_values import names
+from ledger.search.language.target_parts import list_target_choices, split_targets
 from ledger.search.wanted_list import Sought, find_target_of, is_meant_target, read_sought
+from node.api.calls.states import StateRow
+from node.api.wanted_alerts import list_alert_targets
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import YesOrNo, agreed
@@ -34,14 +37,14 @@ def sighting_form(call: PageCall) -> Response:
         alert = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
     if alert is None or alert["type"] != "alert" or "summary" not in alert:
         return call.go(record_address)
-    targets = names(alert["fields"].get("targets"))
+    targets = list_alert_targets(cast("StateRow", alert))
     words = call.shift.searches.get(token) or ""
     return call.screen(
         "sighting",
         renews=False,
         view=alert,
-        targets=targets,
-        chosen=_find_looked_up(call, words, targets),
+        targets=list_target_choices(targets),
+        chosen=_find_looked_up(call, words, split_targets(targets)),
         words=words,
         back=f"/found/{token}" if words else record_address,
     )

@@ -73,3 +73,17 @@ def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window)
     answer = window.post(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": "25L901AA", "text": "informer"})
     assert update[:7] in str(answer.json)
     assert "informer" not in town.ok(f"show {alert}", "Karimov")
+
+
+@pytest.mark.parametrize(("target", "words"), [
+    ("74A001AA, 74A002AA", "74A002AA"), ("Aminov Akmal va Berdiyev Davron", "Berdiyev Davron"),
+    ("Ergashev Olim 1980, Cobalt 74A003AA", "74A003AA"),
+])  # fmt: skip
+def test_stop_is_only_of_that_part_of_a_target_which_was_looked_up(town, window, target, words):
+    alert = send(TOSHEVA, "mia-hq", target)
+    form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
+    assert re.findall('name="target" value="([^"]*)" required checked', form) == [words]
+    assert f'value="{target}"' in form
+    assert "several targets" in town.refused(f"alert sighting {alert} stopped", "Karimov")
+    window.send(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": words})
+    assert "ONE OF SEVERAL" in town.ok(f"find {words}", "Karimov")

@@ -7,6 +7,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.field_values import names, time_ms
+from ledger.search.language.target_parts import list_target_choices
 from ledger.search.wanted_list import is_meant_target, read_sought
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
@@ -110,7 +111,7 @@ def _choose_target(session: Session, alert: Target) -> str:
     is_shown = not alert.marked or bool(session.purpose())
     if alert.marked:
         alert = target_of(session, alert.record.hex(), content=True)  # which logs the reading
-    targets = _list_targets(alert)
+    targets = list_target_choices(_list_targets(alert))
     if len(targets) <= 1:
         if targets and is_shown and can_ask():
             notify(Notice(f"{label('target')}: {targets[0]}"))

@@ -251,3 +251,12 @@ def test_colleague_who_cannot_read_a_sealed_update_is_told_that_he_does_not_canc
     town.carry("mia-hq", "imt-4")
     assert "its readers must cancel it" in town.ok(f"alert cancel {alert} Found --yes", "Yusupov", "imt-4")
     assert "its readers must cancel it" not in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
+
+
+def test_undoing_a_cancellation_revives_nothing_before_a_retracted_update(town):
+    second = follow(town, "update", send(town), f"Two --target {OTHER_PLATE}")
+    third = follow(town, "update", second)
+    town.ok(f"retract {second} slip", "Karimov")
+    follow(town, "cancel", third)
+    town.ok(f"alert cancel {third} --undo", "Karimov")
+    assert wanted(town) == [OTHER_PLATE]
