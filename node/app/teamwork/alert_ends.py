@@ -111,6 +111,17 @@ def list_alerts_to_cancel(session: Session, chain: AlertChain) -> list[Target]:
     return alerts
 
 
+def load_own_updates(session: Session, foreign: Target) -> list[Target]:
+    """Return the updates of another agency's alert that the officer's cancellation of it ends (rule 5)."""
+    with open_reading(session) as node:
+        rows = load_states_by_id(node, [foreign.record.hex()], {}, is_shown=False).values()
+    followers = (later for row in rows for later in row.get("followed_by", ()) if later["relation"] == "updates")
+    own_ids = [later["id"] for later in followers if later["author"]["agency"] == session.key[1].agency]
+    latest_ids = {row["id"] for id_ in own_ids for row in load_chain(session, id_).latest}
+    updates = (_load_alert(session, id_) for id_ in sorted(latest_ids))
+    return [update for update in updates if not update.cause and (update.mine is None) == (foreign.mine is None)]
+
+
 def restore_alert(session: Session, id_: str) -> WriteResult:
     """Put a cancelled alert back in force, or one whose update was retracted. Its cancellations are retracted."""
     chain = load_chain(session, id_)

@@ -9,10 +9,12 @@ from ledger.records.document import REVIEWED
 from ledger.records.field_values import expiry_ms, names
 from ledger.records.handling import handling_level, with_mark
 from ledger.search.reviews import asked_ms
+from node.app.core.interaction import YesOrNo
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
 from node.app.teamwork.reviews import load_usual_review_ms
 from node.app.writing.path import notify_once
+from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target
 from node.text.changes import change_lines
 from node.text.i18n import _
@@ -111,6 +113,19 @@ def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[
         else:
             lines = change_lines(*({name: fields.get(name) for name in changed} for fields in (before, update)))
             yield from (f"  {line}" for line in lines)
+
+
+def describe_cancelled_update(session: Session, named: Target, update: Target) -> RuleFinding:
+    """Say that an update ends with the named alert. A person must confirm that if it may want something else."""
+    text = _("This also cancels the update {id}.").format(id=update.short)
+    question = YesOrNo(_("Cancel the alert {id}?").format(id=update.short), _("Cancel the alert"))
+    if (named.marked or update.marked) and not session.purpose():
+        return RuleFinding(Notice(text), question=question)
+    known, targets = (names(list_kept_fields([alert]).get("targets")) for alert in (named, update))
+    if further_targets := [target for target in targets if target not in known]:
+        loss = _("These will no longer be wanted: {targets}").format(targets=", ".join(further_targets))
+        return RuleFinding(Notice(f"{text} {loss}", is_alarm=True), question=question)
+    return RuleFinding(Notice(text), question="" if targets else question)  # or else its text names them
 
 
 def _list_versions(alert: Target) -> Iterator[dict[str, Value]]:

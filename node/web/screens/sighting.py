@@ -19,6 +19,7 @@ from node.app.forms.questions import step_questions
 from node.app.records.show import load_entry
 from node.app.subjects.identity import Subject, read_subject
 from node.app.subjects.wanted import to_sought
+from node.app.teamwork.alert_updates import list_kept_fields
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step
@@ -67,7 +68,7 @@ def cancel_found(call: PageCall) -> Response:
     id_ = parse_id_prefix(call.part("id"))
 
     def cancel() -> WriteResult:
-        targets = ", ".join(names(target_of(call.session, id_, "alert").values.get("targets")))
+        targets = ", ".join(names(list_kept_fields([target_of(call.session, id_, "alert")]).get("targets")))
         question = _("Cancel the alert? Nobody will look for these any more: {targets}").format(targets=targets)
         question = question if targets else _("Cancel the alert {id}?").format(id=id_[:7])
         if not agreed(YesOrNo(question, _("Cancel the alert")), default=False):

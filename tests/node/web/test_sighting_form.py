@@ -87,3 +87,12 @@ def test_stop_is_only_of_that_part_of_a_target_which_was_looked_up(town, window,
     assert "several targets" in town.refused(f"alert sighting {alert} stopped", "Karimov")
     window.send(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": words})
     assert "ONE OF SEVERAL" in town.ok(f"find {words}", "Karimov")
+
+
+def test_cancelling_asks_about_a_target_that_only_a_later_update_wants(town, window):
+    alert = send(KARIMOV, "scc-hq", "95T111TT")
+    town.ok(f"alert send --update {alert} --target 95T111TT --target 95T222TT --yes", "Saidov")
+    assert "95T222TT" in window.post(f"/r/{alert}/step/cancel", {"reason": "Found"}).json["dialog"]
+    assert "95T222TT" in town.ok("wanted", "Karimov")
+    window.send(f"/r/{alert}/found", press=[AGREE, AGREE])
+    assert "95T222TT" not in town.run("wanted", "Karimov")[1]

@@ -260,3 +260,14 @@ def test_undoing_a_cancellation_revives_nothing_before_a_retracted_update(town):
     follow(town, "cancel", third)
     town.ok(f"alert cancel {third} --undo", "Karimov")
     assert wanted(town) == [OTHER_PLATE]
+
+
+@pytest.mark.parametrize("is_marked", [False, True])
+def test_cancelling_another_agencys_alert_says_that_ones_own_update_ends(town, is_marked):
+    alert = send(town)
+    update = follow(town, "update", follow(town, "update", alert, by="Umarov"), f"--target {OTHER_PLATE}", "Umarov")
+    if is_marked:
+        town.ok(f"fix {update} handling.tlp=AMBER", "Umarov")
+    said = town.ok(f"alert cancel {alert} Found --yes", "Umarov")
+    assert f"also cancels the update {update[:7]}" in said
+    assert (OTHER_PLATE in said, wanted(town)) == (not is_marked, [PLATE])

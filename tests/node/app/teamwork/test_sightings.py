@@ -1,5 +1,6 @@
 """A sighting names its target and time without a guess, and appears in that target's story."""
 
+from pathlib import Path
 from unittest.mock import patch
 
 import pytest
@@ -119,3 +120,38 @@ def test_sighting_that_reaches_the_card_of_an_update_is_not_said_to_reach_nobody
     assert KARIMOV.check_step(alert, "sighting", outcome="seen") == []
     town.ok(f"alert cancel {update} Found --yes", "Tosheva")
     assert "may reach nobody" in str(KARIMOV.check_step(alert, "sighting", outcome="seen"))
+
+
+def test_file_on_a_replaced_alert_is_warned_of_but_a_sealed_comment_is_not(town):
+    alert = send("01B904BC")
+    update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
+    Path("informer.txt").write_text("Olim")
+    assert update[:7] in town.ok(f"attach {alert} informer.txt", "Karimov")
+    assert update[:7] not in town.ok(f"comment {alert} informer --to mia-hq --yes", "Karimov")
+
+
+def test_camera_with_an_old_list_may_report_but_no_target_of_a_marked_update_is_guessed(town):
+    alert = send("01B905BC")
+    update = town.json(f"alert send --update {alert} --target 01B906BC --yes", "Tosheva")["ids"][0]
+    assert report(alert, target="01B905BC")
+    TOSHEVA.fix(update, handling=MARKED)
+    assert report(alert, target="01B905BC")
+    TOSHEVA.fix(alert, handling=MARKED)
+    assert KARIMOV.check_step(alert, "comment", text="Both are marked") == []
+    with pytest.raises(UsageError, match="was replaced"):
+        report(alert)
+
+
+def test_person_without_a_purpose_is_shown_no_target_of_a_marked_alert():
+    single, several = send("01B907BC", handling=MARKED), send("01B908BC", "01B909BC", handling=MARKED)
+    with listening(answer=True) as listener:
+        report_sighting(KARIMOV.start_session(), single, {"outcome": "seen"})
+    assert "01B907BC" not in str(listener.notices)
+    with pytest.raises(UsageError, match="several targets"):
+        report(several, answer=True)
+
+
+def test_cancelled_alert_without_an_update_can_be_marked(town):
+    alert = send("01B910BC")
+    town.ok(f"alert cancel {alert} Found --yes", "Tosheva")
+    assert "update" not in town.ok(f"fix {alert} handling.tlp=AMBER", "Tosheva")
