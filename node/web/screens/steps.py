@@ -31,7 +31,7 @@ from node.app.teamwork.exhibits import (
 from node.app.teamwork.lab_results import write_statement
 from node.app.teamwork.reviews import keep_records
 from node.app.teamwork.rfi import delay, refuse, reply_to
-from node.app.teamwork.sending import Audience, stated_fields
+from node.app.teamwork.sending import Audience, check_unchanged, stated_fields
 from node.app.teamwork.steps import acknowledge
 from node.app.teamwork.tasks import report_done
 from node.app.writing.exhibit_condition import ExhibitCondition
@@ -198,6 +198,7 @@ def _reply(call: PageCall, id_: str) -> WriteResult:
 
 def _follow_alert(call: PageCall, text: str, *, replaces: str | None = None, cancels: str | None = None) -> WriteResult:
     """Replace or cancel an alert. The form is on that alert's screen, so its readers are the choice of readers."""
+    check_unchanged(target_of(call.session, replaces or cancels or "", "alert"), _seen(call))
     return send_alert(
         call.session, text, audience=Audience.EVERY_AGENCY, replaces=replaces, cancels=cancels, confirms=False
     )

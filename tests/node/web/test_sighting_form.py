@@ -96,3 +96,13 @@ def test_cancelling_asks_about_a_target_that_only_a_later_update_wants(town, win
     assert "95T222TT" in town.ok("wanted", "Karimov")
     window.send(f"/r/{alert}/found", press=[AGREE, AGREE])
     assert "95T222TT" not in town.run("wanted", "Karimov")[1]
+
+
+def test_open_form_does_not_cancel_a_target_that_was_added_meanwhile(town, window):
+    alert = send(KARIMOV, "scc-hq", "75B101AA")
+    town.ok(f"fix {alert} targets+=75B201BB", "Saidov")
+    assert "has changed" in str(window.post(f"/r/{alert}/step/cancel", {"reason": "Found", ":amendments": ""}).json)
+    assert "75B201BB" in town.ok("wanted", "Karimov")
+    seen = re.search('step/cancel".*?name=":amendments" value="([^"]*)"', window.get(f"/r/{alert}"), re.DOTALL)[1]
+    window.send(f"/r/{alert}/step/cancel", {"reason": "Found", ":amendments": seen})
+    assert "75B201BB" not in town.run("wanted", "Karimov")[1]
