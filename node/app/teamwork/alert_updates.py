@@ -44,19 +44,20 @@ def list_replaced_alerts(session: Session, chain: AlertChain, *, with_crossed: b
         )
     alerts = [chain.load(session, row) for row in members]
     alerts.sort(key=lambda alert: (alert is not chain.named, alert.record))
-    alerts = _keep_same_readers(session, chain.named, alerts)
+    alerts = _list_mergeable(session, chain.named, alerts)
     return [*alerts, chain.named] if with_crossed and chain.named.crossed and chain.named.end_cause else alerts
 
 
-def _keep_same_readers(session: Session, named: Target, rivals: Sequence[Target]) -> list[Target]:
-    """Return the rivals that have the first one's readers. Merging others would spread a secret or end a search."""
-    others = [alert for alert in rivals if alert.audiences != rivals[0].audiences]
-    if others and rivals[0] is not named:
+def _list_mergeable(session: Session, named: Target, rivals: Sequence[Target]) -> list[Target]:
+    """Return the rivals that are plain or have the first one's readers. Merging others could spread a secret."""
+    mergeable_audiences = {rivals[0].audiences, frozenset()}
+    others = [alert for alert in rivals if alert.audiences not in mergeable_audiences]
+    if len({alert.audiences for alert in rivals}) > 1 and rivals[0] is not named:
         ids = ", ".join(alert.short for alert in rivals)
         raise UsageError("the updates {ids} have different readers; say which one to update", ids=ids)
     text = _("The update {id} has other readers, so it stays in force. To end it alone, retract it.")
     notify_once(session, (Notice(text.format(id=alert.short), is_alarm=True) for alert in others))
-    return [alert for alert in rivals if alert.audiences == rivals[0].audiences]
+    return [alert for alert in rivals if alert.audiences in mergeable_audiences]
 
 
 def list_kept_fields(alerts: Sequence[Target]) -> dict[str, Value]:
