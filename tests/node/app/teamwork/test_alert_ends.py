@@ -226,6 +226,7 @@ def test_rival_updates_with_different_readers_are_not_merged(town):
     alert, sealed, plain = update_apart(town, f"Hush --sealed --target {OTHER_PLATE}")
     assert sealed[:7] in town.refused(f"alert send --update {alert} Both --yes", "Karimov")
     assert f"{sealed[:7]} has other readers" in town.ok(f"alert send --update {plain} Both --yes", "Karimov")
+    town.carry("mia-hq", "imt-4")
     assert OTHER_PLATE not in town.ok("wanted", "Umarov", "imt-4")
     town.ok(f"retract {sealed} Twice", "Karimov")
     assert wanted(town) == [PLATE]
