@@ -116,7 +116,8 @@ def test_every_part_of_every_field_is_set_and_corrected(
     finally:
         window.post("/language", {"language": "en"})
     assert "История" in text
-    assert set(re.findall("[a-z_]+", text.replace("Seen at night", ""))) & set(LABELS) == set()
+    words = re.findall(r"\b[a-z_]+\b", text.replace("Seen at night", ""))  # whole words: an id may be "3add41f"
+    assert set(words) & set(LABELS) == set()
     assert re.findall(r"[a-z]+_[a-z]+|UZ-[A-Z]{2}|[0-9a-f]{64}|: [+−] ", text) == []
 
 
