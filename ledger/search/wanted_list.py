@@ -5,6 +5,7 @@
 | among its targets                                   | wanted                               |
 | in its own text, and has no target at all           | wanted                               |
 | only in its own text: the duty officer's phone, say | possibly wanted, with the doubt text |
+| only in its text, and it updates another agency's   | possibly wanted, with the doubt text |
 | as a similar number, or as possibly the same person | possibly wanted, with that doubt     |
 | only in a comment or a sighting                     | nothing                              |
 
@@ -118,6 +119,12 @@ class WantedAlert(NamedTuple):
     id: str
     targets: Sequence[str]
     texts: Sequence[str] = ()  # its own, without comments
+    is_addition: bool = False  # it updates another agency's alert, which keeps the targets and may be cancelled
+
+    @property
+    def wants_its_text(self) -> bool:
+        """Whether what its text names is wanted for certain."""
+        return not (self.targets or self.is_addition)
 
     def pack(self) -> str:
         """Return it as a request has it, without its id."""
@@ -189,8 +196,8 @@ class WantedList:
 
     def _match(self, place: _Place, doubt: WantedDoubt, person: PersonVerdict | None = None) -> WantedMatch:
         alert = self._alerts[place.position]
-        is_beside_targets = not place.target and alert.targets
-        return WantedMatch(alert.id, place.target, doubt or ("text" if is_beside_targets else ""), person)
+        is_only_named = not (place.target or alert.wants_its_text)
+        return WantedMatch(alert.id, place.target, doubt or ("text" if is_only_named else ""), person)
 
     # -- numbers ----------------------------------------------------------------------------------
 
@@ -255,7 +262,7 @@ class WantedList:
         if not candidates:
             return
         person = describe_suspect(sought.value, sought.born)
-        with_any_year = describe_person(sought.value, sought.born)
+        with_any_year = replace(person, born=describe_person(sought.value, sought.born).born)
         matches = [*self._compare_person(person, candidates)]
         if not matches or with_any_year.born == person.born:
             yield from matches

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from ledger.records.field_values import names
 from ledger.search.wanted_list import WantedAlert, WantedList
-from node.api.row_state import is_in_force
+from node.api.row_state import is_in_force, list_foreign_earlier
 from protocol.field_meanings import field_meanings
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ def is_on_wanted_list(row: AlertState) -> bool:
 def read_wanted_alert(alert: AlertState) -> WantedAlert:
     text_fields = [name for name, field in field_meanings("alert").items() if field.kind == "prose"]
     texts = [text for name in text_fields for text in _list_versions(alert, name)]
-    return WantedAlert(alert["id"], list_alert_targets(alert), texts)
+    return WantedAlert(alert["id"], list_alert_targets(alert), texts, is_addition=bool(list_foreign_earlier(alert)))
 
 
 def list_alert_targets(alert: AlertState) -> list[str]:

@@ -12,7 +12,7 @@ from itertools import permutations
 from typing import NamedTuple
 
 from ledger.hits.forms import forms_of
-from ledger.search.language.person_comparison import Sameness, describe_person
+from ledger.search.language.person_comparison import Sameness, describe_suspect
 from ledger.search.record_persons import find_person
 from tests.support.name_index import Index
 from tests.support.wanted_names import REQUIRED_SCHEMES, Person, list_namesakes, make_people, transliterate
@@ -65,7 +65,7 @@ def count_verdicts(pairs: Pairs, scheme: str = "") -> Counter[Sameness]:
     """Count what a suspect is told of an alert's target. They share a year, and `scheme` spells the suspect."""
     verdicts = Counter[Sameness]()
     for target, name in pairs:
-        suspect = describe_person(f"{transliterate(name, scheme) if scheme else name} 1987")
+        suspect = describe_suspect(f"{transliterate(name, scheme) if scheme else name} 1987")
         verdicts[find_person(suspect, [{"targets": [f"{target}, 1987 г.р."]}]).sameness] += 1
     return verdicts
 

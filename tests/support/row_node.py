@@ -55,7 +55,7 @@ class RowNode:
 
     def add_update(self, alert, author=SENDER):
         update = self.add_alert(author, **alert["fields"] | {"kind": "update"})
-        update["follows"] = [{"id": alert["id"]}]
+        update["follows"] = [{"id": alert["id"], "author": alert["author"]}]
         successor = {"id": update["id"], "relation": "updates", "binding": True}
         alert.update(state="ended", cause="replaced", followed_by=[successor])
         return update

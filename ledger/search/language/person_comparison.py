@@ -91,6 +91,7 @@ class PersonDescription:
     born: str = ""  # "1975", "1975-07" or "1975-07-05"
     initial: str = ""  # the first, folded
     may_be_declined: bool = False  # it is from a running text or an alert's target
+    is_suspect: bool = False  # it is compared with the wanted, so a possible case ending must not hide an alert
     names: tuple[str, ...] = ()  # the folded surname and given name, and then any further names
     father_as_surname: tuple[Father, ...] = ()  # of "Olim Rustam o‘g‘li", whose surname may just be left out
     text: str = field(default="", compare=False)  # from which it was read
@@ -129,7 +130,7 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
 
 def describe_suspect(text: str, born: str = "") -> PersonDescription:
     """Do as `describe_person`, for a comparison with the wanted. The year of a person's car must not hide an alert."""
-    person = describe_person(text, born)
+    person = replace(describe_person(text, born), is_suspect=True)
     if born or not person.born:
         return person
     if sum(map(name_words.is_surname, person.words)) > 1:  # the year may be that of a false passport
@@ -313,12 +314,16 @@ def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: P
     genders = {father.is_of_daughter for father in written.fathers}
     if not may_be_woman or genders == {False}:  # «Каримовым Азизом», «Каримова Азиза Олимовича»
         return PersonVerdict(Sameness.SAME)
-    if genders == {True} or not written.may_be_declined:
+    if genders == {True}:
         return DIFFERENT
     given_names = [word for word in changed if _is_among(word[:-1], plain[1:])]
-    if given_names and not any(map(name_words.may_be_womans_name, given_names)):  # «Турсунова Бахтиёра»
+    is_mans_name = given_names and not any(map(name_words.may_be_womans_name, given_names))  # «Турсунова Бахтиёра»
+    if is_mans_name and written.may_be_declined:
         return PersonVerdict(Sameness.SAME)
-    return PersonVerdict(Sameness.POSSIBLY, "gender")
+    # A field seldom has a case ending, and no list has every woman's name, so a field is never a certain match.
+    if is_mans_name or written.may_be_declined or written.is_suspect:
+        return PersonVerdict(Sameness.POSSIBLY, "gender")
+    return DIFFERENT
 
 
 def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVerdict:

@@ -100,8 +100,10 @@ def _list_queries(source: EntryView) -> Iterator[str]:
 
 def _list_wanted(alert: CaseAlert) -> list[str]:
     """Return an alert's targets. Without any, it wants the numbers in its text."""
-    _id, targets, texts = read_wanted_alert(alert)
-    return [*targets] or [number.value for text in texts for number in find_numbers(text)]
+    wanted = read_wanted_alert(alert)
+    if not wanted.wants_its_text:
+        return [*wanted.targets]
+    return [number.value for text in wanted.texts for number in find_numbers(text)]
 
 
 def _select_named_targets(alerts: Iterable[CaseAlert], records: Sequence[EntryView]) -> set[str]:

@@ -28,7 +28,11 @@ from node.app.tables.importing.preview_text import (
 )
 from node.app.tables.importing.refused_rows import save_refused_rows, was_to_be_sealed
 from node.app.tables.importing.signing import carry_out
-from node.app.tables.importing.updated_alerts import describe_updated_alerts, warn_of_ended_alerts
+from node.app.tables.importing.updated_alerts import (
+    describe_extended_alerts,
+    describe_updated_alerts,
+    warn_of_ended_alerts,
+)
 from node.app.tables.limits import ROWS_MAX
 from node.app.tables.sheet import Sheet
 from node.text.i18n import _
@@ -100,6 +104,7 @@ def sign_plan(
     reasons = [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
     notices = [*_set_aside_notices(plan), *reasons, *_refused_file_notices(plan)]
     notices += describe_updated_alerts(plan.updates_of_gone, plan.updates_of_changed)
+    notices += describe_extended_alerts(plan.extended_alerts)
     if options.type in ("alert", None) and len(plan.restorations):
         notices += warn_of_ended_alerts(session, [record for record, _draft in plan.restorations])
     notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]

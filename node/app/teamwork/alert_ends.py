@@ -10,6 +10,8 @@ from keys.errors import BusyError, HamkorError, IndexBehindError, StorageError, 
 from keys.translatable import translatable
 from ledger.records.document import ENDED
 from node.api.calls.records import ChainMember
+from node.api.calls.rows import RelatedAlert
+from node.api.row_state import is_in_force
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -120,6 +122,23 @@ def load_own_updates(session: Session, foreign: Target) -> list[Target]:
     latest_ids = {row["id"] for id_ in own_ids for row in load_chain(session, id_).latest}
     updates = (_load_alert(session, id_) for id_ in sorted(latest_ids))
     return [update for update in updates if not update.cause and (update.mine is None) == (foreign.mine is None)]
+
+
+def warn_of_foreign_updates(session: Session, chain: AlertChain) -> list[Notice]:
+    """Name the updates in force by other agencies, which a cancellation of the chain does not end."""
+    with open_reading(session) as node:
+        rows = load_states_by_id(node, chain.members, {}, is_shown=False).values()
+        ids = [later["id"] for row in rows for later in row.get("followed_by", ()) if _is_foreign_update(later)]
+        followers = load_states_by_id(node, ids, {}, is_shown=False).values()
+    text = _("The update {id} stays in force until {agency}, which wrote it, cancels it.")
+    return [
+        Notice(text.format(id=update["short"], agency=update["author"]["agency"]), is_alarm=True)
+        for update in filter(is_in_force, followers)
+    ]
+
+
+def _is_foreign_update(later: RelatedAlert) -> bool:
+    return later["relation"] == "updates" and not later["binding"]
 
 
 def restore_alert(session: Session, id_: str) -> WriteResult:

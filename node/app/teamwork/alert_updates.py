@@ -122,9 +122,9 @@ def describe_cancelled_update(session: Session, named: Target, update: Target) -
     question = YesOrNo(_("Cancel the alert {id}?").format(id=update.short), _("Cancel the alert"))
     if (named.marked or update.marked) and not session.purpose():
         return RuleFinding(Notice(text), question=question)
-    known, targets = (names(list_kept_fields([alert]).get("targets")) for alert in (named, update))
-    if further_targets := [target for target in targets if target not in known]:
-        loss = _("These will no longer be wanted: {targets}").format(targets=", ".join(further_targets))
+    named_targets, targets = (names(list_kept_fields([alert]).get("targets")) for alert in (named, update))
+    if not set(targets) <= set(named_targets):
+        loss = _("These will no longer be wanted: {targets}").format(targets=", ".join(targets))
         return RuleFinding(Notice(f"{text} {loss}", is_alarm=True), question=question)
     return RuleFinding(Notice(text), question="" if targets else question)  # or else its text names them
 

@@ -31,7 +31,6 @@ from node.text.prompter import id_and_name
 from node.text.record_state import sender_name
 from node.text.summaries import describe_comparison, row_text
 from protocol.codec import Value
-from protocol.compartment import Definition
 
 _ID: Final = re.compile("[0-9a-f]{4,64}")
 _NUMBER_CHARS_MAX: Final = 20
@@ -64,7 +63,7 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
     # The text may answer a protected alert that only possibly wants the target, and on which nothing is written.
     protected = (row for row, match in matches if remark and match.doubt and (row["marked"] or row.get("sealed")))
     passed_over = [target_of(session, row["id"], "alert") for row in protected]
-    without_text = _list_alerts_without_text(session, alerts, passed_over) if remark else []
+    without_text = _list_alerts_without_text(session, alerts, passed_over, loaded.marked_left_out) if remark else []
     other_fields = {name: value for name, value in fields.items() if name not in remark}
     targets = _choose_targets(loaded, sought) if len(alerts) + len(passed_over) > 1 else {}
     steps = []
@@ -161,14 +160,22 @@ def _describe_match(words: str, alert: WantingAlert) -> Notice:
 
 
 def _list_alerts_without_text(
-    session: Session, alerts: Sequence[Target], passed_over: Sequence[Target]
+    session: Session, alerts: Sequence[Target], passed_over: Sequence[Target], marked_left_out: int
 ) -> list[Target]:
-    """Return the alerts that do not get the remark. If they differ in protection, only its writer can tell."""
-    if len({(alert.marked, _list_audiences(alert)) for alert in (*alerts, *passed_over)}) == 1:
-        return []
+    """Return the alerts that do not get the remark. If they may differ in protection, only its writer can tell.
+
+    A person may have read a marked alert a moment ago, and now answer it without giving the purpose again.
+    """
+    do_differ = len({(alert.marked, alert.audiences) for alert in (*alerts, *passed_over)}) > 1
     if not session.is_answering:
-        return [*alerts]
-    notify(Notice(_("These alerts have different readers or marks. Each is told what happened, when and where.")))
+        return [*alerts] if do_differ else []
+    if do_differ:
+        notify(Notice(_("These alerts have different readers or marks. Each is told what happened, when and where.")))
+    elif marked_left_out:
+        text = _("If your text answers a marked alert, say no, and report again with a purpose.")
+        notify(Notice(text, is_alarm=True))
+    else:
+        return []
     question = _("Write your text on alert {id} from {unit} too? {readers}")
     return [
         alert
@@ -180,19 +187,12 @@ def _list_alerts_without_text(
     ]
 
 
-def _list_audiences(alert: Target) -> frozenset[Definition]:
-    """Return for whom an alert is sealed, and with whom it was shared; nothing if every agency reads it."""
-    if alert.mine is None or alert.readers is None:
-        return frozenset()
-    return frozenset({alert.readers, *alert.mine.opened.list_compartments(alert.record)})
-
-
 def _describe_readers(alert: Target) -> str:
     from node.requests.views.reader_names import compartment_text  # imported late: few alerts are sealed
 
     readers = _("Every agency will read it.")
     if alert.mine is not None:
-        names = sorted(compartment_text(alert.mine.sealed.held, audience) for audience in _list_audiences(alert))
+        names = sorted(compartment_text(alert.mine.sealed.held, audience) for audience in alert.audiences)
         readers = _("It is sealed for {readers}.").format(readers=", ".join(names))
     return f"{readers} [{alert.marked}]" if alert.marked else readers
 

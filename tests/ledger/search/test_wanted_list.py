@@ -147,6 +147,11 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("01A777BC", {"transport": "Nexia 01 A 777 BC"}, "wanted"),
         ("AA1234567", {"suspects": ["Nurov Ali 1980, паспорт AA1234567"]}, "wanted"),
         ("Шрам", {"aliases": ["Шрам"]}, "wanted"),
+        ("Турсунов Бахтиёр 1975", {"suspects": ["Турсунова Бахтиёра 1975 г.р."]}, "gender"),
+        ("Хасанов Рустам 12.03.1984", {"suspects": ["у Хасанова Рустама, 12.03.1984 г.р."]}, "gender"),
+        ("Каримов Азиз 1985", {"owner": "Каримова Азиза 1985"}, "gender"),
+        ("Каримов Азиз 1985", {"owner": "Каримова Азиза 1990"}, None),
+        ("Каримов Азиз", {"owner": "Каримова Азиза Олимовна"}, None),
     ],
 )
 def test_what_a_target_wants(target, fields, expected):

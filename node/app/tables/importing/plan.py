@@ -44,7 +44,7 @@ from node.app.tables.importing.options import ImportOptions, RowCounts, RowReaso
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
 from node.app.tables.importing.spool import Spool
-from node.app.tables.importing.updated_alerts import find_updates_in_force
+from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target
 from node.app.tables.table_rows import ImportedRow, Table
 from node.client import Node
 from node.client.writing import resubmit
@@ -129,6 +129,7 @@ class ImportPlan:
         # The alerts that an officer has updated, each with its update, whose rows are gone or have changed.
         self.updates_of_gone: dict[bytes, str] = {}
         self.updates_of_changed: dict[bytes, str] = {}
+        self.extended_alerts: list[bytes] = []  # their rows are gone, but an officer has added a target
         self.repeated = 0  # new rows that say the same as a record from another file
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
@@ -424,7 +425,10 @@ class ImportPlan:
             self._match_new_rows(node, vanished, self.origin_size)
         if self.options.whole and self.options.type in ("alert", None):
             self.updates_of_gone = find_updates_in_force(self._session, node, [*vanished])
-        self.gone = [record for record in vanished if record not in self.updates_of_gone]
+            touched = self.reader.touched(node, [*vanished])
+            self.extended_alerts = [record for record, facts in touched.items() if has_added_target(facts)]
+        kept = {*self.updates_of_gone, *self.extended_alerts}
+        self.gone = [record for record in vanished if record not in kept]
 
     @staticmethod
     def _agrees(row: CheckedRow, facts: RecordFacts) -> bool:

@@ -1,11 +1,13 @@
-"""Finds the imported alerts that an officer has updated. The update is the officer's, so no feed changes or ends it."""
+"""Finds the imported alerts that an officer has updated, or has given a further target. No feed ends that work."""
 
 from collections.abc import Mapping, Sequence
 
+from ledger.records.field_values import names
 from node.api.row_state import binding_successor, is_in_force
 from node.app.core.session import Session
 from node.app.reading.linked import load_states_by_id
 from node.app.reading.reader import ReadingNode
+from node.app.tables.importing.record_facts import RecordFacts
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -20,6 +22,27 @@ def find_updates_in_force(session: Session, node: Node, records: Sequence[bytes]
     updates = load_states_by_id(reading, update_ids.values(), {}, is_shown=False)
     in_force_ids = {id_ for id_, update in updates.items() if is_in_force(update)}
     return {bytes.fromhex(id_): update_id for id_, update_id in update_ids.items() if update_id in in_force_ids}
+
+
+def has_added_target(facts: RecordFacts) -> bool:
+    """Return whether a record is an alert in force with more targets than its row had. A corrected one is no more."""
+    is_alert_in_force = facts.target.type == "alert" and not facts.target.cause
+    return is_alert_in_force and len(facts.target.all_targets) > len(names(facts.imported.get("targets")))
+
+
+def describe_extended_alerts(records: Sequence[bytes]) -> list[Notice]:
+    """Name each alert that stays in force without its row, for the sake of a target that an officer has added."""
+    text = _("The row of alert {id} is gone, but it stays in force, because an officer has added a target.")
+    return [
+        Notice(
+            text.format(id=id_[:7]),
+            command=f"hamkor alert cancel {id_[:7]}",
+            is_alarm=True,
+            kind="updated_alert",
+            records=(id_,),
+        )
+        for id_ in map(bytes.hex, records)
+    ]
 
 
 def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, str]) -> list[Notice]:

@@ -6,9 +6,10 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.field_values import names, time_ms
+from ledger.records.field_values import time_ms
 from ledger.search.language.target_parts import list_target_choices
 from ledger.search.wanted_list import is_meant_target, read_sought
+from node.api.calls.search import SearchMatch
 from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
@@ -26,6 +27,7 @@ from node.text.record_state import sender_name
 from protocol.zone import local
 
 _CLOCK_SLACK_MS: Final = 10 * 60_000  # by which a camera's clock may be ahead of the node's
+_SAME_STOP_MS: Final = 60 * 60_000  # within which two reports of one target are taken to be of one stop
 
 
 def check_sighting(session: Session, step: RecordChange, alert: Target, now_ms: int) -> Iterator[RuleFinding]:
@@ -37,7 +39,7 @@ def check_sighting(session: Session, step: RecordChange, alert: Target, now_ms: 
         time = value_text(step.fields["seen_at"])
         yield RuleFinding.fault(UsageError("{field}: {time} is in the future", field=label("seen_at"), time=time))
     # Whether a marked alert wants a plate is part of its content.
-    typed, targets = step.fields.get("target"), [] if alert.marked else _list_targets(alert)
+    typed, targets = step.fields.get("target"), [] if alert.marked else alert.all_targets
     if typed and targets and not is_meant_target(str(typed), targets):
         text = _("{target} is not among the targets of alert {id}").format(target=typed, id=alert.short)
         yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
@@ -49,8 +51,8 @@ def _check_against_update(step: RecordChange, alert: Target, update: Target) -> 
     A camera that names one of the alert's own targets is only warned, since its list may be a moment old.
     """
     error = UsageError("alert {id} was replaced; report to its update {update}", id=alert.short, update=update.short)
-    typed, targets = str(step.fields.get("target", "")), _list_targets(alert)
-    may_have_other_targets = alert.marked or update.marked or targets != _list_targets(update)
+    typed, targets = str(step.fields.get("target", "")), alert.all_targets
+    may_have_other_targets = alert.marked or update.marked or targets != update.all_targets
     if not typed and may_have_other_targets:
         yield RuleFinding.miss(error)
     elif not is_protected_alike(alert, update):
@@ -85,12 +87,13 @@ def name_untold_alerts(session: Session, stops: Sequence[RecordChange]) -> Itera
     stop, alert = stops[0], stops[0].target
     if len(stops) > 1 or alert is None or alert.cause or (alert.marked and not session.purpose()):
         return
-    sought = read_sought(str(stop.fields.get("target", "")))
+    target, stop_ms = str(stop.fields.get("target", "")), time_ms(stop.fields.get("seen_at")) or 0
+    sought = read_sought(target)
     with open_search_for_writing(session, is_secret=stop.is_sealed) as search:
         wanting = load_wanted(search, sought, is_secret=stop.is_sealed).compare(sought)
     text = _("Alert {id} from {unit} wants it too, and this report does not go there.")
     for row, match in wanting:
-        if row["id"] != alert.record.hex() and not (match.doubt or row.get("stops")):
+        if row["id"] != alert.record.hex() and not (match.doubt or _has_same_stop(row, target, stop_ms)):
             command = f"hamkor alert sighting {row['short']} stopped"
             yield Notice(
                 text.format(id=row["short"], unit=sender_name(row)),
@@ -98,6 +101,12 @@ def name_untold_alerts(session: Session, stops: Sequence[RecordChange]) -> Itera
                 is_alarm=True,
                 records=(row["id"],),
             )
+
+
+def _has_same_stop(alert: SearchMatch, target: str, stop_ms: int) -> bool:
+    """Return whether an alert has been told of this stop, and not only of an old one or of another target's."""
+    recent = (stop for stop in alert.get("stops", ()) if abs(stop["time_ms"] - stop_ms) <= _SAME_STOP_MS)
+    return any(is_meant_target(target, [stop["target"]]) for stop in recent)
 
 
 def _spell_target(typed: str) -> str:
@@ -111,7 +120,7 @@ def _choose_target(session: Session, alert: Target) -> str:
     is_shown = not alert.marked or bool(session.purpose())
     if alert.marked:
         alert = target_of(session, alert.record.hex(), content=True)  # which logs the reading
-    targets = list_target_choices(_list_targets(alert))
+    targets = list_target_choices(alert.all_targets)
     if len(targets) <= 1:
         if targets and is_shown and can_ask():
             notify(Notice(f"{label('target')}: {targets[0]}"))
@@ -123,11 +132,6 @@ def _choose_target(session: Session, alert: Target) -> str:
         id=alert.short,
         hint=translatable("to list them: {command}", command=f"hamkor show {alert.short}"),
     )
-
-
-def _list_targets(alert: Target) -> list[str]:
-    versions = [alert.values.get("targets"), *(side[1] for side in alert.conflicting.get("targets", ()))]
-    return [*dict.fromkeys(target for targets in versions for target in names(targets))]
 
 
 def _warn_if_ended(alert: Target) -> Iterator[RuleFinding]:

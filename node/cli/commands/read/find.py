@@ -10,6 +10,7 @@ from itertools import groupby
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
 from node.api.incomplete import STATUS
+from node.api.row_state import is_in_force, is_standing
 from node.app.analysis.lookup import Lookup, list_latest, look_up
 from node.app.core.typed_text import text_of
 from node.app.network.freshness import warn_if_stale
@@ -214,4 +215,4 @@ def _format_heading(matches: Sequence[SearchMatch], total: int) -> str:
 def _is_over(match: SearchMatch) -> bool:
     """Return whether a match is retracted or corrected away, or is an alert on which nobody has to act."""
     is_taken_back = bool(match.get("retracted")) or match.get("only_in") == "earlier"
-    return is_taken_back or (match["type"] == "alert" and not is_alert_in_force(match))
+    return is_taken_back or (match["type"] == "alert" and not (is_standing(match) and is_in_force(match)))

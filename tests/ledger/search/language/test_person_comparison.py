@@ -71,6 +71,7 @@ def test_what_only_one_side_states_makes_no_difference_and_another_year_does() -
         ("Хромой", "ХРОМОЙ, 1975 г.р.", SAME, ""),
         ("Бобоев Рустам", "Бобоев Олим Рустам ўғли", DIFFERENT, ""),
         ("Каримов Азиз", "Каримова Азиза", DIFFERENT, ""),
+        ("Турсунов Бахтиёр", "Турсунова Бахтиёра", POSSIBLY, "gender"),
         ("", "", DIFFERENT, ""),
     ],
 )

@@ -233,6 +233,26 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     assert feed({1: rows[1]}) == (0, 1, [])
 
 
+@pytest.mark.slow
+@pytest.mark.ci
+def test_feed_does_not_retract_a_target_that_an_officer_has_added(net):
+    client = net.client("mia")
+    rows = {number: ALERT | {"targets": [f"46J46{number}JJ"]} for number in (1, 2, 3)}
+    client.feed("alert", rows, source="wanted trucks", whole=True)
+    extended, corrected = (client.find(f"46J46{number}JJ")[0]["id"] for number in (2, 3))
+    run(net, "mia", "fix", extended, "targets+=46J468JJ")
+    client.fix(corrected, {"targets": ["46J469JJ"]})
+
+    def feed():
+        fed = client.feed("alert", {1: rows[1]}, source="wanted trucks", whole=True, expect=1)
+        return fed.retracted, [notice.records[0] for notice in fed.notices if notice.kind == "updated_alert"]
+
+    assert [feed(), feed()] == [(1, [extended]), (0, [extended])]
+    assert "46J468JJ" in [target["value"] for target in next(client.wanted())]
+    run(net, "mia", "alert", "cancel", extended, "found")
+    assert feed() == (1, [])
+
+
 @pytest.mark.parametrize("plate", ["03 555 ABD KG", "KG 03 555 ABD", "03 KG 555 ABD"])
 @pytest.mark.slow
 @pytest.mark.ci

@@ -272,3 +272,26 @@ def test_cancelling_another_agencys_alert_says_that_ones_own_update_ends(town, i
     said = town.ok(f"alert cancel {alert} Found --yes", "Umarov")
     assert f"also cancels the update {update[:7]}" in said
     assert (OTHER_PLATE in said, wanted(town)) == (not is_marked, [PLATE])
+
+
+def test_update_by_another_agency_wants_nothing_for_certain_and_the_cancelling_sender_hears_of_it(town):
+    alert = send(town)
+    update = follow(town, "update", alert, f"'{PLATE} was seen at Denov'", "Umarov")
+    assert f"{update[:7]} stays in force until sss" in town.ok(f"alert cancel {alert} Innocent --yes", "Karimov")
+    labels = {row["id"]: row.get("wanted") for row in town.json(f"find {PLATE}", "Tosheva")["hits"]}
+    assert labels[update] == "possibly_wanted"
+
+
+def test_cancellation_by_an_old_id_names_all_that_ends_but_no_marked_target_without_a_purpose(town, monkeypatch):
+    def cancel_updated_alert(mark=""):
+        alert = send(town)
+        follow(town, "update", alert, f"--target {PLATE} --target {OTHER_PLATE}")
+        if mark:
+            town.ok(f"fix {alert} handling.tlp={mark}", "Karimov")
+        return town.ok(f"alert cancel {alert} Found --yes", "Karimov")
+
+    loss = f"no longer be wanted: {PLATE}, {OTHER_PLATE}"
+    assert loss in cancel_updated_alert()
+    assert "no longer be wanted" not in cancel_updated_alert("AMBER")
+    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    assert loss in cancel_updated_alert("AMBER")

@@ -108,7 +108,7 @@ class TestWhatMatches:
     def test_alerts_that_name_each_other_do_not_hang_the_cards(self, node):
         alert = node.want()
         update = node.add_update(alert)
-        alert["follows"] = [{"id": update["id"]}]
+        alert["follows"] = [{"id": update["id"], "author": update["author"]}]
         seizure = node.seize()
         assert node.look() == [(seizure, update)]
 

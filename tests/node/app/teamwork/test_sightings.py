@@ -12,7 +12,7 @@ from node.app.reading.reader import open_reading
 from node.app.subjects.sightings import load_sightings_since
 from node.app.teamwork.sightings import report_sighting
 from node.app.writing.path import preview
-from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, TOSHEVA, UMAROV, listening, town
+from tests.support.writing_officers import FUTURE, KARIMOV, MARKED, PAST, TOSHEVA, UMAROV, listening, town
 
 __all__ = ["town"]
 
@@ -155,3 +155,60 @@ def test_cancelled_alert_without_an_update_can_be_marked(town):
     alert = send("01B910BC")
     town.ok(f"alert cancel {alert} Found --yes", "Tosheva")
     assert "update" not in town.ok(f"fix {alert} handling.tlp=AMBER", "Tosheva")
+
+
+@pytest.mark.parametrize("answer", [False, True, None], ids=["no", "yes", "script"])
+def test_person_is_asked_before_a_remark_that_may_answer_a_marked_alert_which_was_not_compared(town, answer):
+    plain = send("01B911BC")
+    marked = send("01B911BC", handling=MARKED)
+    report("01B911BC", answer=answer, text="Lochin was in it")
+    assert ("Lochin" in town.ok(f"show {plain}", "Umarov")) == (answer is not False)
+    for alert in (plain, marked):
+        TOSHEVA.step(alert, "retract", reason="over")
+
+
+def list_untold(alert, officer=KARIMOV, **fields):
+    """Return the other alerts that a report of a stop names."""
+    with listening() as listener:
+        report_sighting(officer.start_session(), alert, {"outcome": "stopped", **fields})
+    return [notice.records[0] for notice in listener.notices if "wants it too" in notice.text]
+
+
+def test_other_alert_is_named_until_it_has_this_very_stop():
+    first, second = send("01B912BC"), send("01B912BC", "01B913BC")
+    send("01B914BC", headline="It travels with 01B912BC")
+    report(second, outcome="stopped", target="01B913BC")
+    report(second, outcome="stopped", target="01B912BC", seen_at=PAST)
+    assert list_untold(first) == [second]
+    assert list_untold(second, target="01B912BC") == []
+
+
+def test_other_alert_does_not_give_away_the_target_of_a_marked_one():
+    marked, plain = send("01B915BC", handling=MARKED), send("01B915BC")
+    assert list_untold(marked) == []
+    assert list_untold(marked, KARIMOV.with_options(why="case 7")) == [plain]
+
+
+@pytest.mark.parametrize(("words", "marked"), [("--target 01B917BC", ""), ("Again", "alert"), ("Again", "update")])
+def test_no_target_is_guessed_for_a_replaced_alert_whose_update_may_want_another(town, words, marked):
+    ids = {"alert": send("01B916BC")}
+    ids["update"] = town.json(f"alert send --update {ids['alert']} {words} --yes", "Tosheva")["ids"][0]
+    if marked:
+        TOSHEVA.fix(ids[marked], handling=MARKED)
+    [refusal] = KARIMOV.check_step(ids["alert"], "sighting", outcome="seen")
+    assert refusal.startswith("refusal: alert")
+    assert ids["update"][:7] in refusal
+
+
+def test_target_of_a_sealed_update_is_not_published_on_the_plain_alert_even_by_a_script(town):
+    alert = send("01B918BC")
+    town.ok(f"alert send --update {alert} --sealed --target 01B919BC --yes", "Tosheva")
+    assert KARIMOV.check_step(alert, "sighting", outcome="seen", target="01B919BC")[0].startswith("refusal")
+    assert KARIMOV.check_step(alert, "sighting", outcome="seen", target="01B918BC")[0].startswith("fault")
+
+
+def test_remark_on_a_replaced_alert_needs_no_yes_if_its_update_is_open_to_all(town):
+    alert = send("01B920BC")
+    town.ok(f"alert send --update {alert} Again --yes", "Tosheva")
+    TOSHEVA.fix(alert, handling=MARKED)
+    assert KARIMOV.check_step(alert, "comment", text="Seen at Denov") == []

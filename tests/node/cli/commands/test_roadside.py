@@ -194,6 +194,9 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
 def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, office):
     first = id_in(sit(1, "alert", typed=["unit-0", "Stop 30A111AA"]))
     assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
+    office.settled()
+    sit(0, "fix", first, "headline=Kamaz")  # which another agency can only propose
+    assert sit(0, "find", "Kamaz").startswith("ON RECORD: 1 (alert)")
     sit(1, "alert", "cancel", first, "Found")
     office.settled()
     assert sit(0, "find", "30A111AA").startswith("NO LONGER IN FORCE: 1 (alert CANCELLED)")
