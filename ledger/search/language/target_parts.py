@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
-from ledger.search.language.targets import read_target
+from ledger.search.language.targets import list_untargeted_plates, read_target
 from ledger.search.language.unknown_plates import find_unknown_plates
 
 
@@ -17,9 +17,13 @@ def split_targets(targets: Iterable[str]) -> list[str]:
     return [*dict.fromkeys(part for target in targets for part in _split_target(target))]
 
 
-def list_target_choices(targets: Sequence[str]) -> list[str]:
-    """Return what an officer can report: each part, or a whole target such as a truck with its trailer."""
-    return [*dict.fromkeys([*split_targets(targets), *targets])]
+def list_target_choices(targets: Sequence[str], text: str = "") -> list[str]:
+    """Return what an officer can report: each part, or a whole target such as a truck with its trailer.
+
+    A car that only the alert's `text` names comes last, since it may be stopped without the wanted driver.
+    """
+    other_plates = list_untargeted_plates(text, targets) if targets else []
+    return [*dict.fromkeys([*split_targets(targets), *targets, *other_plates])]
 
 
 def spell_person(person: PersonDescription) -> str:

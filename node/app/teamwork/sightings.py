@@ -1,6 +1,7 @@
 """Reports that the target of an alert was seen or stopped. `node/app/writing/rules/sighting.py` has the rules."""
 
 import re
+import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import combinations
@@ -149,10 +150,13 @@ def _describe_match(words: str, alert: WantingAlert) -> Notice:
     if not alert.match.doubt:
         text = id_and_name(row["short"], row_text(row))
         return Notice(_("To {unit}, in reply to: {text}").format(unit=sender_name(row), text=text))
+    command = f"hamkor alert sighting {row['short']} …"
+    if alert.match.doubt == "text":  # or else the report would be about the alert's own target
+        command += f" --target {shlex.quote(words)}"
     text = _("Nothing is written on alert {id}, which only possibly wants {target} ({why}): {text}")
     return Notice(
         text.format(id=row["short"], target=words, why=describe_comparison(row), text=row_text(row)),
-        _("To report to it too: {command}").format(command=f"hamkor alert sighting {row['short']} …"),
+        _("To report to it too: {command}").format(command=command),
         is_alarm=True,
         kind="possibly_wanted",
         records=(row["id"],),

@@ -40,12 +40,16 @@ def sighting_form(call: PageCall) -> Response:
         return call.go(record_address)
     targets = list_alert_targets(cast("StateRow", alert))
     words = call.shift.searches.get(token) or ""
+    chosen = _find_looked_up(call, words, split_targets(targets))
+    choices = list_target_choices(targets, str(alert["fields"].get("instruction", "")))
+    if targets and words and not (chosen or is_meant_target(words, choices)):
+        choices.append(words)  # it is only similar to a target, so a true report must name it as it is
     return call.screen(
         "sighting",
         renews=False,
         view=alert,
-        targets=list_target_choices(targets),
-        chosen=_find_looked_up(call, words, split_targets(targets)),
+        targets=choices,
+        chosen=chosen,
         words=words,
         back=f"/found/{token}" if words else record_address,
     )

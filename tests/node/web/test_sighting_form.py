@@ -106,3 +106,10 @@ def test_open_form_does_not_cancel_a_target_that_was_added_meanwhile(town, windo
     seen = re.search('step/cancel".*?name=":amendments" value="([^"]*)"', window.get(f"/r/{alert}"), re.DOTALL)[1]
     window.send(f"/r/{alert}/step/cancel", {"reason": "Found", ":amendments": seen})
     assert "75B201BB" not in town.run("wanted", "Karimov")[1]
+
+
+@pytest.mark.parametrize(("words", "choices"), [("15E151EE", []), ("Aliyev V.", ["Aliyev V."])])
+def test_what_is_only_possibly_wanted_can_be_reported_as_it_is(town, window, words, choices):
+    alert = town.json("alert send --to mia-hq --target 'Aliyev Vali' 'He drives 15E151EE' --yes", "Tosheva")["ids"][0]
+    form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
+    assert re.findall('name="target" value="([^"]*)" required>', form) == ["Aliyev Vali", "15E151EE", *choices]

@@ -25,9 +25,12 @@ def find_updates_in_force(session: Session, node: Node, records: Sequence[bytes]
 
 
 def has_added_target(facts: RecordFacts) -> bool:
-    """Return whether a record is an alert in force with more targets than its row had. A corrected one is no more."""
+    """Return whether a record is an alert in force with a target that its row lacks.
+
+    Nothing tells a corrected slip from another car, so that counts too.
+    """
     is_alert_in_force = facts.target.type == "alert" and not facts.target.cause
-    return is_alert_in_force and len(facts.target.all_targets) > len(names(facts.imported.get("targets")))
+    return is_alert_in_force and not set(facts.target.all_targets) <= set(names(facts.imported.get("targets")))
 
 
 def describe_extended_alerts(records: Sequence[bytes]) -> list[Notice]:

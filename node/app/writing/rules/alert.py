@@ -70,7 +70,9 @@ class AlertRules(AddressedRules):
             except HamkorError:  # a program may name an alert that has not arrived yet, or that it cannot read
                 continue
             yield from map(RuleFinding, warn_of_foreign_alert(self.session, earlier))
-            if link["relation"] == "updates" and earlier.end_cause == "cancelled":
+            if link["relation"] == "cancels" and change.fields.get("targets") and may_end(self.session, earlier):
+                yield from _check_cancelled_targets(self.session, earlier, names(change.fields["targets"]))
+            elif link["relation"] == "updates" and earlier.end_cause == "cancelled":
                 text = _("alert {id} is cancelled, so this update will not be in force").format(id=earlier.short)
                 yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
             elif link["relation"] == "updates" and not earlier.values.get("targets"):
@@ -130,7 +132,7 @@ class AlertRules(AddressedRules):
             yield RuleFinding.miss(_ended_error(target, cause))
         elif cause == target.cause == "expired":
             text = _("{id} is {state}, and a correction does not change that")
-            yield RuleFinding(Notice(text.format(id=target.short, state=target.state)))
+            yield RuleFinding(Notice(text.format(id=target.short, state=target.state), kind="not_in_force"))
 
     def _widens(self, change: RecordChange, name: str) -> bool:
         """Return whether a field only gains. One that also loses a value corrects the past, which is allowed."""
@@ -196,6 +198,19 @@ class AlertRules(AddressedRules):
 
 def _join_texts(alert: Mapping[str, Value]) -> str:
     return "; ".join(text for _field, text in texts_holding(alert, "prose"))
+
+
+def _check_cancelled_targets(session: Session, alert: Target, named: Sequence[str]) -> Iterator[RuleFinding]:
+    """Refuse a cancellation that names only some targets. Its writer expects the others to stay wanted."""
+    from ledger.search.language.target_parts import split_targets  # imported late: few cancellations name targets
+    from ledger.search.wanted_list import is_meant_target
+    from node.app.writing.rules.replaced_alert import find_latest_update
+
+    latest = find_latest_update(session, alert) or alert
+    targets = target_of(session, latest.record.hex(), content=True).all_targets
+    if not all(is_meant_target(target, named) for target in split_targets(targets)):
+        hint = translatable("to drop some targets, send an update that lists the others")
+        yield RuleFinding.miss(UsageError("a cancellation ends all targets of alert {id}", id=latest.short, hint=hint))
 
 
 def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:

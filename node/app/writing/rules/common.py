@@ -28,7 +28,7 @@ from node.app.writing.target import Target
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.labels import label, relation_label, value_text
-from node.text.notices import Notice, notice_of
+from node.text.notices import Notice, NoticeKind, notice_of
 from protocol.entry import EntryId
 
 _END_FIELDS: Final = {"alert": "valid_until", "intel": "expires_at", "rfi": "due_at"}
@@ -104,7 +104,8 @@ class Rules:
         may_move_review = target.cause == "unreviewed" and change.alters("handling")
         if change.assigned and target.cause not in ("", "expired") and not (may_move_review or change.is_restored):
             text = _("{id} is {state}, and a correction does not change that")
-            yield RuleFinding(Notice(text.format(id=target.short, state=target.state)))
+            kind: NoticeKind = "not_in_force" if target.type == "alert" else ""
+            yield RuleFinding(Notice(text.format(id=target.short, state=target.state), kind=kind))
         yield from map(RuleFinding.miss, self._check_removals(change, target))
 
     def _check_removals(self, change: RecordChange, target: Target) -> Iterator[UsageError]:

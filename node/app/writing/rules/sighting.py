@@ -120,12 +120,14 @@ def _choose_target(session: Session, alert: Target) -> str:
     is_shown = not alert.marked or bool(session.purpose())
     if alert.marked:
         alert = target_of(session, alert.record.hex(), content=True)  # which logs the reading
-    targets = list_target_choices(alert.all_targets)
+    may_choose = is_shown and can_ask()
+    text = str(alert.values.get("instruction", "")) if may_choose and session.is_answering else ""
+    targets = list_target_choices(alert.all_targets, text)
     if len(targets) <= 1:
-        if targets and is_shown and can_ask():
+        if targets and may_choose:
             notify(Notice(f"{label('target')}: {targets[0]}"))
         return "".join(targets)
-    if is_shown and can_ask():
+    if may_choose:
         return targets[choose(_("Which target?"), Unranked(targets))]
     raise UsageError(
         "alert {id} has several targets; say which one was seen",

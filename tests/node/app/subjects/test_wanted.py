@@ -241,7 +241,8 @@ def test_feed_does_not_retract_a_target_that_an_officer_has_added(net):
     client.feed("alert", rows, source="wanted trucks", whole=True)
     extended, corrected = (client.find(f"46J46{number}JJ")[0]["id"] for number in (2, 3))
     run(net, "mia", "fix", extended, "targets+=46J468JJ")
-    client.fix(corrected, {"targets": ["46J469JJ"]})
+    run(net, "mia", "fix", extended, "targets-=46J462JJ")
+    client.fix(corrected, {"instruction": "Stop and search"})
 
     def feed():
         fed = client.feed("alert", {1: rows[1]}, source="wanted trucks", whole=True, expect=1)

@@ -295,3 +295,26 @@ def test_cancellation_by_an_old_id_names_all_that_ends_but_no_marked_target_with
     assert "no longer be wanted" not in cancel_updated_alert("AMBER")
     monkeypatch.setenv("HAMKOR_WHY", "case 7")
     assert loss in cancel_updated_alert("AMBER")
+
+
+@pytest.mark.parametrize("mark", ["", "handling.tlp=AMBER"])
+def test_cancellation_that_names_only_one_of_the_targets_is_refused(town, mark):
+    alert = send(town)
+    update = follow(town, "update", alert, f"--target {PLATE} --target {OTHER_PLATE}")
+    town.ok(f"fix {update} headline=Two {mark}", "Karimov")
+    by_fields = f"add alert kind=cancel status=actual to[]=scc-hq instruction=Found targets[]={PLATE} --yes"
+    for line in (
+        f"alert send --cancel {alert} --target {PLATE} Found --yes",
+        f"{by_fields} links[0].to={alert} links[0].relation=cancels",
+    ):
+        assert "ends all targets" in town.refused(line, "Karimov")
+    assert wanted(town) == [PLATE, OTHER_PLATE]
+    follow(town, "cancel", update, f"--target {OTHER_PLATE} --target '01 a 444 aa' Found")
+    assert "CANCELLED" in town.ok(f"show {update} --why check")
+
+
+def test_person_who_cancels_is_asked_before_several_targets_end(town):
+    alert = send(town, f"--target {OTHER_PLATE}")
+    with answering("no"):
+        assert "all of the alert's targets" in "".join(town.run(f"alert cancel {alert} Found", "Karimov")[1:])
+    assert wanted(town) == [PLATE, OTHER_PLATE]

@@ -212,3 +212,11 @@ def test_remark_on_a_replaced_alert_needs_no_yes_if_its_update_is_open_to_all(to
     town.ok(f"alert send --update {alert} Again --yes", "Tosheva")
     TOSHEVA.fix(alert, handling=MARKED)
     assert KARIMOV.check_step(alert, "comment", text="Seen at Denov") == []
+
+
+def test_car_that_only_the_text_names_is_not_reported_as_its_wanted_driver(town):
+    alert = town.json("alert send --to mia-hq --target 'Nurov Vali' 'He drives 01B921BC' --yes", "Tosheva")["ids"][0]
+    assert "--target 01B921BC" in town.refused("alert sighting 01B921BC stopped", "Karimov")
+    with listening(answer=True) as officer, patch.object(officer, "choose", return_value=1):
+        report_sighting(KARIMOV.start_session(), alert, {"outcome": "stopped"})
+    assert "target stopped: 01B921BC" in town.page(alert)
