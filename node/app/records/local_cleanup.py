@@ -1,7 +1,8 @@
 """Removes personal data from an officer's own files when the records about it are erased.
 
 Saved searches and the last plate name people. After an erasure nobody can tell what a text said, so `find` notes
-beforehand which records had the name that was searched for.
+beforehand which records had the name that was searched for. These files are not encrypted, so it notes no sealed
+record: that would say what the record names.
 """
 
 from collections.abc import Sequence
@@ -38,15 +39,16 @@ def note_subjects(session: Session, query: str, matches: Sequence[SearchMatch]) 
     from ledger.search.language.selectors import plate_key
     from ledger.search.personal_words import find_personal_spans  # imported late: most queries are not saved
 
-    ids: list[Value] = [
-        match["id"] for match in matches[:_IDS_MAX] if find_personal_spans(query, [match.get("fields")], prose=False)
-    ]
-    if ids and saved:
+    naming = [match for match in matches[:_IDS_MAX] if find_personal_spans(query, [match.get("fields")], prose=False)]
+    ids: list[Value] = [match["id"] for match in naming if not match.get("sealed")]
+    if naming and saved:
         path = home.of_account(_SUBJECTS)
         write_own(path, read_own(path) | dict.fromkeys(saved, ids))
-    if ids and "plate" in seen and plate_key(query) == seen["plate"]:
+    if naming and "plate" in seen and plate_key(query) == seen["plate"]:
         with changing_seen(session) as seen:
             seen[_PLATE_SUBJECTS] = ids
+            if not ids:  # only sealed records have it
+                seen.pop("plate", None)
 
 
 def clean_mark(session: Session, node: Node) -> None:

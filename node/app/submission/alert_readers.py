@@ -51,5 +51,14 @@ def _offer_senders(session: Session, fields: Mapping[str, Value], readers: Reade
 
 
 def _find_leads(session: Session, fields: Mapping[str, Value], *, is_secret: bool) -> list[EntryView]:
+    """Return the sealed alerts that name what a record does. A locked key is opened now, if it may hide one."""
+    leads, key_path = _search_leads(session, fields, is_secret=is_secret), session.key[0]
+    if session.memory.has_compared_while_locked and session.open_signer(key_path) is None:
+        session.signer(key_path)  # signing needs it anyway, and then it is too late to seal the record
+        return _search_leads(session, fields, is_secret=is_secret)
+    return leads
+
+
+def _search_leads(session: Session, fields: Mapping[str, Value], *, is_secret: bool) -> list[EntryView]:
     with open_search_for_writing(session, is_secret=is_secret) as search:
         return [alert for rows in list_alerts_by_subject(search, fields) for alert in list_sealed_leads(rows)]

@@ -56,6 +56,7 @@ from node.app.tables.importing.preview import ImportPreview, UnreadColumn
 from node.app.tables.importing.preview_text import guess_notice, set_aside_notice
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.signing import retract_records
+from node.app.tables.importing.updated_alerts import warn_before_undo
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.app.tables.propose_map import Guess, likeliest
 from node.app.tables.read_workbook import SheetChoiceError, forget_workbook
@@ -130,6 +131,8 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
     reader = RecordReader(session, includes_sealed=True)
     with session.node() as node:
         records = [bytes.fromhex(record) for record in send(node, request)] + reader.sealed_from_file(node, request)
+        for warning in warn_before_undo(session, node, reader, records):
+            notify(warning)
     if not records:
         text = _("your agency has no records to retract from a file named {file}; check the name")
         notify(Notice(text.format(file=file_name)))

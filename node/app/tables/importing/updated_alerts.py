@@ -7,10 +7,11 @@ from node.api.row_state import binding_successor, is_in_force
 from node.app.core.session import Session
 from node.app.reading.linked import load_states_by_id
 from node.app.reading.reader import ReadingNode
-from node.app.tables.importing.record_facts import RecordFacts
+from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+from node.text.record_state import describe_remaining_update
 
 
 def find_updates_in_force(session: Session, node: Node, records: Sequence[bytes]) -> dict[bytes, str]:
@@ -64,6 +65,18 @@ def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, s
         for updates, text, command in kinds
         for record, update_id in updates.items()
     ]
+
+
+def warn_before_undo(session: Session, node: Node, reader: RecordReader, records: Sequence[bytes]) -> list[Notice]:
+    """Name the officers' targets that end if these imported records are retracted, and their updates that do not."""
+    alerts = {record: facts for record, facts in reader.touched(node, records).items() if facts.target.type == "alert"}
+    text = _("An officer has added a target to alert {id}. That will no longer be wanted either.")
+    notices = [
+        Notice(text.format(id=facts.target.short), command=f"hamkor show {facts.target.short}", is_alarm=True)
+        for facts in alerts.values()
+        if has_added_target(facts)
+    ]
+    return [*notices, *map(describe_remaining_update, find_updates_in_force(session, node, [*alerts]).values())]
 
 
 def warn_of_ended_alerts(session: Session, restored: Sequence[bytes]) -> list[Notice]:

@@ -18,7 +18,7 @@ from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
-from node.text.record_state import name_reviving_command, stays_ended_notice
+from node.text.record_state import describe_remaining_update, name_reviving_command, stays_ended_notice
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.field_meanings import texts_holding
@@ -237,9 +237,7 @@ def _warn_of_first_targets(alert: Mapping[str, Value]) -> Iterator[RuleFinding]:
 def _name_remaining_update(retracted: Target) -> Iterator[Notice]:
     """Whoever retracts an alert that was updated may believe that the search is over."""
     if retracted.end_cause == "replaced" and retracted.successor:
-        text = _("This does not end the update {id}.").format(id=retracted.successor[:7])
-        advice = _("to cancel it: {command}").format(command=f"hamkor alert cancel {retracted.successor[:7]}")
-        yield Notice(text, advice, is_alarm=True)
+        yield describe_remaining_update(retracted.successor)
 
 
 def explain_targets(

@@ -1,10 +1,11 @@
 """Writes a record through its form, question by question. Several commands lead here."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from textwrap import wrap
-from typing import Final
+from typing import Final, TypeVar
 
 from keys.errors import HamkorError, KeyFileError, UsageError, is_kept
 from node.app.core.draft_cipher import can_decrypt_unasked
@@ -46,6 +47,7 @@ from node.text.i18n import _, translate
 from node.text.labels import type_label
 from protocol.schema import record_problems, type_names
 
+_Result = TypeVar("_Result")
 _COMMON_TYPES: Final = (
     "intel",
     "seizure",
@@ -152,7 +154,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     )
     try:
         fill_in(session, questions, answers, readers=readers)
-        readers = offer_readers_of_alerts(session, type_, answers.fields(questions), readers)
+        readers = _retry_key(partial(offer_readers_of_alerts, session, type_, answers.fields(questions), readers))
         session.memory.readers_shown = who_reads
         if session.yes:
             show_summary(questions, answers, with_given=True)
@@ -204,18 +206,25 @@ def _submit_with_retries(
     session: TerminalSession, questions: Sequence[Question], answers: Answers, readers: Readers
 ) -> SubmittedRecord:
     """Submit the form, and offer to try again if the key does not open. After other errors, say how to continue."""
+    files = _to_form_files(answers.photos())
+    try:
+        return _retry_key(partial(submit_form, session, questions, answers, readers=readers, files=files))
+    except HamkorError as error:
+        if not is_kept(error) and str(answers.began_ms) in read_drafts(session):
+            command = _resume_command(session, answers)
+            note(_("Not sent, but saved as a draft; to continue: hamkor {command}").format(command=command))
+        raise
+
+
+def _retry_key(action: Callable[[], _Result]) -> _Result:
+    """Run an action until the key opens. Raises KeyboardInterrupt if the officer gives up."""
     while True:
         try:
-            return submit_form(session, questions, answers, readers=readers, files=_to_form_files(answers.photos()))
+            return action()
         except KeyFileError as error:  # a mistyped passphrase, most of the time
             alarm(translate(error.told))
             if not agreed(_("Try again?")):
                 raise KeyboardInterrupt from None
-        except HamkorError as error:
-            if not is_kept(error) and str(answers.began_ms) in read_drafts(session):
-                command = _resume_command(session, answers)
-                note(_("Not sent, but saved as a draft; to continue: hamkor {command}").format(command=command))
-            raise
 
 
 def _to_form_files(paths: Sequence[Path]) -> list[FormFile]:

@@ -1,5 +1,8 @@
 """An alert ends once, and an update keeps what it does not change."""
 
+import json
+from pathlib import Path
+
 import pytest
 
 from node.api.row_duties import units_owing
@@ -318,3 +321,18 @@ def test_person_who_cancels_is_asked_before_several_targets_end(town):
     with answering("no"):
         assert "all of the alert's targets" in "".join(town.run(f"alert cancel {alert} Found", "Karimov")[1:])
     assert wanted(town) == [PLATE, OTHER_PLATE]
+
+
+def test_undoing_an_import_first_names_the_work_of_officers_on_its_alerts(town):
+    rows = [{"kind": "alert", "status": "actual", "to": ["scc-hq"], "instruction": "Stop", "targets": [plate]}
+            for plate in ("29B101AA", "29B102AA", "29B103AA")]  # fmt: skip
+    Path("cars.json").write_text(json.dumps(rows))
+    town.ok("import cars.json --type alert --yes", "Karimov")
+    extended, updated, untouched = (town.json(f"find {row['targets'][0]}")["hits"][0]["id"] for row in rows)
+    town.ok(f"fix {extended} targets+=29B111AA", "Saidov")
+    update = follow(town, "update", updated, "Armed", "Saidov")
+    with answering("no"):
+        said = "".join(town.run("import --undo cars.json", "Karimov")[1:])
+    assert f"added a target to alert {extended[:7]}" in said
+    assert f"does not end the update {update[:7]}" in said
+    assert untouched[:7] not in said

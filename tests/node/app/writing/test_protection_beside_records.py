@@ -313,3 +313,27 @@ def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(to
     assert "Add scc-hq to its readers?" in questions[0]
     town.carry("mia-hq", "scc-hq")
     assert town.json("find type:seizure 75L604TB", "Tosheva", "scc-hq")["hits"][0]["sealed"]
+
+
+@pytest.mark.parametrize("command", ["add seizure", "seizure"])
+def test_seizure_is_offered_a_seal_even_if_only_the_passphrase_opens_the_alert(town, command):
+    town.ok("alert send --to sss-hq --target 60C445CC Quiet --sealed --yes", "Tosheva")
+    with answering("yes", "yes") as questions:  # the second confirms the readers
+        town.ok(f"{command} seized_at=now region=UZ-FA items='opium 2 kg powder' vehicles=60C445CC", "Umarov")
+    assert "Seal the seizure" in questions[0]
+    assert "opium" not in town.run("find 60C445CC")[1]
+
+
+def test_look_up_leaves_no_file_that_ties_a_sealed_record_to_a_plate(town, monkeypatch):
+    sealed = write(town, "alert send --to mia-hq --sealed --target 72K701AA --target 72K702AA --yes Stop")
+    plain = write(town, "add vehicle plate=72K702AA")
+    monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
+
+    def read_own_files():
+        return "".join(path.read_text() for path in [Path("Karimov.key.seen"), *Path().rglob("*searches.about")])
+
+    assert sealed[:7] in town.ok("72K701AA")
+    assert "72K701AA" not in read_own_files()
+    town.ok("find 72K702AA --save truck")
+    town.ok("72K702AA")
+    assert (read_own_files().count(plain), sealed in read_own_files()) == (2, False)
