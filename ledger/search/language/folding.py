@@ -34,7 +34,7 @@ _LATIN_TWINS, _CYRILLIC_TWINS = "ABCEHKMOPTXYËƏaceopxykëə", "АВСЕНКМ�
 _TO_CYRILLIC: Final = str.maketrans(_LATIN_TWINS, _CYRILLIC_TWINS)
 _TO_LATIN: Final = str.maketrans(_CYRILLIC_TWINS, _LATIN_TWINS)
 _LETTER_RUN: Final = re.compile(r"[^\W\d_]+")
-_CYRILLIC_LETTER: Final = re.compile("[\u0400-\u052f]")
+CYRILLIC_LETTER: Final = re.compile("[\u0400-\u052f]")
 _HARD_SIGN: Final = re.compile(r"""(?<!\S)([A-Za-z']+)"(?=[A-Za-z']+[,.]?(?!\S))""")
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
 REMEMBERED_MAX: Final = 64  # the longest cached key: letters of a word, or bytes of a text
@@ -124,7 +124,7 @@ def _fold_once(text: str) -> str:
 def _unify_alphabet(letters: re.Match[str]) -> str:
     """Return a word in one alphabet, if its few letters from the other one look like letters of that."""
     word = letters[0]
-    cyrillic, latin = _CYRILLIC_LETTER.findall(word), _CYRILLIC_LETTER.sub("", word)
+    cyrillic, latin = CYRILLIC_LETTER.findall(word), CYRILLIC_LETTER.sub("", word)
     if not cyrillic or not latin:
         return word
     if len(latin) <= len(cyrillic) and all(letter in _LATIN_TWINS for letter in latin):

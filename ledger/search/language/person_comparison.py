@@ -23,7 +23,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from ledger.search.language import name_words
 from ledger.search.language.birth_dates import find_birth, is_certain_birth, list_possible_births
-from ledger.search.language.folding import fold, words_of
+from ledger.search.language.folding import CYRILLIC_LETTER, fold, words_of
 from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.person_names import NameWord, PersonName, pair_other_surnames, read_person
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
@@ -321,7 +321,8 @@ def _judge_case_ending(plain: Sequence[str], declined: Sequence[str], written: P
     if is_mans_name and written.may_be_declined:
         return PersonVerdict(Sameness.SAME)
     # A field seldom has a case ending, and no list has every woman's name, so a field is never a certain match.
-    if is_mans_name or written.may_be_declined or written.is_suspect:
+    may_be_russian_suspect = written.is_suspect and CYRILLIC_LETTER.search(written.text)  # «у Каримова Азиза»
+    if is_mans_name or written.may_be_declined or may_be_russian_suspect:
         return PersonVerdict(Sameness.POSSIBLY, "gender")
     return DIFFERENT
 

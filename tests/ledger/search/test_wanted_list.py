@@ -151,6 +151,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Хасанов Рустам 12.03.1984", {"suspects": ["у Хасанова Рустама, 12.03.1984 г.р."]}, "gender"),
         ("Каримов Азиз 1985", {"owner": "Каримова Азиза 1985"}, "gender"),
         ("Каримов Азиз 1985", {"owner": "Каримова Азиза 1990"}, None),
+        ("Каримов Азиз 1985", {"owner": "Karimova Aziza 1985"}, None),
         ("Каримов Азиз", {"owner": "Каримова Азиза Олимовна"}, None),
     ],
 )

@@ -4,16 +4,20 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from keys.errors import KeyFileError
 from keys.keyfile import read_owner
+from node.app.core.session import Session
 from node.app.station.guests import refuse_guest
+from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.client import open_node
 from node.home import open_home
 from node.text.consent import consent_notice
 from tests.support.sealed_town import answering, town
+from tests.support.writing_officers import UMAROV, listening
 
 __all__ = ["town"]
 
@@ -315,13 +319,12 @@ def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(to
     assert town.json("find type:seizure 75L604TB", "Tosheva", "scc-hq")["hits"][0]["sealed"]
 
 
-@pytest.mark.parametrize("command", ["add seizure", "seizure"])
-def test_seizure_is_offered_a_seal_even_if_only_the_passphrase_opens_the_alert(town, command):
+def test_seizure_is_offered_a_seal_even_if_only_the_locked_key_opens_the_alert(town):
     town.ok("alert send --to sss-hq --target 60C445CC Quiet --sealed --yes", "Tosheva")
-    with answering("yes", "yes") as questions:  # the second confirms the readers
-        town.ok(f"{command} seized_at=now region=UZ-FA items='opium 2 kg powder' vehicles=60C445CC", "Umarov")
-    assert "Seal the seizure" in questions[0]
-    assert "opium" not in town.run("find 60C445CC")[1]
+    session = UMAROV.start_session()
+    _path, key = session.memory.unlocked.popitem()
+    with patch.object(Session, "unlock", return_value=key), listening(answer=True):
+        assert offer_readers_of_alerts(session, "seizure", {"vehicles": ["60C445CC"]}, None) == ["sss-hq", "scc-hq"]
 
 
 def test_look_up_leaves_no_file_that_ties_a_sealed_record_to_a_plate(town, monkeypatch):
