@@ -76,6 +76,8 @@ class RowNode:
             case "new_seizures":
                 rows = [row for row in self._list_seizures(fields["after"]) if row["time_ms"] >= fields["since_ms"]]
                 return {"rows": rows, "cursor": len(self.rows) - 1}
+            case "show":
+                return self._select([bytes.fromhex(fields["prefix"])])[0]
             case "find":
                 return {"hits": self._find_wanted(fields["among"], fields["wanted_by"])}
         raise AssertionError(op)

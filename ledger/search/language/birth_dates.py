@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from ledger.search.language.date_words import date_parts, month_number
 from ledger.search.language.folding import fold
-from ledger.search.language.name_words import MONTH
+from ledger.search.language.name_words import MONTH, MONTH_OR_GIVEN_NAME
 
 # All patterns are for folded text.
 _YEAR: Final = r"(?:19|20)\d\d"
@@ -18,7 +18,7 @@ _BORN_WORD: Final = (
     r"(?:rojd(?:eniya|yeniya|en|ena)?|rodilsya|rodilas|rod|tug(?:ilgan)?|tugan|tuulgan|tavallud|born|birth|dob"
     r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
 )
-_GIVEN_NAME: Final = r"(?:marta|mayy?a|avgusta|april|june) \d{4}"  # «Иванова Марта 1985» has no month
+_GIVEN_NAME: Final = rf"(?:{MONTH_OR_GIVEN_NAME.pattern}) \d{{4}}"  # «Иванова Марта 1985» has no month
 _DATE: Final = re.compile(
     rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)"
     rf"|{_YEAR}[./-](?:\d\d[./-]\d\d|0\d|1[0-2])"  # 1985-86 is a range

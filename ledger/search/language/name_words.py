@@ -70,6 +70,7 @@ MONTH: Final = re.compile(
     r"|jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|june?|july?|aug(?:ust)?|sep(?:t|tember)?|oct(?:ober)?"
     r"|nov(?:ember)?|dec(?:ember)?"
 )
+MONTH_OR_GIVEN_NAME: Final = re.compile("marta|mayy?a|avgusta|april|june")
 POLITE_ENDING: Final = re.compile(r"(?<=...)(?:(?:d?j|d?zh)[ao]n|bek|b[ao][iy]|(?:x|k?h)[ao]n|oy|bonu|(?:x|k?h)od?ja)$")
 PATRONYMIC: Final = re.compile(r"(.{2,}?)(?:(?:o|y?e)[vw](?:ich|ic|na)|i?nichna)|(il)ich")
 JOINED_FATHER: Final = re.compile(  # on the word as typed, since Rasuli is a surname and Gurbanguly a given name

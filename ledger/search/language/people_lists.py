@@ -11,13 +11,15 @@ from ledger.search.language.person_names import is_other_surname
 
 BETWEEN_NAMES: Final = re.compile(r" (?:и|va|ва|and|hamda|ҳамда|bilan|билан|со?|with|[+&]) ")
 _BETWEEN_PEOPLE: Final = re.compile(BETWEEN_NAMES.pattern + r"|[,;\n]|(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
+_AFTER_BIRTH: Final = re.compile(r"(?<=\b(?:19|20)\d\d) (?=[A-ZА-ЯЁЎҚҒҲ]|\d[.)] )|(?<=г\.р\.) (?=[А-ЯЁЎҚҒҲ])")
 _COMPANION: Final = re.compile(r"(?:[а-я]+ )?[А-ЯЁ]\w+[оеё]в(?:ым|ой) [А-ЯЁ]\w+[ое][мй]\b")  # с братом Каримовым Олимом
 
 
 def split_people(text: str) -> list[str]:
     """Split «Бобоев Рустам, Каримов Олим 1980» before each further name, so that the year stays with it."""
     people: list[str] = []
-    for piece in _BETWEEN_PEOPLE.split(text) if len(text.replace("/", " ").split()) > 3 else [text]:
+    clauses = _BETWEEN_PEOPLE.split(text) if len(text.replace("/", " ").split()) > 3 else [text]
+    for piece in (piece for clause in clauses for piece in _split_after_births(clause)):
         if not people or (_has_whole_name(piece) and _has_whole_name(people[-1])):
             people.append(piece)
         elif piece.startswith("("):
@@ -25,6 +27,12 @@ def split_people(text: str) -> list[str]:
         else:
             people[-1] += f", {piece.removeprefix(' ')}"
     return people if len(people) > 1 else [text]
+
+
+def _split_after_births(clause: str) -> list[str]:
+    """Split "Hasanov Ilyos 1970 Karimov Olim 1983", which is what a column of names gives on one line."""
+    pieces = _AFTER_BIRTH.split(clause)
+    return pieces if len(pieces) > 1 and all(map(_has_whole_name, pieces)) else [clause]
 
 
 def _has_whole_name(text: str) -> bool:

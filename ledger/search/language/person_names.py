@@ -23,6 +23,8 @@ from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.sounds import passport_sound, respellings, sounds, spell_hard_signs, without_russian_g
 
 _YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
+_DAY: Final = re.compile(r"[0-2]?\d|3[01]")
+_DAY_AND_YEAR: Final = re.compile(rf"(?:{_DAY.pattern}) {_YEAR.pattern}")
 _APOSTROPHE: Final = "['`´‘’ʻʼʽ]"
 _TOKEN: Final = re.compile(rf"(?i:[sd]/o\b)|(?:[^\W_]|[\u0300-\u036f]|(?<=\w){_APOSTROPHE})+|[();]")
 _O_WITH_MARK: Final = re.compile(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
@@ -160,7 +162,7 @@ def _split_into_runs(tokens: Sequence[str]) -> tuple[list[list[NameWord]], bool]
             runs[-1].append(NameWord(token, "bin"))
         elif word == "of" and before in name_words.CHILD_OF:
             continue
-        elif _is_other_word(word, before, after):
+        elif _is_other_word(word, before, after) or _is_month_of_date(word, before, folded[index + 1 : index + 3]):
             runs.append([])
         elif len(token) == 1 or _INITIAL.fullmatch(word):
             has_initials = has_initials or token[0].isupper()
@@ -177,11 +179,14 @@ def _is_other_word(word: str, before: str, after: str) -> bool:
         return True
     if not name_words.AFTER_OTHER_WORD.isdisjoint((word, after)):  # "Denov tumani"
         return True
-    return name_words.COUNTRY.fullmatch(word) is not None or _is_month_of_date(word, before, after)
+    return name_words.COUNTRY.fullmatch(word) is not None
 
 
-def _is_month_of_date(word: str, before: str, after: str) -> bool:
+def _is_month_of_date(word: str, before: str, following: Sequence[str]) -> bool:
     """Return True if a folded word is a month beside the number of a day: «14 марта», "March 14"."""
+    if name_words.MONTH_OR_GIVEN_NAME.fullmatch(word):  # her date of birth, age, phone or plate may stand beside it
+        return bool(_DAY.fullmatch(before) or _DAY_AND_YEAR.fullmatch(" ".join(following)))
+    after = "".join(following[:1])
     is_before_day = after.isdigit() and len(after) <= 2 and word != "jan"  # Jan also ends names: "Ahmad Jan 35"
     return (before.isdigit() or is_before_day) and name_words.MONTH.fullmatch(word) is not None
 

@@ -22,6 +22,7 @@ from ledger.search.language.person_comparison import (
 )
 from ledger.search.language.same_name import NameAgreement, compare_names
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
+from ledger.search.language.targets import read_target_numbers
 from ledger.search.query_limits import fit_query
 from ledger.search.record_persons import describe_field_text, find_person
 from node.api.calls.rows import Fields
@@ -164,7 +165,9 @@ def judge_match(subject: Subject, match: SearchMatch, mentions: Sequence[Mention
         if verdict.doubt == "part_of_name" and not subject.person.readings:  # the record has more than the nickname
             return Likeness.IN_TEXT
         return grade_verdict(verdict)
-    if any(mention.subject == subject for mention in mentions):
+    targets = (read_target_numbers(target.text) for target in texts_holding(match["fields"], "target"))
+    is_targeted = any(number.value == subject.key for numbers in targets for number in numbers)  # beside its make, say
+    if is_targeted or any(mention.subject == subject for mention in mentions):
         return Likeness.SAME
     if subject.is_mentioned_in(_list_fields(match)):
         return Likeness.IN_TEXT

@@ -13,6 +13,7 @@ from typing import Final, TypeAlias
 from ledger.records.field_values import time_ms
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.search.wanted_list import WantedList, list_all_sought
+from node.api.calls.records import ShowRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.states import StateRow
 from node.api.request import send
@@ -67,7 +68,8 @@ def hear_marked_seizures(session: Session, listener: Listener, sent_ids: Sequenc
     if marked_ids := {row["id"] for row in recent if row["marked"]}:
         with open_discreet_search(session, listener.node) as search:
             seizure_ids |= select_wanted_records(search, [*alerts.values()], marked_ids, listener.purpose)
-    pairs = _match_all(session, listener.load_states(seizure_ids, is_shown=False).values(), [*alerts.values()])
+    seizures = listener.load_states(seizure_ids, is_shown=False).values()
+    pairs = _match_all(session, listener, seizures, [*alerts.values()])
     heard_signals = _hear_pairs(session, listener, [*pairs])[0]
     return [signal for signal in heard_signals if signal.entry["marked"] or signal.record["marked"]]
 
@@ -125,16 +127,18 @@ def _find_pairs(
         with open_discreet_search(session, listener.node) as search:
             wanting = load_wanted(search, sought, is_secret=any(map(search.is_secret, seizures))).compare(sought)
         alert_ids &= {id_ for alert in wanting for id_ in _list_chain_ids(listener, alert.row["id"])}
-    return _match_all(session, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
+    return _match_all(session, listener, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
 
 
-def _match_all(session: Session, seizures: Iterable[StateRow], alerts: Sequence[StateRow]) -> Iterator[_Pair]:
+def _match_all(
+    session: Session, listener: Listener, seizures: Iterable[StateRow], alerts: Sequence[StateRow]
+) -> Iterator[_Pair]:
     """Yield the pairs that match. An alert may have been updated since, and `_hear_pair` compares its latest form."""
     by_id = {alert["id"]: alert for alert in alerts}
     wanted = WantedList(map(read_wanted_alert, alerts))
     for seizure in seizures:
         for match in wanted.compare(list_all_sought(seizure["fields"])):
-            if _wants_before(session, by_id[match.alert], seizure):
+            if _wants_before(session, listener, by_id[match.alert], seizure):
                 yield seizure["id"], match.alert
 
 
@@ -158,7 +162,7 @@ def _hear_pair(
     session: Session, listener: Listener, states: Mapping[str, StateRow], pair: _Pair, in_force: Mapping[str, StateRow]
 ) -> HeardSignal | None:
     seizure, alert, latest = states[pair[0]], states[pair[1]], in_force[pair[1]]
-    if not _is_new(seizure) or listener.has_written(seizure) or not _wants_before(session, alert, seizure):
+    if not _is_new(seizure) or listener.has_written(seizure) or not _wants_before(session, listener, alert, seizure):
         return None
     match = next(iter(build_wanted_list([latest]).compare(list_all_sought(seizure["fields"]))), None)
     if match is None:
@@ -187,9 +191,22 @@ def _is_new(seizure: StateRow) -> bool:
     return seizure["time_ms"] - (time_ms(happened(seizure["fields"])) or 0) < _IMPORT_LAG_MS
 
 
-def _wants_before(session: Session, alert: StateRow, seizure: StateRow) -> bool:
-    """Return whether an alert was sent in earnest before a seizure was written. Many are sent because of one."""
+def _wants_before(session: Session, listener: Listener, alert: StateRow, seizure: StateRow) -> bool:
+    """Return whether an alert was sent in earnest before a seizure named its target. Many are sent because of one."""
     is_drill = alert["fields"].get("status") == "exercise" and not session.home.exercise
     is_made_from_it = any(link["to"] == seizure["id"] for link in alert["links"])
-    is_earlier = alert["time_ms"] < seizure["time_ms"] and not is_made_from_it
-    return is_earlier and not is_drill
+    if is_drill or is_made_from_it:
+        return False
+    return alert["time_ms"] < seizure["time_ms"] or _is_target_added_later(listener, alert, seizure)
+
+
+def _is_target_added_later(listener: Listener, alert: StateRow, seizure: StateRow) -> bool:
+    """Return whether a seizure that is older than an alert has named a target of it only since that was sent."""
+    request = ShowRequest(prefix=seizure["id"], history=True, is_unshown=True)
+    record = send(listener.node, request.with_purpose(listener.purpose) if seizure["marked"] else request)
+    history = record.get("history", []) if record else []
+    earlier = [row for row in history if row["time_ms"] <= alert["time_ms"] and not row["state"]]
+    if len(earlier) == len(history):
+        return False
+    values = ({change["field"]: change.get("value")} for row in earlier for change in row["changes"])
+    return not build_wanted_list([alert]).compare(sought for fields in values for sought in list_all_sought(fields))

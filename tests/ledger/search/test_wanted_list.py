@@ -21,6 +21,9 @@ def verdict(alert, **fields):
         ("Jo‘rayev Ali 1990", "1990"),
         ("Иванова Марта 1985", "1985"),
         ("Ким Майя 1985", "1985"),
+        ("Каримова Майя 12.03.1990", "1990-03-12"),
+        ("Иванова Марта 12 марта 1990", "1990-03-12"),
+        ("Smith Anna, born April 14, 1990", "1990-04-14"),
         ("Кимова Нигора 5 мая 1985", "1985-05-05"),
         ("Ergashev Bobur (1980), Nexia 2005", "1980"),
         ("Каримов Олим Акмалович, 05.07.1975", "1975-07-05"),
@@ -359,3 +362,31 @@ def test_companion_of_a_suspect_is_compared():
 
 def test_driver_whose_plate_spells_his_name_is_wanted():
     assert ("name", "karimov ali") in read_alert_target("KARIMOV ALI 01 777 ALI")
+
+
+@pytest.mark.parametrize(
+    "words", ["{} 12.03.1990", "{} 12 марта 1990", "{} 36 лет", "{} 01 A 987 BC", "{} 90 123 45 67", "12.03.1990 {}"]
+)
+@pytest.mark.parametrize("name", ["Каримова Майя", "Марта Иванова", "Иванова Марта", "Karimova Maya"])
+def test_woman_whose_name_is_also_a_month_is_wanted_beside_any_number(name, words):
+    assert verdict(WantedAlert("a", [f"{name} 1990"]), suspects=[words.format(name)]) == ["wanted"]
+    assert verdict(WantedAlert("a", [words.format(name)]), suspects=[f"{name} 1990"]) == ["wanted"]
+
+
+@pytest.mark.parametrize("words", ["Olim Karimov 14 марта", "Olim Karimov April 14, 1990"])
+def test_month_of_a_date_is_no_further_name(words):
+    assert read_target(words).persons[0].names == ("karimov", "olim")
+
+
+@pytest.mark.parametrize(
+    ("words", "people"),
+    [
+        ("Hasanov Ilyos 1970 Yo'ldoshev G'ayrat 1983", ["Hasanov Ilyos 1970", "Yo'ldoshev G'ayrat 1983"]),
+        ("Каримов Анвар 12.03.1970 г.р. Алиев Олим 1983 г.р.", ["Каримов Анвар 1970", "Алиев Олим 1983"]),
+        ("1. Karimov Anvar 1970 2. Aliyev Olim 1983", ["Karimov Anvar 1970", "Aliyev Olim 1983"]),
+        ("Karimov Anvar 1970 Termiz", ["Karimov Anvar "]),
+        ("1970 Karimov Anvar 1983 Aliyev Olim", ["Karimov Anvar "]),
+    ],
+)
+def test_year_of_birth_parts_two_people_on_one_line(words, people):
+    assert [f"{person.name} {person.year}" for person in read_target(words).persons] == people

@@ -353,3 +353,10 @@ def test_form_that_begins_on_a_marked_plate_keeps_the_mark_or_warns(units: Units
     window.send("/purpose", {"why": "case 7, duty officer", ":back": address})
     form = form_inputs(window.follow(f"{address}/new/alert"))
     assert (form[":tlp"], form["handling.codes"]) == (["AMBER"], ["H1"])
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_plate_beside_its_make_in_a_target_is_not_called_only_in_the_text(units: Units, window: Window) -> None:
+    alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=oq Cobalt 30 B 456 CA", "Stop")
+    assert caveats(search(window, "30B456CA")) == {alert[:7]: ""}

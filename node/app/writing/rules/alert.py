@@ -51,6 +51,8 @@ class AlertRules(AddressedRules):
                 known, targets, may_refuse=is_first and not (is_row or self.session.is_answering)
             )
             yield from (finding for finding in findings if finding.question or not is_row)
+        if change.is_imported and (plates := _list_unlisted_plates(change)):
+            yield RuleFinding(Notice(_describe_unlisted_plates(plates), kind="target"))
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
         from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
@@ -171,8 +173,8 @@ class AlertRules(AddressedRules):
                 yield from _name_remaining_update(target)
             if target is not None and change.alters("handling") and not change.is_imported:
                 yield from self._describe_moved_review(target)
-            if change.alters("instruction", "headline", "targets") and not change.is_imported:
-                yield from self._warn_of_unlisted_plates(change, target.short if target else entry_id.hex()[:7])
+            if not change.is_imported:  # an import says so in `check`, with the row
+                yield from _warn_of_unlisted_plates(change, target.short if target else entry_id.hex()[:7])
 
     def _describe_moved_review(self, before: Target) -> Iterator[Notice]:
         """Say so if a corrected review day has let an alert lapse, or has put it back in force."""
@@ -182,18 +184,25 @@ class AlertRules(AddressedRules):
         if before.cause and not warnings:
             yield Notice(_("With this, alert {id} is in force again.").format(id=before.short), is_alarm=True)
 
-    def _warn_of_unlisted_plates(self, change: RecordChange, short_id: str) -> Iterator[Notice]:
-        """Warn of the plates that only an alert's text names. Only targets reach the cameras."""
-        if change.after.get("kind") == "cancel":
-            return
-        from ledger.search.language.targets import list_untargeted_plates  # imported late: see `explain_targets`
 
-        targets = names(change.after.get("targets"))
-        if named_plates := list_untargeted_plates(_join_texts(change.after), targets):
-            assignment = f"targets{'+=' if targets else '='}{','.join(named_plates)}"
-            text = _("{plates}: only in the text, so not on the wanted list for cameras.")
-            advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} {assignment}")
-            yield Notice(text.format(plates=", ".join(named_plates)), advice)
+def _list_unlisted_plates(change: RecordChange) -> list[str]:
+    """Return the plates that only an alert's text names after a change of it. Only targets reach the cameras."""
+    if change.after.get("kind") == "cancel" or not change.alters("instruction", "headline", "targets"):
+        return []
+    from ledger.search.language.targets import list_untargeted_plates  # imported late: see `explain_targets`
+
+    return list_untargeted_plates(_join_texts(change.after), names(change.after.get("targets")))
+
+
+def _describe_unlisted_plates(plates: Sequence[str]) -> str:
+    return _("{plates}: only in the text, so not on the wanted list for cameras.").format(plates=", ".join(plates))
+
+
+def _warn_of_unlisted_plates(change: RecordChange, short_id: str) -> Iterator[Notice]:
+    if plates := _list_unlisted_plates(change):
+        assignment = f"targets{'+=' if change.after.get('targets') else '='}{','.join(plates)}"
+        advice = _("To add it: {command}").format(command=f"hamkor fix {short_id} {assignment}")
+        yield Notice(_describe_unlisted_plates(plates), advice)
 
 
 def _join_texts(alert: Mapping[str, Value]) -> str:

@@ -710,3 +710,8 @@ def test_stop_on_a_replaced_alert_signs_no_withdrawn_plate_and_publishes_no_secr
     assert f"its update {update[:7]}" in town.refused(f"alert sighting {alert} stopped informer {words}", "Karimov")
     assert "informer" not in town.ok(f"show {alert}", "Umarov")
     town.ok(f"alert sighting {update} stopped informer {words}", "Karimov")
+
+
+def test_feed_says_which_plate_cameras_do_not_get(net):
+    fed = net.client("mia").feed("alert", {1: ALERT | {"instruction": "Stop 95 A 402 AA"}}, source="register")
+    assert [notice.kind for notice in fed.notices if "95A402AA: only in the text" in notice] == ["target"]

@@ -219,6 +219,18 @@ class TestOverTime:
         TOSHEVA.fix(seizure, vehicles=[new_plate()])
         assert list_cards(KARIMOV, by_plate) == []
 
+    @pytest.mark.parametrize(("readers", "mark"), [(None, {}), (["mia-hq"], {}), (None, {"handling": MARKED})])
+    def test_plate_that_is_added_to_an_older_seizure_tells_the_sender(self, readers, mark):
+        known_plate, added_plate = new_plate(), new_plate()
+        seizure = seize(readers, vehicles=[known_plate], **mark)
+        because_of_it, other = send(targets=[known_plate]), send(targets=[added_plate])
+        sender = KARIMOV.with_options(why="case 7") if mark else KARIMOV
+        assert list_cards(sender, because_of_it, other) == []
+        TOSHEVA.with_options(why="case 7").fix(seizure, vehicles=[known_plate, added_plate])
+        assert [(card.kind, card.row["id"]) for card in list_cards(sender, because_of_it, other)] == [
+            ("seizure", other)
+        ]
+
     def test_seizure_that_the_sender_cannot_read_or_an_old_import_gives_no_card(self):
         alert = send(targets=[plate := new_plate()])
         seize(["sss-hq"], vehicles=[plate])

@@ -189,12 +189,12 @@ def test_corrected_amount_is_told_only_of_a_stated_mass_that_stays(town):
     assert stays not in town.ok(f"fix {seizure} items[0].amount=150 items[0].mass_g=45", "Karimov")
 
 
-def test_imported_rows_get_no_warnings_that_are_meant_for_a_person(town):
+def test_import_names_a_plate_that_cameras_do_not_get_without_a_command_for_each_row(town):
     Path("alerts.csv").write_text("kind,status,to,instruction\nalert,actual,scc-hq,Stop 01A888BC\n")
     Path("alerts.toml").write_text('[fields]\nkind="kind"\nstatus="status"\nto="to"\ninstruction="instruction"\n')
     imported = town.ok("import alerts.csv --type alert --map alerts.toml --yes", "Karimov")
     assert "1 written" in imported
-    assert ONLY_IN_TEXT not in imported
+    assert (imported.count(f"01A888BC: {ONLY_IN_TEXT}"), "hamkor fix" in imported) == (1, False)
 
 
 def test_line_about_a_seizure_has_all_by_which_an_officer_recognises_it():
