@@ -22,7 +22,7 @@ def _name_key(word: str) -> str:
 _NAME_KEYS: Final = Remembered(_name_key, _KEYS_MAX)  # a name's words are looked up several times, and many are common
 
 
-# Words that are never part of a name.
+# Words that are not part of a name.
 FILLERS: Final = _folded(
     "гр гражданин гражданка гражданина гражданки гражданство господин госпожа республики республика рф руз рк рт кр "
     "год года году гг рождения рожд род родился родилась дата др фио фамилия имя отчество зовут некто по на из "
@@ -34,6 +34,9 @@ FILLERS: Final = _folded(
     "citizen national nationality republic of the and mr mrs ms miss born dob date birth year in on name surname "
     "driver passenger suspect phone passport"
 )
+# These look like fillers or initials, and are names where a text has no whole name without them.
+FILLER_OR_GIVEN_NAME: Final = _folded("soli")
+SHORT_SURNAMES: Final = _folded("ин он на ю о")  # Korean
 # The next word is a place or a nickname.
 BEFORE_OTHER_WORD: Final = _folded(
     "уроженец уроженка житель жительница проживающий проживающая кличка кличке прозвище laqabi alias from"
@@ -62,8 +65,8 @@ CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 
 COUNTRY: Final = re.compile(
     r"(?:[ou]zbek|t[ao](?:d?j|dzh)ik|[kq][ao]z[ao](?:kh|[xqgk])|[kq][iy]rg[iy]z|turkmen|afgh?[ao]n|p[ao]k)i?st[ao]n\w{0,4}"
-    r"|rossi\w{1,5}|russian?|kirgizi\w|kyrgyz|turkmeni[iy]a?|(?:ir|er)[ao]na|tur[sk]i\w{1,2}|kitaya|xitoy|federa[ts]\w+"
-    r"|afghan|tajik|uzbek|kazakh"
+    r"|rossi(?:y\w{0,4}|[aei])|russian?|kirgizi\w|kyrgyz|turkmeni[iy]a?|(?:ir|er)[ao]na|tur[sk]i(?:y[aeu]?|[aei]|sh)"
+    r"|kitaya|xitoy|federa[ts]\w+|afghan|tajik|uzbek|kazakh"
 )
 MONTH: Final = re.compile(
     r"(?:yanvar|fevral|mart|aprel|may|iyun|iyul|avgust|senty?abr|okty?abr|noyabr|dekabr)(?:ya|a|da)?"

@@ -339,6 +339,7 @@ def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVe
     if len(part.words) == 1 and name_words.is_given_name(part.words[0]):  # too many people share it
         return DIFFERENT
     beginnings = [given_name for _surname, given_name in whole.readings] or [whole.initial]
+    beginnings += name_words.SHORT_SURNAMES.intersection(whole.names)  # «Ю Геннадий» may have no initial at all
     is_initial_right = not part.initial or any(_may_begin(word, part.initial) for word in beginnings)
     return PersonVerdict(Sameness.POSSIBLY, "part_of_name") if is_initial_right else DIFFERENT
 

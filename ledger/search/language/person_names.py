@@ -9,7 +9,7 @@ meant, each plausible pair is returned. `hit` compares people by the keys of the
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from typing import Final, Literal, NamedTuple
@@ -81,8 +81,17 @@ def read_person(text: str) -> PersonName:
     if len(text) > _TEXT_CHARS_MAX:
         return PersonName()
     text = split_label(normalize("NFKC", text.replace("´", "'").replace("№", " "))).value
+    tokens = _TOKEN.findall(mend_hard_signs(text))
+    person = _read_tokens(text, tokens, ())
+    has_own_surname = person.pairs and person.pairs[0].surname.role == "name"
+    if not has_own_surname and (name_positions := _locate_hidden_names(text, tokens)):
+        return _read_tokens(text, tokens, name_positions)
+    return person
+
+
+def _read_tokens(text: str, tokens: Sequence[str], name_positions: Container[int]) -> PersonName:
     years = _YEAR.findall(text)
-    runs, has_initials = _split_into_runs(_TOKEN.findall(mend_hard_signs(text)))
+    runs, has_initials = _split_into_runs(tokens, name_positions)
     pairs, variants = list[NamePair](), list[NamePair]()
     runs = [_join_parts(run) for run in runs]
     for run in _select_runs(runs):
@@ -151,14 +160,30 @@ def rank_sounds(word: NameWord) -> list[str]:
 # -- from a text to the words of a name ---------------------------------------------------------------
 
 
-def _split_into_runs(tokens: Sequence[str]) -> tuple[list[list[NameWord]], bool]:
+def _locate_hidden_names(text: str, tokens: Sequence[str]) -> list[int]:
+    """Return the position of the first name that looks like a filler or an initial: "Umarov Soli", «Ю Виктор»."""
+    folded = [*map(fold, tokens)]
+    for index, (token, word) in enumerate(zip(tokens, folded, strict=True)):
+        before, following = folded[index - 1 : index], folded[index + 1 : index + 3]
+        if word in name_words.FILLER_OR_GIVEN_NAME and following[:1] != ["tavallud"]:  # Tajik for "year of birth"
+            return [index]
+        if word in name_words.SHORT_SURNAMES and token[0].isupper() and f"{token}." not in text:
+            has_patronymic = any(map(name_words.PATRONYMIC.fullmatch, following[1:]))
+            if has_patronymic or any(map(is_given_name, [*before, *following[:1]])):
+                return [] if any(map(is_surname, filter(None, folded))) else [index]
+    return []
+
+
+def _split_into_runs(tokens: Sequence[str], name_positions: Container[int]) -> tuple[list[list[NameWord]], bool]:
     """Return the runs of adjacent words that may be names, and whether the text has initials."""
     folded = [fold(token) for token in tokens]
     runs: list[list[NameWord]] = [[]]
     has_initials = False
     for index, (token, word) in enumerate(zip(tokens, folded, strict=True)):
         before, after = folded[index - 1] if index else "", "".join(folded[index + 1 : index + 2])
-        if word in ("s/o", "d/o") or (word in name_words.CHILD_OF and runs[-1] and after):
+        if index in name_positions:
+            runs[-1].append(NameWord(token, word))
+        elif word in ("s/o", "d/o") or (word in name_words.CHILD_OF and runs[-1] and after):
             runs[-1].append(NameWord(token, "bin"))
         elif word == "of" and before in name_words.CHILD_OF:
             continue

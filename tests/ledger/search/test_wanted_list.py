@@ -390,3 +390,25 @@ def test_month_of_a_date_is_no_further_name(words):
 )
 def test_year_of_birth_parts_two_people_on_one_line(words, people):
     assert [f"{person.name} {person.year}" for person in read_target(words).persons] == people
+
+
+@pytest.mark.parametrize(
+    ("target", "suspect", "answer"),
+    [
+        ("Jumabayev Tursun 1986", "Жумабаев Турсын Серикович 1986", ["wanted"]),
+        ("Туркин Андрей Сергеевич, 1979", "Туркин Андрей 1979", ["wanted"]),
+        ("Россихин Андрей 1979", "Rossixin Andrey Sergeyevich 1979", ["wanted"]),
+        ("Umarov Soli 1977", "Умаров Соли Каримович 1977", ["wanted"]),
+        ("Umarov Soli 1977", "Umarov Jasur 1977", []),
+        ("Ю Виктор Петрович, 1977", "Ю Виктор 1977", ["wanted"]),
+        ("Ю Виктор Петрович, 1977", "VIKTOR YU 1977", ["wanted"]),
+        ("Ю Виктор Петрович, 1977", "Ким Виктор Петрович 1977", []),
+        ("Ю Геннадий Петрович, 1977", "Ю Геннадий 1977", ["part_of_name"]),
+        ("Ин Сергей 1977", "Ин Сергей Олегович 1977", ["wanted"]),
+        ("Каримов Юсуф 1977", "Каримов Ю 1977", ["part_of_name"]),
+        ("Каримов Олим 1977", "Каримов, соли таваллуд 1977", ["part_of_name"]),
+        ("Каримов Олим 1977", "гражданин Турции Олим Каримов 1977", ["wanted"]),
+    ],
+)
+def test_name_that_looks_like_a_country_a_filler_or_an_initial_is_compared(target, suspect, answer):
+    assert verdict(WantedAlert("a", [target]), suspects=[suspect]) == answer
