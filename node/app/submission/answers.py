@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
+from ledger.records.field_values import names
 from ledger.records.qualifiers import split_tag, store_qualifiers
 from node.app.core.interaction import choose
 from node.app.core.session import Session
@@ -21,13 +22,14 @@ from node.app.forms.regions import place_of
 from node.app.forms.split_answers import PEOPLE_FIELDS, split_list
 from node.app.forms.value_readers import describe_kept_words
 from node.app.ids.record_ids import resolve_plate_or_phone, whole_ids
-from node.app.writing.addressees import ADDRESSED, check_units
+from node.app.writing.addressees import ADDRESSED, check_units, expand_every_unit
 from node.text.field_problems import problem_message
 from protocol.codec import Value
 from protocol.field_meanings import kind_of
 from protocol.schema import record_problems, type_schema
 
 _DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
+_BARE_NUMBERS: Final = re.compile(r"\d+(?:[, ]+(?:[^\W\d]{1,3} )?\d+)+")
 
 
 def split_line(question: Question, text: str) -> list[str]:
@@ -37,6 +39,15 @@ def split_line(question: Question, text: str) -> list[str]:
     is_misplaced = question.name in PEOPLE_FIELDS and is_seized_drug(text)  # it is refused when it is read
     parts = split_list("" if is_misplaced else question.name, text, choose)
     return [vehicle for part in parts for vehicle in split_plates(part)] if question.about == "plate" else parts
+
+
+def split_units(session: Session, type_name: str, question: Question, parts: Sequence[str]) -> list[str]:
+    """Return one answer for each unit, if the question takes several and an answer lists some or says "all"."""
+    may_name_menu_rows = any(_BARE_NUMBERS.fullmatch(part) for part in parts)  # "1, 2" need not mean imt-1 and imt-2
+    if not question.many or may_name_menu_rows or kind_of(type_name, question.name) not in ("unit", "acting_unit"):
+        return [*parts]
+    fields = LedgerNames(session).read(type_name, {question.name: [*parts]})
+    return [*names(expand_every_unit(session, type_name, fields).get(question.name))]
 
 
 def read_answer(

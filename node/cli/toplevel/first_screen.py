@@ -47,10 +47,12 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     from node.app.teamwork.endings import list_endings, load_lapsing_alerts
     from node.app.teamwork.inbox import load_inbox
     from node.app.teamwork.news import certificate_notices
-    from node.app.teamwork.waiting import ScreenLimits
+    from node.app.teamwork.signal_cards import load_signal_cards
+    from node.app.teamwork.waiting import ScreenLimits, own_unit
     from node.cli.views.endings import ending_lines
     from node.cli.views.gaps import doubt_lines
     from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
+    from node.cli.views.signal_card_lines import describe_urgent
     from node.client.delivery import unsent_sentence
 
     session.memory.asks_to_open = False
@@ -63,6 +65,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         unsent = unsent_sentence(node)
         status = send(node, StatusRequest())
         inbox = load_inbox(session, node, status, limits=limits)
+        urgent = describe_urgent(load_signal_cards(session, node, own_unit(session, status), is_shown=False))
         hits, review_due = read_hit_news(session, node), count_reviews_due(node, status)
         notices += certificate_notices(session, node)
         endings = list_endings(load_lapsing_alerts(session, node, session.purpose()), hits.ending)
@@ -76,6 +79,8 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     session.coverage.clear()
     for warning in filter(None, [*(notice.with_advice() for notice in notices), unsent]):
         lines += hanging_lines("", warning, 2, red)
+    if urgent:
+        lines.append(red(with_command_at_edge(urgent, "hamkor news", 0)))
     if hits.rows:
         lines.append(red(with_command_at_edge(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
     review_lines = ending_lines(endings, review_due, list_limits.FIRST_ENDINGS, "hamkor news")

@@ -22,6 +22,7 @@ from node.app.submission.answers import (
     move_plate_words,
     read_answer,
     split_line,
+    split_units,
 )
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, yes_or_no
@@ -282,7 +283,7 @@ def _take_reply(
     old_lines, old_values = progress.old_lines, progress.old_values
     answers.unfinished, answers.typed = question.name, reply  # save it: splitting may ask a question
     try:
-        parts = _split_reply(question, reply, old_lines, picks)
+        parts = split_units(session, answers.type, question, _split_reply(question, reply, old_lines, picks))
     except HamkorError as error:
         _print_rejection(error)
         progress.rejected_text = reply

@@ -23,6 +23,12 @@ def urgent_section(cards: Iterable[SignalCard], now_ms: int) -> tuple[str, list[
     return _("urgent for you"), [card_lines(card, now_ms) for card in cards]
 
 
+def describe_urgent(cards: Iterable[SignalCard]) -> str:
+    """Return one line on the cards that `news` has yet to show in its first section; "" if there are none."""
+    titles = [card.title for card in select_alert_cards(cards) if not card.is_printed]
+    return f"{_('urgent for you')} ({len(titles)}): {', '.join(dict.fromkeys(titles))}" if titles else ""
+
+
 def turned_section(cards: Iterable[AlertCard]) -> tuple[str, list[list[str]]]:
     """Return the title of the section for alerts that have ended or come back, and the lines of each."""
     return _("alerts that have ended or come back"), [_turned_lines(card) for card in cards]

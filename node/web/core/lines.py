@@ -9,7 +9,7 @@ from keys.errors import HamkorError
 from node.app.core.session import Session
 from node.app.forms.questions import Answers, Question, questions_of
 from node.app.records.correct import current_answers
-from node.app.submission.answers import read_answer, split_line
+from node.app.submission.answers import read_answer, split_line, split_units
 from node.system.clock import wall_ms
 from node.text.notices import notice_of
 from node.text.prompter import prompting
@@ -45,7 +45,7 @@ def parse_line(session: Session, before: Answers, question: Question, text: str,
     earlier = before.values.get(question.name, ())
     try:
         with prompting(dialogue := Dialogue(chosen.split())):
-            texts = filter(None, split_line(question, text))
+            texts = filter(None, split_units(session, before.type, question, split_line(question, text)))
             read = partial(read_answer, session, before.type, question, typed_ms=typed_time_ms(chosen) or wall_ms())
             parts = [(part, read(part, earlier)) for part in texts]
     except UnansweredError as unanswered:

@@ -241,3 +241,9 @@ def test_the_first_screen_says_when_a_key_is_revoked_or_not_the_only_one(
     assert "REVOKED" not in typing("--home mia-hq")
     town.ok("revoke Karimov --reason lost --yes", "mia")
     assert "YOUR KEY WAS REVOKED" in typing("--home mia-hq")
+
+
+def test_the_form_of_an_alert_takes_two_units_in_one_answer(town: Town, typing: Typing) -> None:
+    answers = ["imt-4 va scc-hq", "", "Stop", "75D555DD", "", "1", "1", "", "a long pass phrase 1"]
+    typing("--home mia-hq new alert --key Karimov.key", *answers)
+    assert town.json("find 75D555DD")["hits"][0]["fields"]["to"] == ["imt-4", "scc-hq"]

@@ -24,6 +24,7 @@ from protocol.entry import EntryId
 from protocol.field_meanings import texts_holding
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
+_SEQUEL_COMMANDS: Final = {"update": "hamkor alert send --update ID", "cancel": "hamkor alert cancel ID"}
 _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but a plate such as 01A111BC does not
 
 
@@ -64,9 +65,12 @@ class AlertRules(AddressedRules):
     def _check_sequel(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Check that a new alert can end the earlier ones that it updates or cancels."""
         links = change.fields.get("links")
-        for link in links if isinstance(links, list) else ():
-            if not isinstance(link, dict) or link.get("relation") not in ENDING_RELATIONS:
-                continue
+        all_links = [link for link in links if isinstance(link, dict)] if isinstance(links, list) else []
+        ending_links = [link for link in all_links if link.get("relation") in ENDING_RELATIONS]
+        if not ending_links and (command := _SEQUEL_COMMANDS.get(str(change.fields.get("kind")))):
+            hint = translatable("to end or replace one: {command}", command=command)
+            yield RuleFinding.fault(UsageError("this names no earlier alert, so all targets stay wanted", hint=hint))
+        for link in ending_links:
             try:
                 earlier = target_of(self.session, str(link["to"]), "alert")
             except HamkorError:  # a program may name an alert that has not arrived yet, or that it cannot read

@@ -1,6 +1,7 @@
 """An alert ends once, and an update keeps what it does not change."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -10,7 +11,7 @@ from protocol import list_limits
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
 from tests.support.raw_writing import sign
-from tests.support.sealed_town import answering, town
+from tests.support.sealed_town import answering, first_screen, town
 
 __all__ = ["town"]
 
@@ -336,3 +337,28 @@ def test_undoing_an_import_first_names_the_work_of_officers_on_its_alerts(town):
     assert f"added a target to alert {extended[:7]}" in said
     assert f"does not end the update {update[:7]}" in said
     assert untouched[:7] not in said
+
+
+@pytest.mark.parametrize(("kind", "command"), [("cancel", "alert cancel ID"), ("update", "alert send --update ID")])
+def test_cancellation_or_update_that_names_no_alert_stops_a_person_and_warns_a_script(town, kind, command):
+    line = f"add alert kind={kind} status=actual to[]=scc-hq instruction=Found"
+    with answering():
+        assert f"hamkor {command}" in town.refused(line, "Karimov")
+    assert "all targets stay wanted" in town.ok(f"{line} --yes", "Karimov")
+
+
+@pytest.mark.parametrize("protection", ["", "--sealed"])
+def test_erasing_an_update_says_that_the_earlier_alert_is_not_wanted_again(town, protection):
+    alert = send(town, protection)
+    update = follow(town, "update", alert, f"--target {PLATE} --target {OTHER_PLATE}")
+    said = town.ok(f"erase {update} {ERASE}", "Karimov")
+    assert f"no longer want: {PLATE}, {OTHER_PLATE}" in said
+    town.ok(re.search(r"stays ended.*hamkor (alert cancel \w+ --undo)", said, re.DOTALL)[1], "Karimov")
+    assert [row["id"] for row in town.json(f"find {PLATE}", "Karimov")["hits"] if row.get("wanted")] == [alert]
+
+
+def test_first_screen_tells_a_colleague_of_a_stop_until_news_has_shown_it(town, monkeypatch):
+    town.ok(f"alert sighting {send(town)} stopped", "Tosheva")
+    assert "urgent for you (1): TARGET STOPPED" in first_screen(town, monkeypatch, "Saidov")
+    town.ok("news", "Saidov")
+    assert "urgent for you" not in first_screen(town, monkeypatch, "Saidov")

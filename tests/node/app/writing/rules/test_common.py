@@ -52,8 +52,18 @@ def test_finding_about_a_row_names_the_row_and_asks_nothing():
     ("type_name", "fields", "name", "effect"),
     [
         ("alert", ALERT, "valid_until", "fault"),
-        ("alert", ALERT | {"kind": "update"}, "valid_until", "fault"),
-        ("alert", ALERT | {"kind": "cancel"}, "valid_until", "note"),
+        (
+            "alert",
+            ALERT | {"kind": "update", "links": [{"to": "ab" * 32, "relation": "updates"}]},
+            "valid_until",
+            "fault",
+        ),
+        (
+            "alert",
+            ALERT | {"kind": "cancel", "links": [{"to": "ab" * 32, "relation": "cancels"}]},
+            "valid_until",
+            "note",
+        ),
         ("rfi", QUESTION, "due_at", "note"),
         ("intel", REPORT, "expires_at", "note"),
     ],
