@@ -15,6 +15,9 @@ class GoneError(LostError):
 class TurnedAwayError(GoneError):
     """The other side proved its key, learned ours, and closed the connection. That is how a node refuses a key."""
 
+    def __init__(self) -> None:
+        super().__init__("it closed the connection after the handshake: perhaps it has not seen our certificate yet")
+
 
 class NotAllowedError(RemoteError):
     """The peer proved its key, but that key is not admitted."""

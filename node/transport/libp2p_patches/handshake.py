@@ -68,8 +68,7 @@ class Identity:
                 await (agree(secured, YAMUX) if dialled else choose(secured, YAMUX))
             except Exception as error:
                 if raw.ended:
-                    reason = "it closed the connection after the handshake: perhaps it has not seen our certificate yet"
-                    raise TurnedAwayError(reason) from error
+                    raise TurnedAwayError from error
                 raise LostError("it knows no Yamux") from error
 
         if not dialled:

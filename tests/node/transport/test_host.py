@@ -13,12 +13,13 @@ from libp2p.stream_muxer.exceptions import MuxedStreamError
 from keys.errors import BusyError, LocalError, UsageError
 from keys.signing import PublicKey, SigningKey
 from node.client.enrolment import visit
+from node.transport.event import KeyRefusedError
 from node.transport.host import DialError, Down, Event, Got, Refused, Transport, TransportLimits, Up, open_transport
 from node.transport.libp2p_patches.addresses import parse_target, peer_name
 from node.transport.libp2p_patches.errors import LostError
 from node.transport.libp2p_patches.handshake import Identity
 from node.transport.libp2p_patches.raw_stream import RawStream
-from node.transport.libp2p_patches.yamux import Stream
+from node.transport.libp2p_patches.yamux import BoundedYamux, Stream
 from node.transport.wire import Wire
 from protocol.visit import QUESTION_BYTES_MAX
 
@@ -186,6 +187,21 @@ async def test_a_dialler_that_is_not_certified_is_refused_in_the_handshake() -> 
         assert await told(b) == Refused(a.public, "not certified")
         await silence(a)
         await silence(b)
+
+
+async def test_a_dialler_knows_that_it_is_refused_if_it_writes_before_it_reads(monkeypatch: pytest.MonkeyPatch) -> None:
+    write = Stream.write
+
+    async def write_until_it_fails(stream: Stream, data: bytes) -> None:
+        while True:
+            await write(stream, data)
+            await trio.sleep(0.01)
+
+    monkeypatch.setattr(Stream, "write", write_until_it_fails)
+    monkeypatch.setattr(BoundedYamux, "start", lambda _muxer: trio.sleep_forever())
+    async with node(SMALL) as a, node(LARGE, allowed=lambda _key: False) as b:
+        with pytest.raises(KeyRefusedError):
+            await a.dial(b.addresses[0])
 
 
 async def test_a_node_that_is_not_certified_is_not_dialled() -> None:
