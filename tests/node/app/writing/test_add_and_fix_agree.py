@@ -101,6 +101,8 @@ def outcome(town, line, record=""):
     shown = {*change_lines(before, after)} if record else ()
     said = {line for line in err.splitlines() if line not in shown and not ONLY_FOR_CORRECTIONS.search(line)}
     said = {re.sub("fix [0-9a-f]{7}", "fix ID", line) for line in said if not OF_COMPARISON.search(line)}
+    if not record:  # a new cancellation must name an alert, but a correction to that kind ends the alert itself
+        said = {told for told in said if "names no earlier alert" not in told}
     if "targets=" not in line:  # a correction explains only the targets that it brings
         said = {told for told in said if not told.startswith("Target «")}
     return status, after if status == 0 else None, said
@@ -150,8 +152,8 @@ def test_a_person_gets_the_same_state_and_refusals(town, type_name):
         for name, value, added, fixed, is_same in compare(town, type_name, is_person=True)
         if not is_same and added[:2] != fixed[:2]
     }
-    past_end = {("valid_until", BY_KIND["time"][0])}  # it is refused for a new alert, and is a way to end an old one
-    assert differences == (past_end if type_name == "alert" else set())
+    endings = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL")}  # refused for a new alert; they end an old one
+    assert differences == (endings if type_name == "alert" else set())
 
 
 @pytest.mark.parametrize(("name", "command"), [("tags=konvoy", "hamkor tag"), ("links=abcdef0", "hamkor link")])

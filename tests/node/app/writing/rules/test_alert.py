@@ -121,8 +121,10 @@ def test_comment_is_not_said_to_end_an_alert_that_expires_while_it_is_written():
 @pytest.mark.ci
 def test_update_and_cancellation_keep_a_dissolved_addressee_but_cannot_be_given_a_new_one():
     unknown = ["fault: there is no unit 'imt-5'; the nearest are: imt-4"]
-    for kind, findings in (("alert", unknown), ("update", []), ("cancel", [])):
-        assert KARIMOV.check(KARIMOV.draft_record("alert", **ALERT | {"kind": kind, "to": ["imt-5"]})) == findings
+    assert KARIMOV.check(KARIMOV.draft_record("alert", **ALERT | {"to": ["imt-5"]})) == unknown
+    for kind in ("update", "cancel"):
+        fields = {"kind": kind, "to": ["imt-5"], "links": [{"to": send(), "relation": f"{kind}s"}]}
+        assert KARIMOV.check(KARIMOV.draft_record("alert", **ALERT | fields)) == []
     assert KARIMOV.check_fix(send(kind="update"), to=["scc-hq", "imt-5"]) == unknown
 
 
