@@ -33,7 +33,7 @@ def record_sighting(alert: str, frame: str, plate: str) -> None:
 threading.Thread(target=keep_list, daemon=True).start()
 for line in sys.stdin:
     frame, _space, plate = " ".join(line.split()).partition(" ")  # a frame may have no plate
-    plate = plate.replace(" ", "").upper()
+    plate = "".join(filter(str.isalnum, plate)).upper()
     for alert in {target["alert"] for target in targets if target["value"] == plate}:
         record_sighting(alert, frame, plate)
         print(f"{plate} is wanted", flush=True)

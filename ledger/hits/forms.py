@@ -19,7 +19,8 @@ from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.document_numbers import drop_line_number, isolate_document
 from ledger.search.language.labels import split_label
-from ledger.search.language.person_names import NamePair, PersonName, pair_keys, passport_keys, read_person
+from ledger.search.language.person_names import NamePair, PersonName, pair_keys, passport_keys
+from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import ascii_digits, dialled_digits, has_exit_code, read_phone, usual_phone
 from ledger.search.language.plate_numbers import plate_readings
 from ledger.search.language.selectors import phones, plain_gaps, plates

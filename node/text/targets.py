@@ -11,7 +11,8 @@ from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import BETWEEN_NAMES
 from ledger.search.language.person_comparison import PersonDescription
-from ledger.search.language.person_names import pair_other_surnames, read_person
+from ledger.search.language.person_names import pair_other_surnames
+from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
 from ledger.search.language.plate_numbers import latinize_plates, list_sound_doubles, read_plate

@@ -6,12 +6,14 @@ from typing import Final
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.fragments import find_initials
-from ledger.search.language.person_comparison import describe_person
+from ledger.search.language.name_asides import is_aside, split_clauses
+from ledger.search.language.person_comparison import describe_person, describe_suspect
 from ledger.search.language.person_names import is_other_surname
 
 BETWEEN_NAMES: Final = re.compile(r" (?:и|va|ва|and|hamda|ҳамда|bilan|билан|со?|with|[+&]) ")
 _BETWEEN_PEOPLE: Final = re.compile(BETWEEN_NAMES.pattern + r"|[,;\n]|(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
 _AFTER_BIRTH: Final = re.compile(r"(?<=\b(?:19|20)\d\d) (?=[A-ZА-ЯЁЎҚҒҲ]|\d[.)] )|(?<=г\.р\.) (?=[А-ЯЁЎҚҒҲ])")
+_SHORT_NAME: Final = re.compile(r" ?[A-ZА-ЯЁ][^\W\d]+ [A-ZА-ЯЁ]\.")  # Ким В.
 _COMPANION: Final = re.compile(r"(?:[а-я]+ )?[А-ЯЁ]\w+[оеё]в(?:ым|ой) [А-ЯЁ]\w+[ое][мй]\b")  # с братом Каримовым Олимом
 
 
@@ -38,6 +40,8 @@ def _split_after_births(clause: str) -> list[str]:
 def _has_whole_name(text: str) -> bool:
     if _begins_with_two_names(text) or _COMPANION.match(text):
         return True
+    if _SHORT_NAME.match(text) and not name_words.is_given_name(fold(text.split()[0])):
+        return True
     if not any(map(name_words.is_surname, words_of(fold(text)))):  # which spares «1980 г.р.» a whole reading
         return False
     if is_other_surname(text):
@@ -53,4 +57,6 @@ def _begins_with_two_names(text: str) -> bool:
         return False
     person = describe_person(text)
     has_one_given_name = sum(name_words.is_given_name(fold(word)) for word in words) == 1
-    return has_one_given_name and bool(person.readings) and not person.father_as_surname
+    has_birth = bool(describe_suspect(text).born) and person.name == " ".join(words) and not person.fathers
+    is_foreign_name = has_birth and not any(map(is_aside, split_clauses(" ".join(words))))  # "Wang Lei 1977"
+    return (has_one_given_name or is_foreign_name) and bool(person.readings) and not person.father_as_surname

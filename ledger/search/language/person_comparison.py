@@ -25,7 +25,8 @@ from ledger.search.language import name_words
 from ledger.search.language.birth_dates import find_birth, is_certain_birth, list_possible_births
 from ledger.search.language.folding import CYRILLIC_LETTER, fold, words_of
 from ledger.search.language.gazetteer import substance_of
-from ledger.search.language.person_names import NameWord, PersonName, pair_other_surnames, read_person
+from ledger.search.language.person_names import NameWord, PersonName, pair_other_surnames
+from ledger.search.language.person_text import read_person
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
 from ledger.search.language.sounds import respellings, spell_hard_signs
 
@@ -111,8 +112,10 @@ def describe_person(text: str, born: str = "", *, may_be_declined: bool = False)
     born_in_text, other_text = _split_off_birth(text)
     if may_be_declined:
         born_in_text = _find_birth_beside_name(text, person, LAST_LIKELY_BIRTH)
+    if person.own_text and not person.pairs:  # each word of a partial name must agree, so it has no others
+        other_text = fold(person.own_text)
     name = " ".join(word.typed for word in person.pairs[0]) if person.pairs else text
-    initials = filter(str.istitle, _INITIAL.findall(text) if person.has_initials else ())
+    initials = filter(str.istitle, _INITIAL.findall(person.own_text or text) if person.has_initials else ())
     return PersonDescription(
         name=name,
         key=" ".join(sorted(words_of(_YO_OR_YE.sub("e", fold(name))))),

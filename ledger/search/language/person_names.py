@@ -9,16 +9,14 @@ meant, each plausible pair is returned. `hit` compares people by the keys of the
 """
 
 import re
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
 from typing import Final, Literal, NamedTuple
-from unicodedata import normalize
 
 from ledger.search.language import name_words
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold, mend_hard_signs
-from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.sounds import passport_sound, respellings, sounds, spell_hard_signs, without_russian_g
 
@@ -37,7 +35,6 @@ _OTHER_SURNAME: Final = re.compile(  # alone in brackets, or after a word for a 
     rf"|formerly|qizlik familiyasi|avvalgi familiyasi)[.:]?\s)((?:[^\W\d_]|{_APOSTROPHE})+)",
     re.IGNORECASE,
 )
-_TEXT_CHARS_MAX: Final = 400
 _LETTERS_MAX: Final = 40
 _UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
 
@@ -65,7 +62,7 @@ class PersonName(NamedTuple):
     `pairs` has the plausible readings, the likeliest first, and is empty unless the text has two names. `variants` are
     other ways in which the same names are written. `year` is "" unless the text has exactly one year.
     `fathers` are its patronymics, in their plain form. `names` has the two words of the likeliest pair, and any further
-    names that stand with them.
+    names that stand with them. `own_text` is the text without what stands beside the name, or "" if nothing was cut.
     """
 
     pairs: tuple[NamePair, ...] = ()
@@ -74,24 +71,26 @@ class PersonName(NamedTuple):
     has_initials: bool = False
     fathers: tuple[NameWord, ...] = ()
     names: tuple[NameWord, ...] = ()
+    own_text: str = ""
+
+    @property
+    def has_own_surname(self) -> bool:
+        """Whether it has two names, and the father's name need not serve as the surname."""
+        return bool(self.pairs) and self.pairs[0].surname.role == "name"
 
 
-def read_person(text: str) -> PersonName:
-    """Read a text that names one person. Cost: about 0.1 ms."""
-    if len(text) > _TEXT_CHARS_MAX:
-        return PersonName()
-    text = split_label(normalize("NFKC", text.replace("´", "'").replace("№", " "))).value
-    tokens = _TOKEN.findall(mend_hard_signs(text))
-    person = _read_tokens(text, tokens, ())
-    has_own_surname = person.pairs and person.pairs[0].surname.role == "name"
-    if not has_own_surname and (name_positions := _locate_hidden_names(text, tokens)):
-        return _read_tokens(text, tokens, name_positions)
+def read_name(text: str) -> PersonName:
+    """Read a text in which any word may belong to the name. For typed text, call `read_person`."""
+    tokens = _split_tokens(text)
+    person = _read_tokens(text, tokens)
+    if not person.has_own_surname and (position := _locate_hidden_name(text, tokens)) is not None:
+        return _read_tokens(text, tokens, position)
     return person
 
 
-def _read_tokens(text: str, tokens: Sequence[str], name_positions: Container[int]) -> PersonName:
+def _read_tokens(text: str, tokens: Sequence[str], name_position: int | None = None) -> PersonName:
     years = _YEAR.findall(text)
-    runs, has_initials = _split_into_runs(tokens, name_positions)
+    runs, has_initials = _split_into_runs(tokens, name_position)
     pairs, variants = list[NamePair](), list[NamePair]()
     runs = [_join_parts(run) for run in runs]
     for run in _select_runs(runs):
@@ -157,31 +156,62 @@ def rank_sounds(word: NameWord) -> list[str]:
     return list(dict.fromkeys((all_sounds[0], *as_pronounced, *all_sounds)))
 
 
+def is_short_part(clause: str) -> bool:
+    """Return whether a clause without the word of a name is a part of one: «Каримов, О.А.», «Ю, Виктор»."""
+    if fold(clause) in name_words.SHORT_SURNAMES | name_words.FILLER_OR_GIVEN_NAME:
+        return True
+    return (
+        clause.endswith(".")
+        and clause[0].isupper()
+        and all(_INITIAL.fullmatch(fold(token)) for token in _split_tokens(clause))
+    )
+
+
+def has_known_name(clause: str) -> bool:
+    words = list_possible_names(clause)
+    return _has_sign_of_name(words) or any(is_given_name(word.folded) for word in words)
+
+
+def list_possible_names(clause: str) -> list[NameWord]:
+    """Return the words of a clause that may be names."""
+    runs, _has_initials = _split_into_runs(_split_tokens(clause), None)
+    return [word for run in runs for word in _join_parts(run)]
+
+
 # -- from a text to the words of a name ---------------------------------------------------------------
 
 
-def _locate_hidden_names(text: str, tokens: Sequence[str]) -> list[int]:
+def _split_tokens(text: str) -> list[str]:
+    return _TOKEN.findall(mend_hard_signs(text))
+
+
+def _locate_hidden_name(text: str, tokens: Sequence[str]) -> int | None:
     """Return the position of the first name that looks like a filler or an initial: "Umarov Soli", «Ю Виктор»."""
     folded = [*map(fold, tokens)]
     for index, (token, word) in enumerate(zip(tokens, folded, strict=True)):
         before, following = folded[index - 1 : index], folded[index + 1 : index + 3]
         if word in name_words.FILLER_OR_GIVEN_NAME and following[:1] != ["tavallud"]:  # Tajik for "year of birth"
-            return [index]
+            return index
         if word in name_words.SHORT_SURNAMES and token[0].isupper() and f"{token}." not in text:
             has_patronymic = any(map(name_words.PATRONYMIC.fullmatch, following[1:]))
-            if has_patronymic or any(map(is_given_name, [*before, *following[:1]])):
-                return [] if any(map(is_surname, filter(None, folded))) else [index]
-    return []
+            is_before_name = (
+                name_words.FILLERS.issuperset(folded[:index])
+                and token in ("Ю", "Yu", "Ин")
+                and "".join(tokens[1:2]).istitle()
+            )  # «Ю Геннадий»
+            if has_patronymic or is_before_name or any(map(is_given_name, [*before, *following[:1]])):
+                return None if any(map(is_surname, filter(None, folded))) else index
+    return None
 
 
-def _split_into_runs(tokens: Sequence[str], name_positions: Container[int]) -> tuple[list[list[NameWord]], bool]:
+def _split_into_runs(tokens: Sequence[str], name_position: int | None) -> tuple[list[list[NameWord]], bool]:
     """Return the runs of adjacent words that may be names, and whether the text has initials."""
     folded = [fold(token) for token in tokens]
     runs: list[list[NameWord]] = [[]]
     has_initials = False
     for index, (token, word) in enumerate(zip(tokens, folded, strict=True)):
         before, after = folded[index - 1] if index else "", "".join(folded[index + 1 : index + 2])
-        if index in name_positions:
+        if index == name_position:
             runs[-1].append(NameWord(token, word))
         elif word in ("s/o", "d/o") or (word in name_words.CHILD_OF and runs[-1] and after):
             runs[-1].append(NameWord(token, "bin"))

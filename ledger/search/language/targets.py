@@ -18,7 +18,8 @@ from ledger.search.language.labels import split_label
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import PersonDescription, describe_person
-from ledger.search.language.person_names import pair_other_surnames, read_person
+from ledger.search.language.person_names import pair_other_surnames
+from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import HOME_CODE, read_phone
 from ledger.search.language.plate_bounds import set_plates_apart
 from ledger.search.language.plate_numbers import move_region, read_plate, read_wanted_plates
