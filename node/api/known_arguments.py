@@ -24,7 +24,7 @@ from protocol.codec import Value
 _NEEDING: Final = "needing"
 _ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "public_why", "follow", "user", "unread_for", "elsewhere"})
 _HINTS: Final = frozenset(
-    {"updates_max", "groups_exports", "whole", "with_retracted"}
+    {"updates_max", "groups_exports", "whole", "with_retracted", "with_arrivals"}
 )  # no answer becomes wrong without these
 
 

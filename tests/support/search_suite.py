@@ -140,6 +140,11 @@ class SearchSuite:
         assert index.imported_as([*(f"no{at}" for at in range(120)), "row7"]).keys() == {"row7"}
         assert [one.record for one in index.naming("a.csv")] == [office.same]
 
+    def test_knows_when_a_record_arrived(self, index: IndexWriter, office: Office) -> None:
+        assert index.arrival_of(office.ledger, office.case) is None
+        office.follow(index)
+        assert index.arrival_of(office.ledger, office.case) == office.ledger.find_arrivals([office.case])[office.case]
+
     def test_knows_whether_version_0_1_imported_anything(self, index: IndexWriter, office: Office) -> None:
         assert not index.has_imports_of_0_1()
         office.follow(index)  # one record has an import id and names no file

@@ -15,7 +15,7 @@ from ledger.records.imported import IMPORT_FIELDS
 from ledger.search.wanted_list import WantedList, list_all_sought
 from node.api.calls.records import ShowRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
-from node.api.calls.states import StateRow
+from node.api.calls.states import StateRow, StatesRequest
 from node.api.request import send
 from node.api.wanted_alerts import build_wanted_list, read_wanted_alert
 from node.app.core.officer_files import own_file, read_own, write_own
@@ -192,12 +192,22 @@ def _is_new(seizure: StateRow) -> bool:
 
 
 def _wants_before(session: Session, listener: Listener, alert: StateRow, seizure: StateRow) -> bool:
-    """Return whether an alert was sent in earnest before a seizure named its target. Many are sent because of one."""
+    """Return whether an alert was sent in earnest before a seizure of its target was known. Many follow one."""
     is_drill = alert["fields"].get("status") == "exercise" and not session.home.exercise
     is_made_from_it = any(link["to"] == seizure["id"] for link in alert["links"])
     if is_drill or is_made_from_it:
         return False
-    return alert["time_ms"] < seizure["time_ms"] or _is_target_added_later(listener, alert, seizure)
+    if alert["time_ms"] < seizure["time_ms"]:
+        return True
+    return _has_arrived_later(listener, alert, seizure) or _is_target_added_later(listener, alert, seizure)
+
+
+def _has_arrived_later(listener: Listener, alert: StateRow, seizure: StateRow) -> bool:
+    """Return whether a seizure reached this node after an alert, as that of a team without a link does."""
+    records = [bytes.fromhex(row["id"]) for row in (alert, seizure)]
+    rows = send(listener.node, StatesRequest(records=records, is_unshown=True, with_arrivals=True))["rows"]
+    arrivals = {row["id"]: row["arrival"] for row in rows if "arrival" in row}
+    return len(arrivals) == len(records) and arrivals[alert["id"]] < arrivals[seizure["id"]]
 
 
 def _is_target_added_later(listener: Listener, alert: StateRow, seizure: StateRow) -> bool:

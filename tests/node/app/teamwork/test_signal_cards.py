@@ -1,5 +1,6 @@
 """Who gets a card for a sighting, an urgent comment, a seizure or an urgent request, and how often it rings."""
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
@@ -9,6 +10,7 @@ import pytest
 import hamkor
 from node.app.core.officer_files import looked, read_seen
 from node.app.core.session import Session
+from node.app.reading.linked import load_states_by_id
 from node.app.reading.reader import open_reading
 from node.app.records.steps import retract
 from node.app.teamwork import signal_cards
@@ -230,6 +232,19 @@ class TestOverTime:
         assert [(card.kind, card.row["id"]) for card in list_cards(sender, because_of_it, other)] == [
             ("seizure", other)
         ]
+
+    @pytest.mark.parametrize(("readers", "mark"), [(None, {}), (["mia-hq"], {}), (None, {"handling": MARKED})])
+    def test_older_seizure_that_arrives_after_the_alert_tells_the_sender(self, readers, mark, monkeypatch):
+        alert = send(targets=[plate := new_plate()])
+        with monkeypatch.context() as patch:
+            real_ns = time.time_ns
+            patch.setattr(time, "time_ns", lambda: real_ns() - 60 * 10**9)
+            seizure = seize(readers, vehicles=[plate], **mark)
+        sender = KARIMOV.with_options(why="case 7") if mark else KARIMOV
+        with open_reading(sender.start_session()) as node:
+            states = load_states_by_id(node, [alert, seizure], {})
+        assert states[seizure]["time_ms"] < states[alert]["time_ms"]
+        assert list_kinds(sender, alert) == ["seizure"]
 
     def test_seizure_that_the_sender_cannot_read_or_an_old_import_gives_no_card(self):
         alert = send(targets=[plate := new_plate()])
