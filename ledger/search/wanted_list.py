@@ -40,7 +40,7 @@ from ledger.search.language.person_comparison import (
     list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
-from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE, set_plates_apart
+from ledger.search.language.plate_bounds import find_foreigners_plates, set_plates_apart
 from ledger.search.language.plate_numbers import (
     PLATE_CHARS_MAX,
     has_uzbek_shape,
@@ -71,7 +71,7 @@ from protocol.field_meanings import FieldText, texts_holding
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
 
-_MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}")  # three digits that begin no year
+_MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
 _MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
 _SOLID_NUMBER: Final = re.compile(
     r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{10,24})(?!\w)", re.ASCII
@@ -422,11 +422,7 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
             other for other in unknown_plates if not any(plate in other or other in plate for plate in known_plates)
         )
         yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
-        yield from (
-            Sought("number", compact_number(match[0]))
-            for match in NUMBER_LIKE_PLATE.finditer(with_plates_apart)
-            if match["uzbek"]
-        )
+        yield from (Sought("number", plate) for plate in find_foreigners_plates(with_plates_apart))
         if _MAY_HAVE_LONG_NUMBER.search(text):
             yield from _list_long_numbers(text)
     for _field, text in texts_holding(fields, "person", "own_name"):

@@ -91,7 +91,7 @@ _PLATE: Final = re.compile(  # first those that begin with a digit: so each plac
     r"|[A-Z]\d{4}[A-Z]{1,2}"  # Kyrgyzstan, older
     r"|[A-Z]{2}[ -]?\d{4}[ -]?(?:AG|AH|BN|DZ|LB|MR)|[A-Z]{2}\d{4}[A-Z]{2}"  # Turkmenistan: AB 1234 AH
     r"|(?:KBL|HRT|KDR|BLK|NGR|KDZ)[ -]?\d{4,5}"  # Afghanistan
-    r"|[DTX][ -]?\d{3}[ -]?\d{3}|C\d{6}|CMD[ -]?\d{4}|UN[ -]?\d{4}"  # diplomatic
+    r"|[DTX][ -]?\d{3}[ -]?\d{3}|C\d{6}|CMD[ -]?\d\d-?\d\d|UN[ -]?\d{4}"  # diplomatic
     rf"))(?=(?:{_LATIN_ENDING.upper()})?(?!\w))"
 )
 _LETTERS: Final = re.compile("[A-Z]+")

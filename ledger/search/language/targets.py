@@ -21,7 +21,7 @@ from ledger.search.language.person_comparison import PersonDescription, describe
 from ledger.search.language.person_names import pair_other_surnames
 from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import HOME_CODE, read_phone
-from ledger.search.language.plate_bounds import set_plates_apart
+from ledger.search.language.plate_bounds import find_foreigners_plates, set_plates_apart
 from ledger.search.language.plate_numbers import move_region, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import find_unknown_plates
@@ -33,8 +33,10 @@ _CLAUSE_END: Final = re.compile(r"[,;()]")
 _BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")
 _LETTER_O: Final = re.compile("[oOоО]")
 _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
+_SHORT_KYRGYZ: Final = re.compile(r"\b0[1-9][ -]?\d{3}[ -]?[^\W\d]{2}\b")  # 01 123 AB, typed without its KG
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
+_WORD_LIKE_SERIES: Final = re.compile(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -]?\d)")  # «г/н AG 1234 BH» is not HAG1234BH
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SOFTWARE_VERSION: Final = re.compile(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
@@ -178,7 +180,7 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
 
 def list_untargeted_plates(text: str, targets: Iterable[str]) -> list[str]:
     """Return the plates of any shape that a running text has, and none of these targets."""
-    unknown_shapes = find_unknown_plates(_tidy(text))
+    unknown_shapes = _find_unindexed_plates(_tidy(text))
     found_plates = [value for kind, value in find_numbers(text) if kind == "plate" or value in unknown_shapes]
     targeted = {number.value for target in targets for number in read_target_numbers(target)} if found_plates else ()
     return [plate for plate in found_plates if plate not in targeted]
@@ -219,16 +221,22 @@ def _drop_plates(text: str, found_plates: list[str]) -> str:
 
 def _find_other_numbers(text: str) -> list[str]:
     """Return only the longest reading of each number: AA1234567, not 1234567. No word or label is a part of one."""
+    text = _WORD_LIKE_SERIES.sub(",", text)
     solid = {compact_number(word) for word in text.split()}
     in_capitals = [value for value in numbers(text) if value in solid or not _WORD.search(value)]
     in_any_case = [value for value in numbers(text.upper()) if value in solid or _SERIES.fullmatch(value)]
     standing_alone = [*_CONTAINER.findall(text.upper()), *map(compact_number, LONG_NUMBER.findall(text))]
     values = [
         value
-        for value in dict.fromkeys([*in_capitals, *in_any_case, *standing_alone, *find_unknown_plates(text)])
+        for value in dict.fromkeys([*in_capitals, *in_any_case, *standing_alone, *_find_unindexed_plates(text)])
         if not (split_label(value).kind or _YEARS.fullmatch(value))
     ]
     return [value for value in values if not any(value != other and value in other for other in values)]
+
+
+def _find_unindexed_plates(text: str) -> list[str]:
+    """Return what may be a plate, although its shape does not tell it from other numbers."""
+    return [*find_foreigners_plates(text), *find_unknown_plates(text)]
 
 
 def find_declarations(text: str) -> list[str]:
@@ -244,6 +252,9 @@ def find_plates(text: str) -> list[str]:
     for piece in (*_CLAUSE_END.split(text), *text.split()) if _LETTER_O.search(text) else ():
         if len(piece) <= _NUMBER_CHARS_MAX and _LETTER_O.search(piece) and (plate := read_plate(piece)):
             found_plates += [] if plate in kyrgyz else [plate]
+    if _SHORT_KYRGYZ.search(text):
+        for plate in filter(_SHORT_KYRGYZ.fullmatch, find_unknown_plates(text)):
+            found_plates += read_wanted_plates(plate)
     return found_plates
 
 

@@ -77,8 +77,9 @@ def report_sighting(session: Session, words: str, fields: Mapping[str, Value]) -
 
 def _choose_among_namesakes(session: Session, wanting: Sequence[WantingAlert]) -> Sequence[WantingAlert]:
     """Return the alerts to report to. If a name fits several different people, only the officer can tell which."""
-    targets = [alert.match.target for alert in wanting if alert.match.person is not None and alert.match.target]
-    if all(is_meant_target(target, [other]) for target, other in combinations(targets, 2)):
+    matches = [alert.match for alert in wanting if alert.match.person is not None and alert.match.target]
+    namesakes = [(match, other) for match, other in combinations(matches, 2) if match.sought == other.sought]
+    if all(is_meant_target(match.target, [other.target]) for match, other in namesakes):
         return wanting
     text = _("These alerts want different people of that name. Add the patronymic or the year of birth to choose one.")
     notify(Notice(text, is_alarm=True, kind="possibly_wanted", records=tuple(alert.row["id"] for alert in wanting)))

@@ -24,10 +24,14 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
     if not steps:
         return []
     from ledger.search.language.target_parts import split_targets  # imported late: both load the comparison of persons
-    from ledger.search.wanted_list import is_still_target
+    from ledger.search.wanted_list import is_meant_target, is_still_target
 
     targets = [*list_all_targets(alert)]
-    part_count = len(split_targets(targets))
+    parts = split_targets(targets)
+
+    def has_other_targets(stopped: str) -> bool:
+        return len(parts) > 1 and targets != [stopped] and not all(is_meant_target(part, [stopped]) for part in parts)
+
     stops: list[StopRow] = [
         {
             "id": step.id.hex(),
@@ -35,7 +39,7 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
             "time_ms": time_ms(step.fields.get("seen_at")) or step.time_ms,
             "target": str(step.fields.get("target", "")),
             "place": str(step.fields.get("place", "")),
-            "has_other_targets": part_count > 1 and targets != [step.fields.get("target")],
+            "has_other_targets": has_other_targets(str(step.fields.get("target", ""))),
         }
         for step in steps
         if step.fields.get("outcome") == "stopped" and is_still_target(step.fields, targets)

@@ -4,9 +4,10 @@ import re
 
 import pytest
 
+from node.app.teamwork.sightings import report_sighting
 from tests.support.page_world import AGREE, serving_officer, without_socket_table
 from tests.support.sealed_town import PASSPHRASE
-from tests.support.writing_officers import KARIMOV, TOSHEVA, town
+from tests.support.writing_officers import KARIMOV, TOSHEVA, listening, town
 
 __all__ = ["town"]
 
@@ -87,6 +88,21 @@ def test_stop_is_only_of_that_part_of_a_target_which_was_looked_up(town, window,
     assert "several targets" in town.refused(f"alert sighting {alert} stopped", "Karimov")
     window.send(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": words})
     assert "ONE OF SEVERAL" in town.ok(f"find {words}", "Karimov")
+
+
+def test_one_report_can_stop_all_targets_of_an_alert(town):
+    send(TOSHEVA, "mia-hq", "74 A 011 AA / 74 A 012 AA")
+    town.ok("alert sighting 74A011AA,74A012AA stopped", "Karimov")
+    assert "TARGET STOPPED" in town.ok("find 74A011AA", "Karimov")
+
+
+def test_two_wanted_men_in_one_report_are_not_taken_for_namesakes(town):
+    for name in ("Nurmatov Rustam 1984", "Qosimov Olim 1990"):
+        send(TOSHEVA, "mia-hq", name)
+    with listening(answer=True) as listener:
+        report_sighting(KARIMOV.start_session(), "Nurmatov Rustam 1984, Qosimov Olim 1990", {"outcome": "stopped"})
+    assert not any("different people" in notice.text for notice in listener.notices)
+    assert "TARGET STOPPED" in town.ok("find Qosimov Olim 1990", "Karimov")
 
 
 def test_cancelling_asks_about_a_target_that_only_a_later_update_wants(town, window):

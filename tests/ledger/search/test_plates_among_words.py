@@ -1,0 +1,37 @@
+"""A plate among other words is the one that it is by itself, whatever its shape and its spaces."""
+
+import pytest
+
+from ledger.search.language.targets import list_untargeted_plates
+from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought, read_sought
+
+PLATES = [
+    "01 A 123 BC", "01 123 ABC", "01 1234 AA", "10 M 004512", "30 Н 007788", "30 h 007788", "01 123 AB", "CMD 01-23",
+    "01 KG 123 ABC", "1234 AB 01", "123 ABC 02", "A 123 BC 77", "34 KRS 226", "AG 1234 BH", "KBL 12345", "D 012345",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("gap", [" ", "", "-"])
+@pytest.mark.parametrize("plate", PLATES)
+def test_plate_among_words_is_wanted_and_found(plate, gap):
+    typed = plate.replace(" ", gap)
+    text = f"Stop Malibu {typed}, heroin in the boot"
+    alerts = [WantedAlert("text", [], [text]), WantedAlert("target", [f"Karimov Olim 1980, {typed}"])]
+    assert [match.kind for match in WantedList(alerts).compare(read_sought(plate))] == ["wanted", "wanted"]
+    wanted = WantedList([WantedAlert("a", [plate])])
+    assert wanted.compare(read_sought(f"Cobalt {typed}"))
+    assert wanted.compare(list_all_sought({"narrative": text}))
+    assert wanted.compare(list_all_sought({"suspects": [f"Karimov Olim, {typed}"]}))
+    assert len(list_untargeted_plates(text, [])) == 1, "the sender must be told that cameras lack it"
+    assert list_untargeted_plates(text, [plate]) == []
+
+
+@pytest.mark.parametrize("sentence", ["{}ni to'xtating", "{}ни тўхтатинг", "а/м г/н {} с грузом", "{} 5 kg geroin"])
+def test_ending_or_short_word_does_not_become_a_part_of_a_plate(sentence):
+    for plate in PLATES:
+        matches = WantedList([WantedAlert("a", [], [sentence.format(plate)])]).compare(read_sought(plate))
+        assert [match.kind for match in matches] == ["wanted"], plate
+
+
+def test_small_letters_of_a_plate_are_no_ending():
+    assert list_untargeted_plates("Cobalt 01A123ka", []) == ["01A123KA"]
