@@ -71,6 +71,12 @@ class TestWhatMatches:
         node.want()
         assert node.look() == []
 
+    @pytest.mark.parametrize("is_late", [True, False])
+    def test_older_seizure_tells_the_sender_only_if_it_arrived_after_the_alert(self, node, is_late):
+        seizure, alert = node.seize(), node.want()
+        seizure["arrival"], alert["arrival"] = (2, 1) if is_late else (1, 2)
+        assert node.look() == ([(seizure, alert)] if is_late else [])
+
     def test_alert_that_was_made_from_a_seizure_is_not_answered_by_it_whatever_the_clocks_say(self, node):
         alert, seizure = node.want(), node.seize()
         alert["links"] = [{"to": seizure["id"]}]

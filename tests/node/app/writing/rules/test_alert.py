@@ -196,3 +196,26 @@ def test_other_names_are_offered_only_for_a_typed_alert_that_wants_the_person(na
         completed, *completed_others = KARIMOV.rules("alert").complete([alert, *others])
     assert completed.fields["targets"] == ["01A111BC", name, f"{other_name} 1979"]
     assert (completed_others, person.questions) == (others, [f"Add «{other_name} 1979» to the targets?"])
+
+
+def test_update_may_drop_a_target_or_words_of_the_text_without_a_question():
+    alert = send(targets=MORE_TARGETS, instruction="Stop, and call +998901234567")
+    update = ALERT | {"kind": "update", "links": [{"to": alert, "relation": "updates"}]}
+    assert KARIMOV.check(KARIMOV.draft_record("alert", **update)) == []
+
+
+def test_denied_target_refuses_only_a_scripts_first_alert():
+    denied = ALERT | {"targets": ["не 01A111BC"]}
+    first = KARIMOV.draft_record("alert", **denied)
+    update = KARIMOV.draft_record(
+        "alert", **denied | {"kind": "update", "links": [{"to": send(), "relation": "updates"}]}
+    )
+    effects = [
+        KARIMOV.check(change)[0].partition(":")[0] for change in (first, imported(first), in_file(first), update)
+    ]
+    assert effects == ["refusal", "doubt", "doubt", "doubt"]
+
+
+def test_past_stop_on_an_alert_without_targets_raises_no_doubt():
+    alert = KARIMOV.add("alert", kind="alert", status="actual", to=["scc-hq"], instruction="Stop 01A111BC")
+    assert TOSHEVA.check_step(alert, "sighting", outcome="stopped", target="01A111BC", seen_at=PAST) == []
