@@ -37,6 +37,7 @@ from ledger.search.language.person_comparison import (
     describe_person,
     describe_suspect,
     fits_initial,
+    list_other_words,
     list_own_names,
 )
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS
@@ -49,7 +50,7 @@ from ledger.search.language.plate_numbers import (
     plate_readings,
     read_wanted_plates,
 )
-from ledger.search.language.same_name import sought_keys, word_keys
+from ledger.search.language.same_name import compare_words, sought_keys, word_keys
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import (
     IMEI_DIGITS,
@@ -283,6 +284,8 @@ class WantedList:
             has_initial = any(fits_initial(person, *short) for short in self._initials_in_texts.get(place, ()))
             if has_initial and verdict.sameness == Sameness.DIFFERENT and not verdict.is_namesake:
                 verdict = PersonVerdict(Sameness.POSSIBLY, "part_of_name", is_in_text=True)
+            if verdict.sameness == Sameness.DIFFERENT and not verdict.is_namesake:
+                verdict = _find_passed_over(place.target, person)
             if verdict.sameness != Sameness.DIFFERENT:
                 yield self._match(place, verdict.doubt, verdict)
 
@@ -293,7 +296,8 @@ class WantedList:
         """
         own_names = list_own_names(text)
         with_one, with_two = set[_Place](), set[_Place]()
-        for word in own_names or list_name_words(describe_person(text)):
+        names = own_names or list_name_words(describe_person(text))
+        for word in [*names, *list_other_words(text, names)[:_NAME_WORDS_MAX]]:
             places = self._places_by_word[word]
             with_two |= with_one & places
             with_one |= places
@@ -315,6 +319,21 @@ class WantedList:
     def _places_with_part_of_name(self) -> set[_Place]:
         targets = (_Place(position, target) for position, alert in enumerate(self._alerts) for target in alert.targets)
         return {*self._initials_in_texts, *(place for place in targets if _may_have_part_of_name(place.target))}
+
+
+def _find_passed_over(target: str, suspect: PersonDescription) -> PersonVerdict:
+    """Look for a target in all of a suspect's text, whose reader may have taken other words for the name.
+
+    «Ростов, Ким Виктор» is read as a Mr Ростов. Which words are the name is a guess, so the match is never certain.
+    """
+    has_further_words = len(list_other_words(suspect.text)) > 2
+    for person in read_target(target).persons if has_further_words else ():
+        verdict = find_person(person, [{"narrative": suspect.text}])
+        shares_name = any(compare_words(name, other) for name in person.names for other in suspect.names)
+        has_other_year = shares_name and person.born and suspect.born and person.year != suspect.year
+        if verdict.sameness != Sameness.DIFFERENT and not has_other_year:  # "Ahmad Shah Noorzai 1990"
+            return verdict._replace(sameness=Sameness.POSSIBLY, doubt=verdict.doubt or "part_of_name")
+    return PersonVerdict(Sameness.DIFFERENT)
 
 
 def _has_only_numbers(target: str) -> bool:
@@ -392,7 +411,8 @@ def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
     terms: list[str] = []
     for sought_value in sought:
         if sought_value.kind == "name":
-            terms += map(make_sound_term, list_name_words(describe_suspect(sought_value.value)))
+            names = list_name_words(describe_suspect(sought_value.value))
+            terms += map(make_sound_term, [*names, *list_other_words(sought_value.value, names)[:_NAME_WORDS_MAX]])
         else:
             exact, parts, is_beginning = list_number_keys(sought_value)
             terms += (

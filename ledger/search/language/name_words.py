@@ -27,7 +27,7 @@ FILLERS: Final = _folded(
     "гр гражданин гражданка гражданина гражданки гражданство господин госпожа республики республика рф руз рк рт кр "
     "год года году гг рождения рожд род родился родилась дата др фио фамилия имя отчество зовут некто по на из "
     "водитель пассажир курьер подозреваемый подозреваемая задержанный задержанная обвиняемый разыскивается "
-    "от дело тел телефон паспорт "
+    "от дело тел телефон паспорт прож проживает "
     "fuqaro fuqarosi fuqaroligi janob xonim respublikasi yil yili yilda yilgi tug‘ilgan tug‘ tavallud sanasi fish "
     "familiyasi familiya ismi ism ismli sharifi otasining haydovchi yo‘lovchi gumonlanuvchi gumondor aka opa "
     "tel telefon pasport шаҳрванди соли таваллуд жылы туған туулган азаматы жараны "

@@ -44,7 +44,7 @@ def _has_whole_name(text: str) -> bool:
         return True
     if not any(map(name_words.is_surname, words_of(fold(text)))):  # which spares «1980 г.р.» a whole reading
         return False
-    if is_other_surname(text):
+    if is_other_surname(text) or all(map(is_aside, split_clauses(text))):  # «ул. Алиева 5»
         return False
     surnames = [surname for surname, _given_name in describe_person(text).readings]
     return any(map(name_words.is_surname, surnames or (fold(surname) for surname, _initial in find_initials(text))))
@@ -52,7 +52,7 @@ def _has_whole_name(text: str) -> bool:
 
 def _begins_with_two_names(text: str) -> bool:
     """Return whether a text is like «Ким Сергей», whose surname has no telling ending. «Олим Акмалович» is not."""
-    words = text.split()[:2]
+    words = text.partition(",")[0].split()[:2]
     if len(words) < 2 or not all(word.isalpha() and word[0].isupper() for word in words):
         return False
     person = describe_person(text)

@@ -14,7 +14,7 @@
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from functools import lru_cache
@@ -151,6 +151,12 @@ def list_own_names(text: str) -> list[str]:
         return []
     surnames_and_given_names = map(dict.fromkeys, zip(*_list_readings(person, text), strict=True))
     return [*chain.from_iterable(surnames_and_given_names), *(word.folded for word in person.names[2:])]
+
+
+def list_other_words(text: str, names: Container[str] = ()) -> list[str]:
+    """Return the folded words of a text that may be names, apart from these and from patronymics."""
+    words = (word for word in words_of(fold(text)) if word not in names and _may_be_name(word))
+    return [word for word in dict.fromkeys(words) if not name_words.PATRONYMIC.fullmatch(word)]
 
 
 def compare_persons(one: PersonDescription, other: PersonDescription) -> PersonVerdict:

@@ -37,12 +37,15 @@ def read_person(text: str) -> PersonName:
 
 
 def _is_plain_name(person: PersonName, text: str) -> bool:
-    """Return whether a text begins with a surname and a common given name, as most do. Its clauses need no look."""
+    """Return whether a text clearly begins with a surname and a given name, as most do. Its clauses need no look."""
     if not person.pairs:
         return False
     surname, given_name = person.pairs[0]
-    is_first = text.startswith(f"{surname.typed} {given_name.typed}")
-    return is_first and is_surname(surname.folded) and is_given_name(given_name.folded)
+    rest = text.removeprefix(f"{surname.typed} {given_name.typed}")
+    if rest == text or not is_surname(surname.folded) or is_vehicle(given_name.typed):
+        return False
+    is_before_father = any(rest.startswith(f" {father.typed}") for father in person.fathers)
+    return is_given_name(given_name.folded) or is_before_father or not any(map(str.isalpha, rest))
 
 
 def _isolate_name(text: str) -> str:
@@ -56,7 +59,7 @@ def _isolate_name(text: str) -> str:
     first, *later = kept
     if short_name := _read_short_name(first):
         return ", ".join([short_name, *filter(has_known_name, later)])
-    if _is_whole_name(first) and not any(map(has_known_name, later)):
+    if _begins_with_surname(first) or (_is_whole_name(first) and not any(map(has_known_name, later))):
         return first
     own_text = ", ".join(kept)
     if later and kept == clauses:
@@ -70,6 +73,17 @@ def _is_whole_name(clause: str) -> bool:
     """Return whether a clause has a surname and a given name. The surname of "Ahmad Shah" may be in another one."""
     person = read_name(clause)
     return person.has_own_surname and not is_given_name(person.pairs[0].surname.folded)
+
+
+def _begins_with_surname(clause: str) -> bool:
+    """Return whether a clause is like «Ким Виктор» or «Асан уулу Бакыт», so that no later «Ростов» is the surname."""
+    pairs = read_name(clause).pairs
+    if not pairs:
+        return False
+    surname, given_name = pairs[0]
+    if not clause.startswith(surname.typed) or given_name.typed.islower() or is_given_name(surname.folded):
+        return False
+    return surname.role == "father" or is_surname(surname.folded) or is_given_name(given_name.folded)
 
 
 def _may_be_surname(aside: str, following: str) -> bool:

@@ -66,3 +66,41 @@ def test_same_town_makes_two_incomplete_names_no_surer():
 def test_cameras_and_desks_get_the_name_without_the_town():
     assert read_alert_target("Ким Виктор 1977, Денов") == [("name", "kim viktor")]
     assert read_hit_target("Ким Виктор, Денов, 1977").main == read_hit_target("Ким Виктор 1977").main
+
+
+UNLISTED_SURROUNDINGS = [
+    "{}, Ростов", "{} 1977, Тамбов, Лада", "{}, 1977 г.р., прож. г. Денов, ул. Алиева 5", "{}, Ош", "{}, брат Алиева",
+    "{}, 1977, Каримов Жасур, 1980", "{}, ООО «Алиев Транс»",
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("name", ["Ким Виктор", "Умаров Соли", "Асан уулу Бакыт"])
+def test_name_at_the_beginning_stays_whatever_follows_it(name):
+    texts = [surrounding.format(name) for surrounding in UNLISTED_SURROUNDINGS]
+    assert [text for text in texts if compare(f"{name} 1977", text) != ["wanted"]] == []
+    assert compare(f"{name}, Ростов", f"{name}, Тамбов") == ["wanted"]
+
+
+@pytest.mark.parametrize("name", ["Ким Виктор", "Wang Lei", "Раҳмон Шариф", "Мельник Оксана"])
+def test_wanted_name_among_words_that_look_more_like_one_is_still_shown(name):
+    surroundings = [*UNLISTED_SURROUNDINGS, "Ростов, {}", "{} Денов", "Honda Fit, {}", "Каримов Жасур, 1980, {}, 1977"]
+    texts = [surrounding.format(name) for surrounding in surroundings]
+    assert [text for text in texts if not compare(f"{name} 1977", text)] == []
+
+
+@pytest.mark.parametrize(
+    ("suspect", "answer"),
+    [
+        ("Ahmad Shah Noorzai", ["part_of_name"]),
+        ("Ahmad Shah Noorzai 1990", []),
+        ("Ростов, Ahmad Shah 1990", []),
+        ("Ahmad Noorzai, Shah Karimi", []),
+    ],
+)
+def test_name_among_other_words_is_never_certain_and_keeps_its_year(suspect, answer):
+    assert compare("Ahmad Shah 1977", suspect) == answer
+
+
+def test_address_gives_cameras_no_person():
+    target = "Ким Виктор, 1977 г.р., прож. г. Денов, ул. Алиева 5"
+    assert read_alert_target(target) == [("name", "kim viktor")]
