@@ -1,7 +1,7 @@
 """Reads the fields of a record from the cells of one row, as a column map says."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import cache
@@ -58,6 +58,7 @@ _YEAR: Final = re.compile(r"(?:19|20)\d\d")
 _YEAR_AS_NUMBER: Final = re.compile(r"([12])[ ,.\u00a0]?([09]\d\d)(?:[.,]0+)?")  # "1985.0", "1 985"
 _BIRTH: Final = re.compile(rf"(?:\d\d?[./-]){{0,2}}{_YEAR.pattern}(?:[./-]\d\d){{0,2}}(?:[ -]?[гйy][^\d?]{{0,14}})?")
 UNPAIRED_BIRTHS: Final = "date_of_birth"  # no seizure has this field, so `with_kept_values` moves it into the text
+_LIST_ELEMENT: Final = re.compile(r"(\w+)\[(\d{1,4})\]")
 _LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
 
 
@@ -216,7 +217,7 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
                 fields["items"] = [first_item]
             first_item[plan.item_key] = value
         else:
-            put_field(fields, plan.source.field, value)
+            put_field(fields, _close_gap(fields, plan.source.field), value)
         if plan.qualifiers:
             _add_item_qualifiers(fields, plan, _list_header_qualifiers(plan, cell_at(cells, plan.indexes[0])))
         if plan.original_field and (original := _original_text(plan, cells, value)):
@@ -224,6 +225,14 @@ def read_fields(plans: Sequence[FieldPlan], cells: Sequence[str], line: int) -> 
     for plan in undecided_plans:
         _settle_count(fields, plan)
     return fields
+
+
+def _close_gap(fields: Mapping[str, Value], name: str) -> str:
+    """Return "targets[]" for "targets[1]" if the row's cell for "targets[0]" was empty; otherwise the name as it is."""
+    if not (name.endswith("]") and (element := _LIST_ELEMENT.fullmatch(name))):
+        return name
+    earlier = fields.get(element[1], [])
+    return f"{element[1]}[]" if isinstance(earlier, list) and len(earlier) < int(element[2]) else name
 
 
 def _list_header_qualifiers(plan: FieldPlan, cell: str) -> list[str]:

@@ -368,3 +368,10 @@ def test_rows_keep_the_ids_that_both_releases_gave_them(tmp_path: Path) -> None:
          sha256(f"{former}\n{nth}".encode()).hexdigest()[:32])
         for nth in (1, 2)
     ]  # fmt: skip
+
+
+def test_empty_cell_leaves_no_gap_in_a_list(tmp_path):
+    map_ = '[fields]\n"targets[0]" = "Номер"\n"targets[1]" = "ФИО"\n"targets[2]" = "Тел"\n'
+    rows = "Номер;ФИО;Тел\n;Эгамов Лазиз;901234567\n01A123BC;;901234568\n"
+    targets = [record.problem or record.fields["targets"] for record in table(tmp_path, rows, map_, "alert")]
+    assert targets == [["Эгамов Лазиз", "901234567"], ["01A123BC", "901234568"]]
