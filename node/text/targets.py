@@ -15,7 +15,7 @@ from ledger.search.language.person_names import pair_other_surnames
 from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS, ascii_digits
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
-from ledger.search.language.plate_numbers import latinize_plates, list_sound_doubles, read_plate
+from ledger.search.language.plate_numbers import has_doubtful_letter, latinize_plates, read_plate
 from ledger.search.language.selectors import phone_written
 from ledger.search.language.targets import UnderstoodTarget, find_plates, looks_like_name, read_target
 from ledger.search.language.unused_words import denies
@@ -186,6 +186,6 @@ def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
         if number.kind == "number" and _has_unknown_shape(number.value, target):
             text = _("{number} has no known shape and is wanted exactly so. Check it; set other words off with commas.")
             return text.format(number=number.value)
-    if latinize_plates(target) != target and any(map(list_sound_doubles, values)):
+    if latinize_plates(target) != target and any(map(has_doubtful_letter, values)):
         return _("Cameras look for exactly these Latin letters. Check them, since the plate was typed in Cyrillic.")
     return ""

@@ -38,6 +38,7 @@ _PARTIAL_WORDS_MAX: Final = 3  # of a text that may be a part of a name
 _SYLLABLE_CHARS_MAX: Final = 6  # of a Chinese or Korean name
 _NAMES_MAX: Final = 4  # of one person, without the patronymic
 LAST_LIKELY_BIRTH: Final = "2009"  # in a text, a later date without a word for "born" is that of some event
+_LAST_SUSPECTS_BIRTH: Final = "2020"  # a later date beside a suspect's name may be that of the stop
 
 # Why two persons are only possibly the same. Programs get these words (docs/api.md).
 Doubt: TypeAlias = Literal["", "patronymic", "date_of_birth", "gender", "part_of_name", "further_name"]
@@ -138,7 +139,7 @@ def describe_suspect(text: str, born: str = "") -> PersonDescription:
         return person
     if sum(map(name_words.is_surname, person.words)) > 1:  # the year may be that of a false passport
         return without_birth(person)
-    return replace(person, born=_find_birth_beside_name(text, _read_name(text), "9999"))
+    return replace(person, born=_find_birth_beside_name(text, _read_name(text), _LAST_SUSPECTS_BIRTH))
 
 
 def list_own_names(text: str) -> list[str]:
@@ -343,7 +344,8 @@ def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVe
         return PersonVerdict(Sameness.POSSIBLY, "part_of_name")
     if not 0 < len(part.words) <= _PARTIAL_WORDS_MAX or not all(_is_among(word, whole.words) for word in part.words):
         return DIFFERENT
-    if not whole.readings and len(part.words) == len(whole.words) and part.initial == whole.initial:
+    is_as_complete = not whole.readings and len(part.words) == len(whole.words) and part.initial == whole.initial
+    if is_as_complete and not _have_other_numbers(part, whole):
         return PersonVerdict(Sameness.SAME)
     if len(part.words) == 1 and name_words.is_given_name(part.words[0]):  # too many people share it
         return DIFFERENT
@@ -351,6 +353,12 @@ def _compare_part(part: PersonDescription, whole: PersonDescription) -> PersonVe
     beginnings += name_words.SHORT_SURNAMES.intersection(whole.names)  # «Ю Геннадий» may have no initial at all
     is_initial_right = not part.initial or any(_may_begin(word, part.initial) for word in beginnings)
     return PersonVerdict(Sameness.POSSIBLY, "part_of_name") if is_initial_right else DIFFERENT
+
+
+def _have_other_numbers(one: PersonDescription, other: PersonDescription) -> bool:
+    """Return whether two texts differ in more than a date of birth, as «фура 482» and «фура 484» do."""
+    digits, other_digits = (re.sub(r"\D", "", _split_off_birth(person.text)[1]) for person in (one, other))
+    return bool(digits and other_digits) and digits != other_digits
 
 
 def _may_begin(word: str, initial: str) -> bool:

@@ -6,14 +6,26 @@ from typing import Final
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.labels import split_label
-from ledger.search.language.selectors import plates
+from ledger.search.language.selectors import CASE_ENDING, plates
 
 _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
 _KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
 _UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
+_AFTER_AMOUNT: Final = (  # «20 500 сум» is no plate, although «20 500 СУМ» may be one
+    "сум|сом|дол|усд|тыс|млн|грн|евр|тнг|кап|амп|пач|шту|гра|мин|сек|час|дня|лет|год|йил|кун|раз|чел|дан|тон"
+    "|для|при|под|над|без|или|это|был|его|как|что|все|уже|тел|дом|бор|эди"
+)
+_LETTER: Final = "[А-ЯҚҲ]"
+_OTHER_SHAPES: Final = (  # a trailer, a Kazakh plate and a Tajik one. In small letters they may be «2025 по 01»
+    rf"(?:01|[1-9][05])[ -]?\d{{4}}[ -]?{_LETTER}{{2}}"
+    rf"|\d{{3}}[ -]?{_LETTER}{{3}}[ -]?[0-2]\d|\d{{4}}[ -]?{_LETTER}{{2}}[ -]?0\d"
+)
 _IN_CYRILLIC: Final = re.compile(
-    r"\b(?:01|[1-9][05])[ -]?(?:[А-ЯҚҲ][ -]?\d{3}[ -]?[А-ЯҚҲ]{2}|\d{3}[ -]?(?-i:[А-ЯҚҲ]{3}))\b", re.IGNORECASE
+    rf"\b(?:(?:01|[1-9][05])[ -]?(?:{_LETTER}[ -]?\d{{3}}[ -]?{_LETTER}{{2}}"
+    rf"|\d{{3}}(?! (?-i:{_AFTER_AMOUNT}))[ -]?{_LETTER}{{3}})"
+    rf"|(?-i:{_OTHER_SHAPES})|^(?:{_OTHER_SHAPES})$)(?=(?-i:{CASE_ENDING})?\b)",
+    re.IGNORECASE,
 )
 _SOUNDS: Final = str.maketrans("АБВГДЕЖЗИЙКЛМНОПРСТУФХЦҚҲ", "ABVGDEJZIYKLMNOPRSTUFXCQH")
 _LOOK_AND_SOUND: Final = {  # of the Cyrillic letters В, Н, Р, С and У
@@ -89,6 +101,11 @@ def list_sound_doubles(plate: str) -> list[str]:
         return []
     spellings = product(*(_LOOK_AND_SOUND.get(sign, sign) for sign in plate))
     return [double for double in map("".join, spellings) if double != plate]
+
+
+def has_doubtful_letter(plate: str) -> bool:
+    """Return whether a plate has a letter whose Cyrillic form looks like one Latin letter and sounds like another."""
+    return not _LOOK_AND_SOUND.keys().isdisjoint(plate)
 
 
 def move_region(plate: str) -> str | None:

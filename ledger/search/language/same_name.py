@@ -11,7 +11,13 @@ from typing import Final
 
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import Remembered
-from ledger.search.language.sounds import other_initials, sounds, unify_transliteration, without_russian_g
+from ledger.search.language.sounds import (
+    other_initials,
+    sounds,
+    unify_russian_form,
+    unify_transliteration,
+    without_russian_g,
+)
 
 _CACHED_WORDS_MAX: Final = 1 << 13
 
@@ -65,7 +71,10 @@ def sought_keys(word: str) -> list[str]:
 def spelling_keys(word: str) -> list[str]:
     """Return the keys that a folded word shares with its other spellings."""
     others = dict.fromkeys(map(unify_transliteration, (word, without_russian_g(word))))
-    return [*sounds(word), *(sounds(spelling)[0] for spelling in others if spelling != word)]
+    keys = [*sounds(word), *(sounds(spelling)[0] for spelling in others if spelling != word)]
+    if (common_form := unify_russian_form(word)) != word:
+        keys += sounds(common_form)
+    return keys
 
 
 def _find_written_keys(word: str) -> tuple[frozenset[str], frozenset[str]]:

@@ -66,6 +66,20 @@ _TRANSLITERATIONS: Final = tuple(  # each removes a difference between the rules
         ("sk(?:aia|oi|y)$", "skiy"),
     )
 )
+_RUSSIAN_FORMS: Final = tuple(  # each removes a difference between the Soviet and today's Uzbek form of a name
+    (re.compile(written), plain)
+    for written, plain in (
+        ("(?<=..)[aeiu][td]?din", "iddin"),  # Шамсутдинов, Shamsiddinov
+        ("^abd(?=r)", "abdu"),  # Абдрахманов, Abdurahmonov
+        ("(?:z|st)m", "sm"),  # Измаилов, Ismoilov; Дусматов, Do‘stmatov
+        ("(?<=[aeiou])g(?=[dlmrz])", ""),  # Агзамов, A’zamov
+        ("(?<=[aeiou])g(?=i[dmr])", "h"),  # Тагиров, Tohirov
+        ("^p(?!h)(?=.+[oe]va?$)|(?<=.)p(?!h)", "f"),  # Пайзиев, Fayziyev; Арипов, Orifov
+        ("(?<=...)b(?=(?:ova?)?$)", "f"),  # Раджапов, Rajabov
+        ("(?<=[aeiou])t(?=ova?$)", "d"),  # Муратов, Murodov
+        ("(?<=..[^aeiouy])e(?=[^aeiouvy]|y[^aeiou])", "a"),  # Искандеров, Iskandarov; Сулейманов, Sulaymonov
+    )
+)
 _ANY_TRANSLITERATION: Final = re.compile("|".join(written.pattern for written, _plain in _TRANSLITERATIONS))
 _HARD_SIGN_WORD: Final = re.compile(r"\b([^\W\d_]{0,40}[аеиоуэ])ъ([^\W\d_]+)", re.IGNORECASE)
 _AZERBAIJANI: Final = re.compile(r"([hqg])h?([aeiou].+(?:[oe]va?|li|zade))")
@@ -131,6 +145,13 @@ def spell_hard_signs(text: str) -> list[str]:
 def without_russian_g(word: str) -> str:
     """Return a folded name with h where Russian writes г for it: Ибрагимов is Ibrohimov."""
     return _RUSSIAN_G.sub("h", word)
+
+
+def unify_russian_form(word: str) -> str:
+    """Return a folded name in a spelling that its Russian and its Uzbek form share: Ахмеджанов is Ahmadjonov."""
+    for written, plain in _RUSSIAN_FORMS:
+        word = written.sub(plain, word)
+    return word
 
 
 def respellings(text: str) -> list[str]:

@@ -22,7 +22,7 @@ from ledger.search.language.person_comparison import (
 )
 from ledger.search.language.same_name import NameAgreement, compare_names
 from ledger.search.language.selectors import phone_written, phones, plate_key, plates
-from ledger.search.language.targets import read_target_numbers
+from ledger.search.language.targets import read_target, read_target_numbers
 from ledger.search.query_limits import fit_query
 from ledger.search.record_persons import describe_field_text, find_person
 from node.api.calls.rows import Fields
@@ -150,7 +150,8 @@ def mentions_in(fields: Fields, kinds: Collection[str] = ("Person", "Vehicle", "
     for target in texts_holding(fields, "target"):
         subject = read_subject(target.text)
         if subject is not None and subject.person is not None:
-            subject = Subject.of_person(describe_field_text(fields, target))
+            is_person = bool(read_target(target.text).persons)  # «Кобальт белый, г/н 30 В 714 КА» is none
+            subject = Subject.of_person(describe_field_text(fields, target)) if is_person else None
         if subject is not None and subject.kind in kinds:
             yield Mention(subject, target.field.name, target.text)
 

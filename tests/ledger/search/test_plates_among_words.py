@@ -35,3 +35,34 @@ def test_ending_or_short_word_does_not_become_a_part_of_a_plate(sentence):
 
 def test_small_letters_of_a_plate_are_no_ending():
     assert list_untargeted_plates("Cobalt 01A123ka", []) == ["01A123KA"]
+
+
+@pytest.mark.parametrize("typed", ["10482даб", "10 482 даб", "10-482-Даб"])
+def test_companys_plate_in_small_cyrillic_letters_is_wanted(typed):
+    wanted = WantedList([WantedAlert("a", ["10 482 DAB"]), WantedAlert("other car", ["10 484 даб"])])
+    for sought in (read_sought(typed), list_all_sought({"narrative": f"остановлен исузу {typed}"})):
+        assert [(match.alert, match.kind) for match in wanted.compare(sought)] == [("a", "wanted")]
+
+
+@pytest.mark.parametrize("word", ["руб", "грн", "тыс", "для", "таб"])
+def test_amount_before_a_short_word_is_no_plate(word):
+    assert list_untargeted_plates(f"везёт 20 500 {word} и героин", []) == []
+
+
+@pytest.mark.parametrize(
+    ("plate", "typed"),
+    [("10 4821 DA", "10 4821 ДА"), ("123 ABD 02", "123 АБД 02"), ("1234 AD 01", "1234АД01"), ("10 482 DOL", "10482дол"),
+     ("10 D 482 AB", "10 Д 482 АБни")],
+)  # fmt: skip
+def test_plate_of_any_usual_shape_may_be_typed_by_its_sound(plate, typed):
+    wanted = WantedList([WantedAlert("a", [plate])])
+    for sought in (
+        read_sought(typed),
+        read_sought(typed.lower()),
+        list_all_sought({"narrative": f"фура {typed} ушла"}),
+    ):
+        assert [match.kind for match in wanted.compare(sought)] == ["wanted"]
+
+
+def test_dates_with_a_short_word_between_them_are_no_plate():
+    assert list_untargeted_plates("с 05.01.2025 по 01.02.2025, с 10 2025 до весны, 500 для 10 человек", []) == []

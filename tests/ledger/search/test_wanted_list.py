@@ -412,3 +412,14 @@ def test_year_of_birth_parts_two_people_on_one_line(words, people):
 )
 def test_name_that_looks_like_a_country_a_filler_or_an_initial_is_compared(target, suspect, answer):
     assert verdict(WantedAlert("a", [target]), suspects=[suspect]) == answer
+
+
+def test_same_word_beside_another_number_is_not_certainly_wanted():
+    assert verdict(WantedAlert("a", ["фура 484"]), suspects=["фура 482"]) == ["part_of_name"]
+    assert verdict(WantedAlert("a", ["Шрам, 35 лет"]), suspects=["Шрам"]) != []
+
+
+def test_date_of_a_stop_beside_a_name_hides_no_alert():
+    alert = WantedAlert("a", ["Xolmatov Sherzod 1984"])
+    assert verdict(alert, suspects=["Xolmatov Sherzod 04.01.2027"]) == ["date_of_birth"]
+    assert verdict(alert, suspects=["Xolmatov Sherzod 04.01.2012"]) == []

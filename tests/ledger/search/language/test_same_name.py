@@ -155,3 +155,20 @@ def test_every_word_of_a_types_translated_name_finds_that_type(language: str) ->
 
 def test_hit_does_not_join_a_brother_and_a_sister() -> None:
     assert forms_of("Каримов Азиз 1985").isdisjoint(forms_of("Каримова Азиза 1985"))
+
+
+@pytest.mark.parametrize(
+    "names",
+    ["Ахмеджанов Ahmadjonov", "Сулейманов Sulaymonov", "Худайбергенов Xudoyberganov", "Искандер Iskandar",
+     "Шамсутдинов Shamsiddinov", "Насретдинов Nasriddinov", "Арипова Orifova", "Пайзиев Fayziyev", "Раджапов Rajabov",
+     "Талип Tolib", "Нигматов Ne'matov", "Сагдиев Sa'diyev", "Тагиров Tohirov", "Муратов Murodov",
+     "Абдрахманов Abdurahmonov", "Измаилов Ismoilov", "Дусматов Do'stmatov", "Рузметов Ro'zmatov"],
+)  # fmt: skip
+def test_soviet_and_uzbek_form_are_one_name(names):
+    russian, uzbek = fold(names).split()
+    assert compare_words(russian, uzbek) == compare_words(uzbek, russian) == NameAgreement.SAME
+
+
+@pytest.mark.parametrize("words", ["пакет faqat", "Белов Балов", "Сабиров Сафаров", "Назаров Назиров"])
+def test_soviet_forms_join_no_other_words(words):
+    assert compare_words(*fold(words).split()) == NameAgreement.DIFFERENT

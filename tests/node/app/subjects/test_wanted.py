@@ -16,6 +16,7 @@ from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
 from node.app.core.session import Session
 from node.app.hits.on_record import find_on_record
 from node.app.reading import discreet_search
+from node.app.subjects.identity import mentions_in
 from protocol import list_limits
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 from tests.support.sealed_town import town
@@ -715,3 +716,8 @@ def test_stop_on_a_replaced_alert_signs_no_withdrawn_plate_and_publishes_no_secr
 def test_feed_says_which_plate_cameras_do_not_get(net):
     fed = net.client("mia").feed("alert", {1: ALERT | {"instruction": "Stop 95 A 402 AA"}}, source="register")
     assert [notice.kind for notice in fed.notices if "95A402AA: only in the text" in notice] == ["target"]
+
+
+def test_car_that_a_target_describes_is_no_person():
+    mentions = mentions_in({"targets": ["Кобальт белый, г/н 30 В 714 КА", "Wang Lei 1977"]}, ["Person"])
+    assert [mention.text for mention in mentions] == ["Wang Lei 1977"]
