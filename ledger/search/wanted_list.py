@@ -61,10 +61,11 @@ from ledger.search.language.targets import (
     find_declarations,
     find_numbers,
     find_plates,
+    has_plate,
     read_target,
     read_target_numbers,
 )
-from ledger.search.language.unknown_plates import find_unknown_plates
+from ledger.search.language.unknown_plates import find_unknown_plates, may_be_model
 from ledger.search.query import Query, any_of, make_sound_term
 from ledger.search.record_persons import find_person, read_stated_birth
 from protocol.field_meanings import FieldText, texts_holding
@@ -480,6 +481,8 @@ def read_sought(words: str) -> list[Sought]:
     """Return what typed words name. They are read as a target is, so that each finds the other."""
     reading = read_target(words)
     sought = [Sought(kind, value) for kind, value in reading.numbers]
+    if has_plate(reading.numbers):
+        sought = [*map(_doubt_model, sought)]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
     if _BARE_DIGITS.fullmatch(words) and all(
@@ -487,6 +490,11 @@ def read_sought(words: str) -> list[Sought]:
     ):  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
+
+
+def _doubt_model(sought: Sought) -> Sought:
+    """Another car of a wanted one's model must not be stopped: "Lexus LX 570 30 B 222 KA"."""
+    return sought._replace(doubt="similar") if sought.kind == "number" and may_be_model(sought.value) else sought
 
 
 def find_target_of(sought: Iterable[Sought], targets: Sequence[str]) -> WantedMatch | None:

@@ -6,11 +6,18 @@ from typing import Final
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold
 from ledger.search.language.labels import cut_before_labels
-from ledger.search.language.name_words import COUNTRY
+from ledger.search.language.name_words import COUNTRY, MONTH
 from ledger.search.language.selectors import CASE_ENDING
 
 _LINE_NUMBER: Final = re.compile(r"(?:[№#] ?)?\d{1,4} ?(?:[.)]{1,2} (?!.*\d\. )|[.)](?=[^\W\d]))")
-_DATE: Final = re.compile(r"\b\d\d[./]\d\d[./](?:19|20)\d\d\b")
+_DAY, _MONTH, _YEAR = r"(?:0?[1-9]|[12]\d|3[01])", "(?:0[1-9]|1[0-2])", r"(?:19|20)\d\d"
+_DATE: Final = re.compile(
+    rf"\b\d\d[./]\d\d[./]{_YEAR}\b"
+    # With hyphens or spaces, the same digits may be groups of a longer number.
+    rf"|(?<![\w+-])(?:{_DAY}-{_MONTH}-{_YEAR}|{_YEAR}-{_MONTH}-{_DAY})(?!-?\d)"
+    rf"|(?<![\w+-])(?<![\d)] )(?:{_DAY} {_MONTH} {_YEAR}|{_YEAR} {_MONTH} {_DAY})(?![ -]?\d)"
+    rf"|\b{_DAY}[ -](?i:{MONTH.pattern})[ -]{_YEAR}\b"  # as a passport has it: 14 FEB 1987
+)
 _WORD: Final = re.compile(r"[^\W_]+(?:['‘’ʻʼ`][^\W_]+)*")
 _WORDS_MAX: Final = 12
 _CODES: Final = "uzb|kaz|kgz|tjk|tkm|rus|afg|pak|irn|tur|chn|aze|ukr|blr|ind"

@@ -1,7 +1,7 @@
 """Reads what the target of an alert is: plates, phones, other numbers and persons. Nothing else answers that."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -21,10 +21,10 @@ from ledger.search.language.person_comparison import PersonDescription, describe
 from ledger.search.language.person_names import pair_other_surnames
 from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import HOME_CODE, read_phone
-from ledger.search.language.plate_bounds import find_foreigners_plates, set_plates_apart
+from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE, find_foreigners_plates, set_plates_apart
 from ledger.search.language.plate_numbers import move_region, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
-from ledger.search.language.unknown_plates import find_unknown_plates
+from ledger.search.language.unknown_plates import find_unknown_plates, is_model
 
 NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
@@ -175,7 +175,19 @@ def find_numbers(text: str) -> tuple[NumberReading, ...]:
         spelling = number.replace("KG", "").replace("0", "O")
         if not any(spelling in value or value in spelling for value in known_values):
             readings.append(NumberReading("number", number))
-    return tuple(dict.fromkeys(readings))
+    return _drop_models(readings)
+
+
+def has_plate(readings: Iterable[NumberReading]) -> bool:
+    """Return whether one of these is surely a plate, although it may be compared as another number."""
+    return any(kind == "plate" or NUMBER_LIKE_PLATE.fullmatch(value) for kind, value in readings)
+
+
+def _drop_models(readings: Sequence[NumberReading]) -> tuple[NumberReading, ...]:
+    """Return each reading once, without the GAZ3302 of "GAZ 3302 47 B 471 BB"."""
+    models = {reading for reading in readings if reading.kind == "number" and is_model(reading.value)}
+    dropped = models if models and has_plate(readings) else ()
+    return tuple(reading for reading in dict.fromkeys(readings) if reading not in dropped)
 
 
 def list_untargeted_plates(text: str, targets: Iterable[str]) -> list[str]:
@@ -264,7 +276,7 @@ def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:
     if len(pieces) < 2 or any(len(compact_number(piece)) < _LISTED_CHARS_MIN for piece in pieces):
         return ()
     readings = [_read_whole_number(piece.strip()) for piece in pieces]
-    return tuple(dict.fromkeys(number for numbers in readings for number in numbers)) if all(readings) else ()
+    return _drop_models([number for numbers in readings for number in numbers]) if all(readings) else ()
 
 
 def _read_whole_number(text: str) -> tuple[NumberReading, ...]:

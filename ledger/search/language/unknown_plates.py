@@ -12,9 +12,11 @@ _THREE_DIGITS: Final = re.compile(r"\d{3}")
 _PIECE: Final = re.compile(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # an amount or a date, a word, or a sign
 _GROUP: Final = re.compile(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
 _YEAR: Final = re.compile(r"(?:19|20)\d\d\D*")
+_MAKES: Final = ("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL")
+_MODEL: Final = re.compile(r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}")  # neither a passport nor a container
 _SHORT_WORDS: Final = AMOUNT_AND_DATE_WORDS | frozenset(
     {
-        *("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL"),  # makes
+        *_MAKES,
         *("CF", "FH", "FM", "TGA", "TGX", "XF"),  # models of trucks
         *("VA", "DA", "GA", "DAN", "BOR", "YIL", "UY", "DOM", "KV", "KB", "SM", "CT", "YK", "JK"),
     }
@@ -39,6 +41,16 @@ def find_unknown_plates(text: str, *, with_parts: bool = False) -> list[str]:
         groups += (part for part in (run[1:], run[:-1]) if len(re.findall(r"\d+|[^\W\d]+", " ".join(part))) > 2)
     candidates = ("".join(run).translate(LOOKALIKES).upper() for run in groups)
     return [*filter(_is_plausible, candidates)]
+
+
+def may_be_model(number: str) -> bool:
+    """Return whether a number beside a plate may be the car's model, as LX570 is, and not its trailer's plate."""
+    return _MODEL.fullmatch(number) is not None
+
+
+def is_model(number: str) -> bool:
+    """Return whether a number beside a plate begins with a make, as GAZ3302 does."""
+    return may_be_model(number) and number.startswith((*_MAKES, "KAMAZ"))
 
 
 def _is_group(word: str) -> bool:

@@ -66,3 +66,17 @@ def test_plate_of_any_usual_shape_may_be_typed_by_its_sound(plate, typed):
 
 def test_dates_with_a_short_word_between_them_are_no_plate():
     assert list_untargeted_plates("с 05.01.2025 по 01.02.2025, с 10 2025 до весны, 500 для 10 человек", []) == []
+
+
+@pytest.mark.parametrize("text", ["{model} {plate}", "{model}, {plate}"])
+@pytest.mark.parametrize(("model", "doubts"), [("GAZ 3302", []), ("VAZ 2107 1998", []), ("Lexus LX 570", ["similar"])])
+def test_other_car_of_a_wanted_model_is_not_wanted(text, model, doubts):
+    wanted = WantedList([WantedAlert("a", [text.format(model=model, plate="47 B 471 BB")])])
+    assert [match.doubt for match in wanted.compare(read_sought(text.format(model=model, plate="30B223KA")))] == doubts
+    assert [match.doubt for match in wanted.compare(read_sought(text.format(model=model, plate="47B471BB")))] == [""]
+
+
+@pytest.mark.parametrize("number", ["AA1234567", "MANU1234567", "JACDH58W3R7900001", "34 KRS 226"])
+def test_document_container_or_trailer_beside_another_plate_stays_wanted(number):
+    wanted = WantedList([WantedAlert("a", [f"47 B 471 BB, {number}"])])
+    assert [match.doubt for match in wanted.compare(read_sought(f"30 B 223 KA, {number}"))] == [""]

@@ -423,3 +423,16 @@ def test_date_of_a_stop_beside_a_name_hides_no_alert():
     alert = WantedAlert("a", ["Xolmatov Sherzod 1984"])
     assert verdict(alert, suspects=["Xolmatov Sherzod 04.01.2027"]) == ["date_of_birth"]
     assert verdict(alert, suspects=["Xolmatov Sherzod 04.01.2012"]) == []
+
+
+@pytest.mark.parametrize("born", ["1987-02-14", "14-02-1987", "14 02 1987", "1987 02 14", "14 FEB 1987", "14-Feb-1987"])
+def test_stranger_with_a_wanted_mans_birthday_is_not_wanted(born):
+    wanted = WantedList([WantedAlert("a", [f"Olimov Sardor {born}"])])
+    assert wanted.compare(read_sought(f"Petrov Ivan {born}")) == []
+    assert [match.kind for match in wanted.compare(read_sought("Olimov Sardor 1987"))] == ["wanted"]
+
+
+@pytest.mark.parametrize("number", ["+993 12 03 1985", "35-14-02-1987-55", "8600 14 02 1987 5555"])
+def test_groups_of_a_longer_number_are_no_date(number):
+    wanted = WantedList([WantedAlert("a", [f"Olimov Sardor, {number}"])])
+    assert [match.kind for match in wanted.compare(read_sought(number.replace(" ", "")))] == ["wanted"]
