@@ -51,7 +51,7 @@ class Archive:
         self.ledger, self.index = ledger_with(self.book), CountingIndex(self.path)
 
     def new_word(self):
-        return "".join(self.rng.choices("bcdfglmnprt", k=24))
+        return "".join(self.rng.choices("bcdfglmnvrt", k=24))  # a p gives a second key, with which it shares bytes
 
     def add_record(self, officer=0):
         word = self.new_word()
