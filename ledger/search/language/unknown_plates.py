@@ -12,11 +12,11 @@ _THREE_DIGITS: Final = re.compile(r"\d{3}")
 _PIECE: Final = re.compile(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # an amount or a date, a word, or a sign
 _GROUP: Final = re.compile(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
 _YEAR: Final = re.compile(r"(?:19|20)\d\d\D*")
-_MAKES: Final = ("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL")
+_NUMBERED_MODEL: Final = re.compile(r"(?:[GMUV]AZ|KAMAZ|ZIL)\d{3,8}")  # other makes have none: KIA 4821 is a plate
 _MODEL: Final = re.compile(r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}")  # neither a passport nor a container
 _SHORT_WORDS: Final = AMOUNT_AND_DATE_WORDS | frozenset(
     {
-        *_MAKES,
+        *("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL"),  # makes
         *("CF", "FH", "FM", "TGA", "TGX", "XF"),  # models of trucks
         *("VA", "DA", "GA", "DAN", "BOR", "YIL", "UY", "DOM", "KV", "KB", "SM", "CT", "YK", "JK"),
     }
@@ -49,8 +49,8 @@ def may_be_model(number: str) -> bool:
 
 
 def is_model(number: str) -> bool:
-    """Return whether a number beside a plate begins with a make, as GAZ3302 does."""
-    return may_be_model(number) and number.startswith((*_MAKES, "KAMAZ"))
+    """Return whether a number beside a plate is surely a model, as GAZ3302 is."""
+    return _NUMBERED_MODEL.fullmatch(number) is not None
 
 
 def _is_group(word: str) -> bool:

@@ -80,3 +80,9 @@ def test_other_car_of_a_wanted_model_is_not_wanted(text, model, doubts):
 def test_document_container_or_trailer_beside_another_plate_stays_wanted(number):
     wanted = WantedList([WantedAlert("a", [f"47 B 471 BB, {number}"])])
     assert [match.doubt for match in wanted.compare(read_sought(f"30 B 223 KA, {number}"))] == [""]
+
+
+@pytest.mark.parametrize("plate", ["KIA 4821", "MAH 4821", "MAZT 482"])
+def test_foreign_plate_that_begins_like_a_make_stays_a_target(plate):
+    wanted = WantedList([WantedAlert("a", [f"47B471BB, {plate}"])])
+    assert [match.kind for match in wanted.compare(read_sought(plate))] == ["wanted"]
