@@ -297,8 +297,7 @@ class WantedList:
         """
         own_names = list_own_names(text)
         with_one, with_two = set[_Place](), set[_Place]()
-        names = own_names or list_name_words(describe_person(text))
-        for word in [*names, *list_other_words(text, names)[:_NAME_WORDS_MAX]]:
+        for word in _with_other_words(own_names or list_name_words(describe_person(text)), text):
             places = self._places_by_word[word]
             with_two |= with_one & places
             with_one |= places
@@ -407,13 +406,18 @@ def list_name_words(person: PersonDescription) -> list[str]:
     ]
 
 
+def _with_other_words(names: Sequence[str], text: str) -> list[str]:
+    """Return the words by which alerts are selected for a suspect. The index and the list must use the same."""
+    return [*names, *list_other_words(text, names)[:_NAME_WORDS_MAX]]
+
+
 def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
     """Return a query for the alerts that may want one of these, by the keys that the list itself goes by."""
     terms: list[str] = []
     for sought_value in sought:
         if sought_value.kind == "name":
             names = list_name_words(describe_suspect(sought_value.value))
-            terms += map(make_sound_term, [*names, *list_other_words(sought_value.value, names)[:_NAME_WORDS_MAX]])
+            terms += map(make_sound_term, _with_other_words(names, sought_value.value))
         else:
             exact, parts, is_beginning = list_number_keys(sought_value)
             terms += (
