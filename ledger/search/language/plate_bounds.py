@@ -5,15 +5,14 @@ from typing import Final
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.plate_numbers import latinize_plates
-from ledger.search.language.selectors import AMOUNT_AND_DATE_WORDS, CASE_ENDING, phones, plates
+from ledger.search.language.selectors import AMOUNT_AND_DATE_WORDS, CASE_ENDING, UZBEK_REGION, phones, plates
 
 _NEIGHBOUR_CHARS: Final = 24  # enough for a plate or phone
-_REGION: Final = "(?:01|[1-9][05])"
 _TURKISH_PLATE: Final = r"\d\d ?[A-Z]{1,3} ?\d{2,4}\b"
 _TRUCK_BEFORE_TRAILER: Final = re.compile(rf"\b({_TURKISH_PLATE})(?: | ?[-–—] ?)(?={_TURKISH_PLATE})")
 # These look too much like other numbers to be indexed as plates, but their ends are plain.
 NUMBER_LIKE_PLATE: Final = re.compile(
-    rf"(?<!\w)(?<!\d[.:/-])(?:(?P<uzbek>{_REGION}[ -]?(?i:[HMНМ])[ -]?\d{{6}})"  # a foreigner's: 01 H 123456
+    rf"(?<!\w)(?<!\d[.:/-])(?:(?P<uzbek>{UZBEK_REGION}[ -]?(?i:[HMНМ])[ -]?\d{{6}})"  # a foreigner's: 01 H 123456
     rf"|\d\d[ -]?(?!(?:{'|'.join(sorted(AMOUNT_AND_DATE_WORDS))})(?![A-Z]))"
     r"(?:[A-Z]{2}[ -]?\d{3}|[A-Z]{3}[ -]?\d{2,3}))(?!\w)"  # Turkey and the Caucasus: 34 KRS 226
 )
@@ -24,7 +23,7 @@ _SHORT_MAKE: Final = re.compile(
 )
 _SIGN: Final = r" ?[/|.]? ?"
 _PLATE_WITH_SIGNS: Final = re.compile(  # 30/K548MA, and «г/н50H731XA»
-    rf"(?:(?<![\w/.])|(?<=[гГ]/[нН])){_REGION}{_SIGN}"
+    rf"(?:(?<![\w/.])|(?<=[гГ]/[нН])){UZBEK_REGION}{_SIGN}"
     rf"(?:[^\W\d]{_SIGN}\d{{3}}{_SIGN}[^\W\d]{{2}}|(?<!\.)\d{{3}}{_SIGN}[A-ZА-Я]{{3}})\b"
     r"(?! \d{2,3}\b)"  # 123 ABC 01 / 456 DEF 01 are two Kazakh plates
 )
@@ -84,7 +83,7 @@ def _put_between_commas(match: re.Match[str]) -> str:
     if match["uzbek"]:
         return apart
     lost_numbers = _list_known_numbers(before + match[0] + after) - _list_known_numbers(before + apart + after)
-    may_be_longer = re.search(r"\b[A-Z]{1,2}[ -]$", before) or re.match(r"[ -][A-Z]{1,2}\b", after)
+    may_be_longer = re.search(r"(?<!\d )\b[A-Z]{1,2}[ -]$", before) or re.match(r"[ -][A-Z]{1,2}\b", after)
     return match[0] if lost_numbers or may_be_longer else apart
 
 

@@ -65,7 +65,7 @@ _CALLED: Final = re.compile(  # after these words, a number is a phone after all
     r"\b(?:тел|tel|моб|mob)|phone", re.IGNORECASE
 )
 _LOOK_BACK: Final = 24  # characters
-_AMOUNT: Final = re.compile(  # words after a number that is no phone
+AMOUNT_UNIT: Final = re.compile(  # words after a number that is no phone
     r"\s{0,2}(?:[$€%]|(?:so.{0,2}m|sum|сум|сўм|usd|uzs|долл|dollar|руб|тенге|тонн|tonna|kg|кг|gramm?|грамм?|g|г|dona|дона"
     r"|ta|та|шт)(?![^\W\d]))",
     re.IGNORECASE,
@@ -77,22 +77,31 @@ _NATIONAL: Final = frozenset(  # 90 123 45 67, with any of the spaces left out, 
 _LONG: Final = frozenset({(11,), (1, 10), (1, 3, 7), (1, 3, 3, 4), (1, 3, 3, 2, 2), (1, 3, 2, 2, 3), (4, 3, 2, 2)})
 _WITHOUT_TRUNK: Final = frozenset({(3, 7), (3, 3, 4), (3, 3, 2, 2)})  # 701 234 56 78
 
+UZBEK_REGION: Final = "(?:01|[1-9][05])"
+_PERSONS_PLATE: Final = r"\d\d[ -]?[A-Z][ -]?\d{3}[ -]?[A-Z]{2}"
+_PLATE_END: Final = rf"(?=(?:{_LATIN_ENDING.upper()})?(?!\w))"
+_NO_REGION: Final = r"(?![ -]?\d{2,3}\b(?![ .,:-]?\d| ?(?:KG|KГ)))"  # a phone, a date or a mass may follow
+# A model or a colour looks like a foreign plate, together with the region of the next one: "2015 oq 01 A 777 BC".
+_NO_PERSONS_PLATE: Final = rf"(?! {_PERSONS_PLATE}{_PLATE_END}{_NO_REGION})"
+_PLATE_AFTER_MODEL: Final = re.compile(  # here either may be meant. 123 ABC 01 456 DEF 01 are two Kazakh plates
+    rf"(?<=[A-Z] ){UZBEK_REGION}[ -]?(?:\d{{3}}[ -]?[A-Z]{{3}}|\d{{4}}[ -]?[A-Z]{{2}}){_PLATE_END}{_NO_REGION}"
+)
 _PLATE: Final = re.compile(  # first those that begin with a digit: so each place is tried for half of them
     r"(?<!\w)(?:(?=\d)(?:"
-    r"\d\d[ -]?[A-Z][ -]?\d{3}[ -]?[A-Z]{2}"  # Uzbekistan, a person's: 01 A 777 BC
+    rf"{_PERSONS_PLATE}"  # Uzbekistan, a person's: 01 A 777 BC
     r"|\d\d[ -]?\d{3}[ -]?[A-Z]{3}"  # Uzbekistan, a company's: 01 777 ABC
     r"|\d\d[ -]?\d{4}[ -]?[A-Z]{2}"  # Uzbekistan, a trailer's: 01 1234 AB
     r"|\d\d[ -]?[A-Z]{2}[ -]?\d{4}"  # older
-    r"|\d{3}[ -]?[A-Z]{2,3}[ -]?(?:0[1-9]|1\d|20)"  # Kazakhstan: 123 ABC 02
+    rf"|\d{{3}}[ -]?[A-Z]{{2,3}}{_NO_PERSONS_PLATE}[ -]?(?:0[1-9]|1\d|20)"  # Kazakhstan: 123 ABC 02
     r"|\d\d[ -]?KG[ -]?\d{3}[ -]?[A-Z]{2,3}"  # Kyrgyzstan: 01 KG 123 ABC
-    r"|\d{4}[ -]?[A-Z]{2}[ -]?\d\d"  # Tajikistan: 1234 AB 01
+    rf"|\d{{4}}[ -]?[A-Z]{{2}}{_NO_PERSONS_PLATE}[ -]?\d\d"  # Tajikistan: 1234 AB 01
     r")|(?=[A-Z])(?:"
     r"[ABEKMHOPCTYX][ -]?\d{3}[ -]?[ABEKMHOPCTYX]{2}[ -]?\d{2,3}"  # Russia: A 123 BC 77
     r"|[A-Z]\d{4}[A-Z]{1,2}"  # Kyrgyzstan, older
     r"|[A-Z]{2}[ -]?\d{4}[ -]?(?:AG|AH|BN|DZ|LB|MR)|[A-Z]{2}\d{4}[A-Z]{2}"  # Turkmenistan: AB 1234 AH
     r"|(?:KBL|HRT|KDR|BLK|NGR|KDZ)[ -]?\d{4,5}"  # Afghanistan
     r"|[DTX][ -]?\d{3}[ -]?\d{3}|C\d{6}|CMD[ -]?\d\d-?\d\d|UN[ -]?\d{4}"  # diplomatic
-    rf"))(?=(?:{_LATIN_ENDING.upper()})?(?!\w))"
+    rf")){_PLATE_END}"
 )
 _LETTERS: Final = re.compile("[A-Z]+")
 _GROUPED: Final = re.compile(  # capitals and digits, some of them digits; no date. Six groups span 107 characters
@@ -172,7 +181,7 @@ def _scan_phones(text: str) -> Iterator[tuple[str, tuple[str, ...]]]:
             continue
         if _PLUS.search(preceding_text):
             groups[0] = "+" + groups[0]
-        elif _AMOUNT.match(text, run.end()):
+        elif AMOUNT_UNIT.match(text, run.end()):
             continue
         elif _CUT_BEFORE.fullmatch(preceding_text[-2:]):
             groups.pop(0)
@@ -248,10 +257,17 @@ def plates(text: str) -> list[str]:
     if _SOME_DIGITS.search(text) is None:
         return []
     unique_plates: dict[str, None] = {}
-    for match in _PLATE.findall(_to_latin(text)):
+    for match in _match_plates(_to_latin(text)):
         if not AMOUNT_AND_DATE_WORDS.issuperset(_LETTERS.findall(match)):
             unique_plates[match.replace(" ", "").replace("-", "")] = None
     return list(unique_plates)
+
+
+def _match_plates(latin_text: str) -> Iterator[str]:
+    for match in _PLATE.finditer(latin_text):
+        yield match[0]
+        if overlapping := _PLATE_AFTER_MODEL.match(latin_text, match.end() - 2):
+            yield overlapping[0]
 
 
 def numbers(text: str) -> list[str]:

@@ -13,7 +13,9 @@ _PIECE: Final = re.compile(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # a
 _GROUP: Final = re.compile(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
 _YEAR: Final = re.compile(r"(?:19|20)\d\d\D*")
 _NUMBERED_MODEL: Final = re.compile(r"(?:[GMUV]AZ|KAMAZ|ZIL)\d{3,8}")  # other makes have none: KIA 4821 is a plate
-_MODEL: Final = re.compile(r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}")  # neither a passport nor a container
+_MODEL: Final = re.compile(  # LX570 or 313CDI, but neither a passport nor a container
+    r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}|\d{3,4}[A-Z]{1,3}"
+)
 _SHORT_WORDS: Final = AMOUNT_AND_DATE_WORDS | frozenset(
     {
         *("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL"),  # makes

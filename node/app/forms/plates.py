@@ -7,9 +7,11 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_numbers import read_plate
-from ledger.search.language.selectors import plain_gaps, plate_key, plates
+from ledger.search.language.selectors import AMOUNT_UNIT, plain_gaps, plate_key, plates
+from ledger.search.language.targets import find_plates
 from ledger.search.language.unused_words import denies
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from node.app.forms.split_answers import list_answers
@@ -38,6 +40,9 @@ _DOUBT_BEFORE: Final = re.compile(rf"\b(?:{'|'.join(_OR)}|poxoj[a-z]* na|similar
 _YEAR: Final = re.compile(r"\s*(?:19|20)\d\d\s*")
 _WORD: Final = re.compile(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
 _TOKEN: Final = re.compile(r"[^\s,:/()«»\"]+?(?:(?<=[^\W\d_]{4})[-–—](?=\d)|(?=[\s,:/()«»\"]|$))")  # "Nexia-01A123BC"
+_OTHER_NUMBER: Final = re.compile(  # a phone, a date or an amount
+    rf" \d{{1,3}}(?:[ .,:-]\d|{AMOUNT_UNIT.pattern})", re.IGNORECASE
+)
 _PLATE_WORDS_MAX: Final = 5
 _CHARS_MAX: Final = 1000  # a longer line is not split
 _CACHED_MAX: Final = 256
@@ -55,6 +60,8 @@ def plate_of(text: str) -> str:
         raise UsageError(
             "{text} is not a plate, but a make or a model; a plate looks like 01 A 777 BC", text=repr(text)
         )
+    if key is None and _has_two_readings(text):
+        raise UsageError("{text} can be read as two different plates; type only the plate", text=repr(text))
     if key is None:
         raise UsageError("{text} is not a plate; a plate looks like 01 A 777 BC", text=repr(text))
     return key
@@ -145,8 +152,9 @@ def split_plate_and_words(text: str) -> ValueWithWords:
     ValueWithWords(value='75A128BB', words='white Nexia')
     """
     spans = _find_plates(text)
-    if len(spans) != 1 or len(plate_keys := plates(text)) != 1:
+    if len(spans) != 1 or _has_two_readings(text):
         return ValueWithWords(text, "")
+    plate_keys = plates(text)
     before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
     before, after = restore_uzbek_letters(before), restore_uzbek_letters(after)
@@ -154,6 +162,20 @@ def split_plate_and_words(text: str) -> ValueWithWords:
     is_denied = is_denied or re.search(r"dan boshqa|\bni pri|^\W*(?:\?|ga oxsha|boshqa)", fold(after)) is not None
     is_denied = is_denied or _DOUBT_BEFORE.search(fold(before)) is not None or fold(after).strip(" ,") in _OR
     return ValueWithWords(plate_keys[0], words) if _WORD.search(words) and not is_denied else ValueWithWords(text, "")
+
+
+def _has_two_readings(text: str) -> bool:
+    """Return whether a text's only plate may be another one: "Camry 70 123 ABC 02" has an Uzbek or a Kazakh plate."""
+    spans = _find_plates(text)
+    if len(spans) != 1:
+        return False
+    if len({*plates(text), *find_plates(text)}) > 1:  # the latter knows that "KG 01 123 ABC" is Kyrgyz
+        return True
+    start, end = spans[0]
+    if not text[:start].rstrip()[-1:].isalnum() or _OTHER_NUMBER.match(text, end):
+        return False
+    plate = compact_number(text[start:end])
+    return any(other not in plate for other in plates(text[start:].partition(" ")[2]))
 
 
 def describe_words_beside(values: Sequence[ValueWithWords]) -> str:

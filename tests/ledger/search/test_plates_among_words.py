@@ -69,7 +69,10 @@ def test_dates_with_a_short_word_between_them_are_no_plate():
 
 
 @pytest.mark.parametrize("text", ["{model} {plate}", "{model}, {plate}"])
-@pytest.mark.parametrize(("model", "doubts"), [("GAZ 3302", []), ("VAZ 2107 1998", []), ("Lexus LX 570", ["similar"])])
+@pytest.mark.parametrize(
+    ("model", "doubts"),
+    [("GAZ 3302", []), ("VAZ 2107 1998", []), ("Lexus LX 570", ["similar"]), ("Mercedes 1844 LS", ["similar"])],
+)
 def test_other_car_of_a_wanted_model_is_not_wanted(text, model, doubts):
     wanted = WantedList([WantedAlert("a", [text.format(model=model, plate="47 B 471 BB")])])
     assert [match.doubt for match in wanted.compare(read_sought(text.format(model=model, plate="30B223KA")))] == doubts
@@ -86,3 +89,22 @@ def test_document_container_or_trailer_beside_another_plate_stays_wanted(number)
 def test_foreign_plate_that_begins_like_a_make_stays_a_target(plate):
     wanted = WantedList([WantedAlert("a", [f"47B471BB, {plate}"])])
     assert [match.kind for match in wanted.compare(read_sought(plate))] == ["wanted"]
+
+
+@pytest.mark.parametrize("plate", ["01 A 777 BC", "47 B 471 BB", "01 777 ABC", "30 4471 BA", "01 А 777 ВС"])
+@pytest.mark.parametrize("model", ["Sprinter 313 CDI", "Mercedes 1844 LS", "Nexia 2015 oq", "Spark 2020 AT"])
+@pytest.mark.parametrize("rest", ["", "ni", " 20 kg", " 90 123 45 67"])
+def test_plate_is_not_lost_in_a_model_that_looks_like_a_foreign_plate(model, plate, rest):
+    text = f"{model} {plate}{rest}"
+    for target, sought in [(text, read_sought(plate)), (plate, list_all_sought({"narrative": text}))]:
+        assert [match.kind for match in WantedList([WantedAlert("a", [target])]).compare(sought)] == ["wanted"]
+
+
+def test_turkish_plate_is_no_part_of_the_model_before_it():
+    wanted = WantedList([WantedAlert("a", ["Scania R 450 LA 34 KRS 226"])])
+    assert [match.kind for match in wanted.compare(read_sought("34KRS226"))] == ["wanted"]
+
+
+@pytest.mark.parametrize("pair", [("123 ABC 01", "456 DEF 01"), ("1234 AB 01", "5678 CD 01")])
+def test_no_uzbek_plate_is_read_between_two_foreign_ones(pair):
+    assert list_untargeted_plates(" ".join(pair), pair) == []

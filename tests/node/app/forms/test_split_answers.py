@@ -2,8 +2,9 @@
 
 import pytest
 
+from keys.errors import UsageError
 from ledger.search.language.date_words import date_parts
-from node.app.forms.plates import split_plate_and_words, split_plates
+from node.app.forms.plates import plate_of, split_plate_and_words, split_plates
 from node.app.forms.split_answers import split_items, split_people
 
 
@@ -50,3 +51,27 @@ def test_plates_and_the_words_beside_them(text, vehicles):
 ])  # fmt: skip
 def test_hours_of_a_twelve_hour_clock(text, clocks):
     assert [parts.clock for parts in date_parts(text)] == clocks
+
+
+@pytest.mark.parametrize("words", ["Nexia 2015 oq", "Sprinter 313 CDI", "Mercedes 1844 LS"])
+def test_model_and_region_are_not_signed_as_a_foreign_plate(words):
+    assert split_plate_and_words(f"{words} 01 A 777 BC") == ("01A777BC", words)
+
+
+@pytest.mark.parametrize(
+    ("words", "plate"), [("Nexia 2015 oq", "01 777 ABC"), ("Camry 70", "123 ABC 02"), ("Camry 70", "A 123 BC 77")]
+)
+def test_plate_that_may_begin_in_the_model_is_refused_until_a_comma_shows_it(words, plate):
+    with pytest.raises(UsageError, match="two different plates"):
+        plate_of(split_plate_and_words(f"{words} {plate}").value)
+    assert split_plate_and_words(f"{words}, {plate}") == (plate.replace(" ", ""), words)
+
+
+@pytest.mark.parametrize("rest", ["20 kg", "12 шт", "90 123 45 67", "2015 oq"])
+def test_amount_or_phone_after_a_plate_is_no_second_reading(rest):
+    assert split_plate_and_words(f"Nexia 01 A 777 BC {rest}") == ("01A777BC", f"Nexia {rest}")
+
+
+def test_kyrgyz_plate_beside_its_make_is_not_signed_as_its_uzbek_double():
+    with pytest.raises(UsageError, match="two different plates"):
+        plate_of(split_plate_and_words("Nexia KG 01 123 ABC").value)
