@@ -149,13 +149,14 @@ def reason_notices(problems: Sequence[tuple[int, Notice]], refused_count: int) -
 
 
 def _refused_file_notices(plan: ImportPlan) -> list[Notice]:
-    """Say where to find all refused rows, or how to save them."""
+    """Say that refused rows may hold a wanted target, and where to find them all or how to save them."""
     if not plan.counts().refused:
         return []
+    warning = Notice(_("refused rows were NOT compared with the wanted list"), kind="not_compared")
     if plan.options.refused is not None:
-        return [Notice(_("the refused rows are in {file}").format(file=plan.options.refused))]
+        return [warning, Notice(_("the refused rows are in {file}").format(file=plan.options.refused))]
     advice = _("to save the refused rows as a table that you can fix, add: --refused refused.xlsx")
-    return [Notice("", advice)] if can_ask() else []
+    return [warning, Notice("", advice)] if can_ask() else [warning]
 
 
 def check_rows(sheet: Sheet) -> None:

@@ -70,6 +70,7 @@ def test_table_is_previewed_imported_once_exported_and_retracted(session: Sessio
     assert (first.written, first.counts) == (2, RowCounts(rows=3, new=2, refused=1))
     assert (again.written, again.counts) == (0, RowCounts(rows=3, known=2, refused=1))
     assert [line for line, _reason in first.problems] == [4]
+    assert Notice("refused rows were NOT compared with the wanted list", kind="not_compared") in first.notices
     assert first.notices[-1].text == "line 5 is a total of other rows, and was left out"
     texts = [notice.text for notice in (*person.notices, *first.notices)]
     assert {"line 2 would be signed as:", "Every agency will read it."} <= set(texts)
