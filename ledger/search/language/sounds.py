@@ -69,15 +69,25 @@ _TRANSLITERATIONS: Final = tuple(  # each removes a difference between the rules
 _RUSSIAN_FORMS: Final = tuple(  # each removes a difference between the Soviet and today's Uzbek form of a name
     (re.compile(written), plain)
     for written, plain in (
+        ("(?<=..[^aeiouy])e(?=v(?:a|ich|na)?$)", "o"),  # Эргашев, Ergashov
         ("(?<=..)[aeiu][td]?din", "iddin"),  # Шамсутдинов, Shamsiddinov
-        ("^abd(?=r)", "abdu"),  # Абдрахманов, Abdurahmonov
+        ("(?<=..)ull(?=y?[ao])", "ill"),  # Рахматуллаев, Rahmatillayev
+        ("^abd(?:(?=r)|[iy](?=[^aeiouy]))", "abdu"),  # Абдрахманов, Abdurahmonov; Абдыкадыров, Abduqodirov
+        ("^t[ei]mur", "temir"),  # Тимуров, Temirov
+        ("^um[iu]rz", "umrz"),  # Умурзаков, Umrzoqov
+        ("^beg(?=[^aeiouy])", "bek"),  # Бекзод, Begzod
+        ("^ma(?:k?h|x)s", "maqs"),  # Максудов, Maxsudov
+        ("(?<=..)f(?=[kq])", "v"),  # Шавкат, Shafkat
         ("(?:z|st)m", "sm"),  # Измаилов, Ismoilov; Дусматов, Do‘stmatov
         ("(?<=[aeiou])g(?=[dlmrz])", ""),  # Агзамов, A’zamov
         ("(?<=[aeiou])g(?=i[dmr])", "h"),  # Тагиров, Tohirov
         ("^p(?!h)(?=.+[oe]va?$)|(?<=.)p(?!h)", "f"),  # Пайзиев, Fayziyev; Арипов, Orifov
         ("(?<=...)b(?=(?:ova?)?$)", "f"),  # Раджапов, Rajabov
         ("(?<=[aeiou])t(?=ova?$)", "d"),  # Муратов, Murodov
-        ("(?<=..[^aeiouy])e(?=[^aeiouvy]|y[^aeiou])", "a"),  # Искандеров, Iskandarov; Сулейманов, Sulaymonov
+        (
+            "(?:(?<=..[^aeiouy])|(?<=^av))e(?=[^aeiouvy]|y[^aeiou])",
+            "a",
+        ),  # Искандеров, Iskandarov; Сулейманов, Sulaymonov
     )
 )
 _ANY_TRANSLITERATION: Final = re.compile("|".join(written.pattern for written, _plain in _TRANSLITERATIONS))

@@ -162,13 +162,16 @@ def test_hit_does_not_join_a_brother_and_a_sister() -> None:
     ["Ахмеджанов Ahmadjonov", "Сулейманов Sulaymonov", "Худайбергенов Xudoyberganov", "Искандер Iskandar",
      "Шамсутдинов Shamsiddinov", "Насретдинов Nasriddinov", "Арипова Orifova", "Пайзиев Fayziyev", "Раджапов Rajabov",
      "Талип Tolib", "Нигматов Ne'matov", "Сагдиев Sa'diyev", "Тагиров Tohirov", "Муратов Murodov",
-     "Абдрахманов Abdurahmonov", "Измаилов Ismoilov", "Дусматов Do'stmatov", "Рузметов Ro'zmatov"],
+     "Абдрахманов Abdurahmonov", "Измаилов Ismoilov", "Дусматов Do'stmatov", "Рузметов Ro'zmatov",
+     "Эргашев Ergashov", "Юлдашева Yo'ldoshova", "Киличев Qilichov", "Эргашевич Ergashovich", "Авезов Avazov",
+     "Рахматуллаев Rahmatillayev", "Абдыкадыров Abduqodirov", "Тимуров Temirov", "Умурзаков Umrzoqov",
+     "Бекзод Begzod", "Максудов Maxsudov", "Шавкат Shafkat"],
 )  # fmt: skip
 def test_soviet_and_uzbek_form_are_one_name(names):
     russian, uzbek = fold(names).split()
     assert compare_words(russian, uzbek) == compare_words(uzbek, russian) == NameAgreement.SAME
 
 
-@pytest.mark.parametrize("words", ["пакет faqat", "Белов Балов", "Сабиров Сафаров", "Назаров Назиров"])
+@pytest.mark.parametrize("words", ["пакет faqat", "Белов Балов", "Сабиров Сафаров", "Назаров Назиров", "Bekzod Behzod"])
 def test_soviet_forms_join_no_other_words(words):
     assert compare_words(*fold(words).split()) == NameAgreement.DIFFERENT
