@@ -62,6 +62,7 @@ from ledger.search.language.targets import (
     find_numbers,
     find_plates,
     has_plate,
+    list_overlapping_plates,
     read_target,
     read_target_numbers,
 )
@@ -442,6 +443,7 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
         with_plates_apart = set_plates_apart(text) if _MAY_HAVE_NUMBER.search(text) else text
         known_plates = find_plates(text if with_plates_apart == text else f"{text}; {with_plates_apart}")
         yield from (Sought("plate", plate) for plate in known_plates)
+        yield from _list_second_readings(text, known_plates)
         unknown_plates = find_unknown_plates(with_plates_apart, with_parts=True)
         others = (
             other for other in unknown_plates if not any(plate in other or other in plate for plate in known_plates)
@@ -486,7 +488,10 @@ def read_sought(words: str) -> list[Sought]:
     reading = read_target(words)
     sought = [Sought(kind, value) for kind, value in reading.numbers]
     if has_plate(reading.numbers):
-        sought = [*map(_doubt_model, sought)]
+        sought = [
+            *map(_doubt_model, sought),
+            *_list_second_readings(words, [value for _kind, value in reading.numbers]),
+        ]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
     if _BARE_DIGITS.fullmatch(words) and all(
@@ -494,6 +499,11 @@ def read_sought(words: str) -> list[Sought]:
     ):  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
+
+
+def _list_second_readings(text: str, values: Sequence[str]) -> list[Sought]:
+    """A plate's first digits may belong to the word before it, and then another plate is meant."""
+    return [Sought("plate", plate, doubt="similar") for plate in dict.fromkeys(list_overlapping_plates(text, values))]
 
 
 def _doubt_model(sought: Sought) -> Sought:

@@ -17,7 +17,13 @@ from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS, asc
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
 from ledger.search.language.plate_numbers import has_doubtful_letter, latinize_plates, read_plate
 from ledger.search.language.selectors import phone_written
-from ledger.search.language.targets import UnderstoodTarget, find_plates, looks_like_name, read_target
+from ledger.search.language.targets import (
+    UnderstoodTarget,
+    find_plates,
+    list_overlapping_plates,
+    looks_like_name,
+    read_target,
+)
 from ledger.search.language.unused_words import denies
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
@@ -36,7 +42,6 @@ _NOT_THIS_ONE: Final = re.compile(
 )
 _ALTERNATIVE: Final = re.compile(r" \(?(?:или|либо|yoki|ёки|or) | ?[/\\] ?|\(")
 _PLATE_CHARS: Final = 16  # with its spaces
-_PLATE_GROUPS: Final = 4
 _SERIES_AND_DIGITS: Final = re.compile(r"(?:[A-Z]{0,3}|[A-Z]{3}U)\d+")  # as of a passport or a container
 _DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
@@ -150,17 +155,6 @@ def _list_alternative_plates(target: str) -> Iterator[str]:
                 yield from sorted(first ^ second)
 
 
-def _list_overlapping_plates(target: str, values: list[str]) -> Iterator[str]:
-    """Yield the plates that begin inside one that is compared: "Camry 70 123 ABC 02" is read as 70 123 ABC."""
-    words, compared = target.split(), "".join(values)
-    for start in range(1, len(words)):
-        if any(value.startswith(words[start - 1]) for value in values):
-            following = find_plates(" ".join(words[start : start + _PLATE_GROUPS]))
-            if plate := read_plate(" ".join(words[start : start + _PLATE_GROUPS - 1])):  # as the Turkmen AG 1234 BH
-                following.append(plate)
-            yield from (plate for plate in following if plate not in compared)
-
-
 def _has_unknown_shape(number: str, target: str) -> bool:
     """Return whether a number may be a mistyped plate or phone, or may have taken in a word beside it."""
     if number.isdigit():
@@ -173,7 +167,7 @@ def _has_unknown_shape(number: str, target: str) -> bool:
 def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
     """Name the first digits that are in no plate, phone or number, wherever in the target they stand."""
     values = [number.value for number in reading.numbers]
-    other_plates = (*_list_alternative_plates(target), *_list_overlapping_plates(target, values))
+    other_plates = (*_list_alternative_plates(target), *list_overlapping_plates(target, values))
     for digits in (*other_plates, *_OTHER_DIGITS.findall(ascii_digits(target))):
         if not any(_DIALLED_PREFIX.sub("", digits) in value for value in values):
             text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")

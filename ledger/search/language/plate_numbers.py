@@ -6,7 +6,7 @@ from typing import Final
 
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.labels import split_label
-from ledger.search.language.selectors import CASE_ENDING, plates
+from ledger.search.language.selectors import CASE_ENDING, has_plate_shape, plates
 
 _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
@@ -139,7 +139,8 @@ def _is_plate(key: str) -> bool:
 
 def _replace_letter_o(key: str) -> str | None:
     """Return the one plate that results from reading as few letters O as possible as zeros, or None."""
-    positions = [index for index, sign in enumerate(key) if sign == "O"] if re.search(r"\d", key) else []
+    may_be_mistyped = re.search(r"\d", key) and not has_plate_shape(key)  # 123 OCT 02 is meant as it is
+    positions = [index for index, sign in enumerate(key) if sign == "O"] if may_be_mistyped else []
     for count in range(1, min(len(positions), 5) + 1):
         spellings = (
             "".join("0" if index in chosen else sign for index, sign in enumerate(key))

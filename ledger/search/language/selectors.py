@@ -113,13 +113,14 @@ _SOLID: Final = re.compile(  # or a VIN
 )
 _FOUR_DIGITS: Final = re.compile(r"\d{4}")
 _NUMBER_MIN, _NUMBER_MAX = 7, 20  # letters and digits
-AMOUNT_AND_DATE_WORDS: Final = frozenset(  # the only letters in an amount or a date, which is no plate
-    {
-        "KG", "GR", "MG", "ML", "KM", "CM", "MM", "MB", "GB", "TA", "USD", "UZS", "SUM", "SOM", "RUB", "EUR", "KZT",
-        "PCS", "OF", "IN", "AT", "TO", "ON", "BY", "OR", "NO", "AND", "FOR", "THE", "HA", "OT", "CO", "HE", "JAN",
-        "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC",
-    }
-)  # fmt: skip
+_UNITS: Final = frozenset(
+    {"KG", "GR", "MG", "ML", "KM", "CM", "MM", "MB", "GB", "TA", "USD", "UZS", "SUM", "SOM", "RUB", "EUR", "KZT", "PCS"}
+)
+AMOUNT_AND_DATE_WORDS: Final = _UNITS | {  # the only letters in an amount or a date, which is no plate
+    "OF", "IN", "AT", "TO", "ON", "BY", "OR", "NO", "AND", "FOR", "THE", "HA", "OT", "CO", "HE", "JAN",
+    "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC",
+}  # fmt: skip
+_COMPANY_PLATE: Final = re.compile(rf"(?<!\d[.:/-])(?:0\d|{UZBEK_REGION})[ -]?\d{{3}}[ -]?(?P<letters>[A-Z]{{3}})")
 
 
 def plain_gaps(text: str) -> str:
@@ -258,16 +259,32 @@ def plates(text: str) -> list[str]:
         return []
     unique_plates: dict[str, None] = {}
     for match in _match_plates(_to_latin(text)):
-        if not AMOUNT_AND_DATE_WORDS.issuperset(_LETTERS.findall(match)):
-            unique_plates[match.replace(" ", "").replace("-", "")] = None
+        if not _is_amount_or_date(match, text):
+            unique_plates[match[0].replace(" ", "").replace("-", "")] = None
     return list(unique_plates)
 
 
-def _match_plates(latin_text: str) -> Iterator[str]:
+def _match_plates(latin_text: str) -> Iterator[re.Match[str]]:
     for match in _PLATE.finditer(latin_text):
-        yield match[0]
+        yield match
         if overlapping := _PLATE_AFTER_MODEL.match(latin_text, match.end() - 2):
-            yield overlapping[0]
+            yield overlapping
+
+
+def _is_amount_or_date(match: re.Match[str], typed_text: str) -> bool:
+    """Tell "20 500 USD" and "20 500 for" from the plates 01 500 USD and 20 500 FOR."""
+    if not AMOUNT_AND_DATE_WORDS.issuperset(_LETTERS.findall(match[0])):
+        return False
+    company = _COMPANY_PLATE.fullmatch(match.string, *match.span())
+    if company is None:
+        return True
+    has_no_amount = match[0].startswith("0")
+    return not has_no_amount and (company["letters"] in _UNITS or company["letters"] not in typed_text)
+
+
+def has_plate_shape(key: str) -> bool:
+    """Return whether letters and digits have a plate's shape, even if a running text would mean an amount by them."""
+    return _PLATE.fullmatch(key) is not None
 
 
 def numbers(text: str) -> list[str]:

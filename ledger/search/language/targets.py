@@ -1,7 +1,7 @@
 """Reads what the target of an alert is: plates, phones, other numbers and persons. Nothing else answers that."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
@@ -50,6 +50,7 @@ _NEIGHBOUR: Final = re.compile(  # folded. These countries have phones of nine d
 )
 IMEI_DIGITS: Final = 14  # without the check digit
 _NUMBER_CHARS_MAX: Final = 24
+_PLATE_GROUPS: Final = 4
 _LISTED_CHARS_MIN: Final = 7  # a shorter piece may belong to its neighbour, as in 1234567/2026
 _CACHED_TARGETS_MAX: Final = 4096
 
@@ -268,6 +269,18 @@ def find_plates(text: str) -> list[str]:
         for plate in filter(_SHORT_KYRGYZ.fullmatch, find_unknown_plates(text)):
             found_plates += read_wanted_plates(plate)
     return found_plates
+
+
+def list_overlapping_plates(text: str, values: Sequence[str]) -> Iterator[str]:
+    """Yield the plates that begin inside one of the numbers of a text: "Camry 70 123 ABC 02" is read as 70 123 ABC."""
+    beginnings = {value[: length + 1] for value in values for length in range(len(value))}
+    words, compared = text.split() if values else [], "".join(values)
+    for start in range(1, len(words)):
+        if words[start - 1].rpartition(":")[2] in beginnings:  # or the minutes of a time
+            following = find_plates(" ".join(words[start : start + _PLATE_GROUPS]))
+            if plate := read_plate(" ".join(words[start : start + _PLATE_GROUPS - 1])):  # as the Turkmen AG 1234 BH
+                following.append(plate)
+            yield from (plate for plate in following if plate not in compared)
 
 
 def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:

@@ -9,9 +9,11 @@ from typing import Final, NamedTuple
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.plate_numbers import read_plate
+from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
+from ledger.search.language.plate_numbers import has_uzbek_shape, read_plate
 from ledger.search.language.selectors import AMOUNT_UNIT, plain_gaps, plate_key, plates
-from ledger.search.language.targets import find_plates
+from ledger.search.language.targets import find_numbers, find_plates
+from ledger.search.language.unknown_plates import find_unknown_plates
 from ledger.search.language.unused_words import denies
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from node.app.forms.split_answers import list_answers
@@ -112,13 +114,21 @@ def split_plates(text: str) -> list[str]:
     return [vehicle.strip(" ,/") for part in parts for vehicle in _split_between_plates(part.strip())]
 
 
+def _list_plates(text: str) -> list[str]:
+    """Return the plates of a known shape, with Turkish and foreigners' ones. "MAN 18 TGX 440" has only a model."""
+    matches = NUMBER_LIKE_PLATE.finditer(text)
+    others = [compact_number(match[0]) for match in matches if match["uzbek"] or find_unknown_plates(match[0])]
+    standing_alone = {number.value for number in find_numbers(text)} if others and len(text) <= _CHARS_MAX else ()
+    return [*dict.fromkeys([*plates(text), *(plate for plate in others if plate in standing_alone)])]
+
+
 def _has_plate(text: str) -> bool:
-    return not _YEAR.fullmatch(text) and bool(plates(text) or plate_written(text.strip(" ,")))
+    return not _YEAR.fullmatch(text) and bool(_list_plates(text) or plate_written(text.strip(" ,")))
 
 
 def _split_between_plates(text: str) -> list[str]:
     """Split "MAN 01A123BC прицеп 01 1234 AB". If the text begins with a plate, each plate's words follow it."""
-    spans = _find_plates(text) if len(plates(text)) > 1 else []
+    spans = _find_plates(text) if len(_list_plates(text)) > 1 else []
     if len(spans) < 2:
         return [text]
     gaps = [(end, start) for (_start, end), (start, _end) in pairwise(spans)]
@@ -134,7 +144,7 @@ def _find_end_of_words(text: str, start: int, end: int, last_end: int) -> int:
 
 def _find_plates(text: str) -> list[tuple[int, int]]:
     """Return where each plate of a known shape begins and ends, with the label before it."""
-    plate_keys, spans = plates(text), list[tuple[int, int]]()
+    plate_keys, spans = _list_plates(text), list[tuple[int, int]]()
     tokens = list(_TOKEN.finditer(text)) if plate_keys and len(text) <= _CHARS_MAX else []
     for index, first in enumerate(tokens):
         is_inside_plate = bool(spans) and first.start() < spans[-1][1]
@@ -154,7 +164,7 @@ def split_plate_and_words(text: str) -> ValueWithWords:
     spans = _find_plates(text)
     if len(spans) != 1 or _has_two_readings(text):
         return ValueWithWords(text, "")
-    plate_keys = plates(text)
+    plate_keys = _list_plates(text)
     before, after = text[: spans[0][0]].rstrip(' («"'), text[spans[0][1] :].lstrip(' )»"')
     words = f"{before.rstrip(',:/-–—')} {after.removeprefix(',').strip()}".strip(" ,:/-–—")
     before, after = restore_uzbek_letters(before), restore_uzbek_letters(after)
@@ -169,12 +179,15 @@ def _has_two_readings(text: str) -> bool:
     spans = _find_plates(text)
     if len(spans) != 1:
         return False
-    if len({*plates(text), *find_plates(text)}) > 1:  # the latter knows that "KG 01 123 ABC" is Kyrgyz
+    if len({*_list_plates(text), *find_plates(text)}) > 1:  # the latter knows that "KG 01 123 ABC" is Kyrgyz
         return True
     start, end = spans[0]
+    plate = compact_number(text[start:end])
+    begins_in_another = any(match.start() < start < match.end() for match in NUMBER_LIKE_PLATE.finditer(text))
+    if begins_in_another and not has_uzbek_shape(plate):  # "34 KRS 226 FH 12"
+        return True
     if not text[:start].rstrip()[-1:].isalnum() or _OTHER_NUMBER.match(text, end):
         return False
-    plate = compact_number(text[start:end])
     return any(other not in plate for other in plates(text[start:].partition(" ")[2]))
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from ledger.search.language.targets import list_untargeted_plates
+from ledger.search.language.targets import list_untargeted_plates, read_alert_target
 from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought, read_sought
 
 PLATES = [
@@ -108,3 +108,23 @@ def test_turkish_plate_is_no_part_of_the_model_before_it():
 @pytest.mark.parametrize("pair", [("123 ABC 01", "456 DEF 01"), ("1234 AB 01", "5678 CD 01")])
 def test_no_uzbek_plate_is_read_between_two_foreign_ones(pair):
     assert list_untargeted_plates(" ".join(pair), pair) == []
+
+
+@pytest.mark.parametrize("plate", ["01 234 MAR", "01 236 SUM", "30 235 OCT", "30 234 FOR"])
+def test_plate_whose_letters_spell_a_word_is_wanted_as_it_is(plate):
+    wanted = WantedList([WantedAlert("a", [plate])])
+    assert read_alert_target(plate) == [("plate", plate.replace(" ", ""))]
+    for sought in (read_sought(plate.lower()), list_all_sought({"narrative": f"Isuzu {plate} ushlandi"})):
+        assert [match.kind for match in wanted.compare(sought)] == ["wanted"]
+
+
+def test_amount_before_a_word_is_still_no_plate():
+    assert list_untargeted_plates("paid 20 500 USD, on 05.01 300 SUM, and 10 000 for the car", []) == []
+
+
+@pytest.mark.parametrize("plate", ["123 ABC 02", "1234 AB 01", "А 123 ВС 77", "BH 1234 AG"])
+@pytest.mark.parametrize("before", ["Camry 50", "Isuzu NQR 71", "в 14:30", "YPX 10"])
+def test_digits_before_a_foreign_plate_do_not_hide_its_alert(before, plate):
+    wanted = WantedList([WantedAlert("a", [plate])])
+    assert wanted.compare(read_sought(f"{before} {plate}"))
+    assert wanted.compare(list_all_sought({"narrative": f"Остановлен {before} {plate} возле рынка"}))

@@ -53,7 +53,7 @@ def test_hours_of_a_twelve_hour_clock(text, clocks):
     assert [parts.clock for parts in date_parts(text)] == clocks
 
 
-@pytest.mark.parametrize("words", ["Nexia 2015 oq", "Sprinter 313 CDI", "Mercedes 1844 LS"])
+@pytest.mark.parametrize("words", ["Nexia 2015 oq", "Sprinter 313 CDI", "Mercedes 1844 LS", "Camry 70 XLE"])
 def test_model_and_region_are_not_signed_as_a_foreign_plate(words):
     assert split_plate_and_words(f"{words} 01 A 777 BC") == ("01A777BC", words)
 
@@ -75,3 +75,26 @@ def test_amount_or_phone_after_a_plate_is_no_second_reading(rest):
 def test_kyrgyz_plate_beside_its_make_is_not_signed_as_its_uzbek_double():
     with pytest.raises(UsageError, match="two different plates"):
         plate_of(split_plate_and_words("Nexia KG 01 123 ABC").value)
+
+
+@pytest.mark.parametrize(
+    ("text", "vehicles"),
+    [
+        ("DAF 34 ABC 123", [("34ABC123", "DAF")]),
+        ("Lexus 01 H 123456", [("01H123456", "Lexus")]),
+        ("DAF 34 ABC 123, прицеп 01 1234 AB", [("34ABC123", "DAF"), ("011234AB", "прицеп")]),
+        ("MAN 18 TGX 440, 01 A 777 BC", [("01A777BC", "MAN 18 TGX 440")]),
+    ],
+)
+def test_turkish_or_foreigners_plate_is_taken_from_beside_its_make(text, vehicles):
+    assert [split_plate_and_words(part) for part in split_plates(text)] == vehicles
+
+
+@pytest.mark.parametrize("plate", ["01 235 OCT", "30 235 OCT", "235 OCT 02"])
+def test_letter_o_in_a_plate_that_spells_a_month_is_not_signed_as_a_zero(plate):
+    assert plate_of(plate) == plate.replace(" ", "")
+
+
+def test_end_of_a_turkish_plate_and_its_model_are_not_signed_as_a_kazakh_plate():
+    with pytest.raises(UsageError, match="two different plates"):
+        plate_of(split_plate_and_words("Volvo 34 KRS 226 FH 12").value)

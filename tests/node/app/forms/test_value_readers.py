@@ -182,7 +182,7 @@ def test_words_beside_a_plate_do_not_settle_a_conflict_about_the_text() -> None:
         KARIMOV.draft_fix(target, vehicles="Nexia 01A123BC")
 
 
-@pytest.mark.parametrize("text", ["не 01A123BC", "MAN 34 ABC 123", "VAZ 2107", "Nexia 3", "BMW X5"])
+@pytest.mark.parametrize("text", ["не 01A123BC", "MAN 18 TGX 440", "VAZ 2107", "Nexia 3", "BMW X5"])
 def test_no_guess_is_signed_as_a_plate(text: str) -> None:
     with pytest.raises(UsageError, match=r"is not a plate|are invalid"):
         KARIMOV.draft_record("seizure", **example("seizure") | {"vehicles": text})
