@@ -4,8 +4,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from ledger.hits.forms import find_numbers, read_selectors, unique_selectors
+from ledger.hits.forms import find_numbers, forms_of, read_selector, read_selectors, unique_selectors
 from ledger.hits.keeping import NamedSelectors
+from ledger.search.language.targets import has_plate, read_target_numbers
 from protocol.codec import Value
 from protocol.field_meanings import field_meanings, is_never_matched, list_field_texts, texts_holding
 from protocol.hit import Selector
@@ -40,9 +41,17 @@ def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
                 text_selectors = read_selectors(text)
             except UsageError:
                 text_selectors = find_numbers(text)
+            text_selectors += _read_other_plates(text, text_selectors)
             selectors += text_selectors
             unread += [] if text_selectors else [text]
     return RecordSelectors(unique_selectors(selectors), unread)
+
+
+def _read_other_plates(text: str, selectors: Sequence[Selector]) -> list[Selector]:
+    """Return the plates that the wanted list reads in a text and these selectors lack, as in "DAF 34 ABC 123"."""
+    forms = {form for selector in selectors for form in selector.forms}
+    plates = (number.value for number in read_target_numbers(text) if has_plate([number]) and forms_of(number.value))
+    return [selector for selector in map(read_selector, plates) if forms.isdisjoint(selector.forms)]
 
 
 def read_history(type_name: str, versions: Sequence[RecordVersion]) -> NamedSelectors:

@@ -10,7 +10,7 @@ from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
-from ledger.search.language.plate_numbers import has_uzbek_shape, read_plate
+from ledger.search.language.plate_numbers import has_uzbek_shape, latinize_plates, read_plate
 from ledger.search.language.selectors import AMOUNT_UNIT, plain_gaps, plate_key, plates
 from ledger.search.language.targets import find_numbers, find_plates
 from ledger.search.language.unknown_plates import find_unknown_plates
@@ -58,6 +58,12 @@ class ValueWithWords(NamedTuple):
 def plate_of(text: str) -> str:
     """Parse a typed plate. Raises UsageError unless it is exactly one plate."""
     key = plate_written(text)
+    if key is None and (by_sound := [plate for plate in plates(latinize_plates(text)) if plate not in plates(text)]):
+        raise UsageError(
+            "{text} is not a plate; type its Latin letters as the car has them, such as {plate}",
+            text=repr(text),
+            plate=by_sound[0],
+        )
     if key is None and names_a_make(text) and not plates(text):
         raise UsageError(
             "{text} is not a plate, but a make or a model; a plate looks like 01 A 777 BC", text=repr(text)

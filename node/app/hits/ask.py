@@ -176,7 +176,7 @@ def _list_advice(
     elif not is_complete:
         advice.append(Notice(_("Not all agencies have answered. Later answers will appear in your news.")))
     elif not any(map(has_call, rows)) and rows[0]["mode"] != "silent" and not time_faults:
-        is_known_here = on_record.has_alert or on_record.near_alerts or any(row.get("kept_here") for row in rows)
+        is_known_here = on_record.may_be_wanted or any(row.get("kept_here") for row in rows)
         all_clear = _("No agency reported a match. An agency may have reasons not to report one.")
         advice.append(Notice(_("No desk reported a match, but see above.") if is_known_here else all_clear))
     if any(map(has_call, rows)):

@@ -8,7 +8,7 @@ from ledger.search.wanted_list import read_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.app.reading.all_matches import find_all
 from node.app.subjects.near_alerts import find_near_alerts
-from node.app.subjects.wanted import load_unmarked_wanted
+from node.app.subjects.wanted import label_alert, load_unmarked_wanted
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -28,13 +28,20 @@ class OnRecord:
     notices: Sequence[Notice] = ()  # what was not searched
     near_alerts: Sequence[SearchMatch] = ()  # in force, and only possibly about a target
 
+    @property
+    def may_be_wanted(self) -> bool:
+        """Whether an alert wants a target, or possibly does."""
+        is_possibly_wanted = any(match.get("wanted") == "possibly_wanted" for match in self.matches)
+        return self.has_alert or is_possibly_wanted or bool(self.near_alerts)
+
 
 def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
     sought = [sought_value for text in list_texts(selectors) for sought_value in read_sought(text)]
     compared = load_unmarked_wanted(node, sought).compare(sought)
     matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}
-    near_alerts = {row["id"]: row for row, _match in compared}
+    verdicts = {row["id"]: row for row, _match in compared}
+    near_alerts = dict(verdicts)
     has_alert, left_out_count = bool(matches), 0
     for selector, *_further in group_by_text(selectors):
         for meaning in list_compared(selector) or ():
@@ -42,10 +49,13 @@ def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
             answer = find_all(node, FindRequest(words=query))
             records, left_out_count = answer["hits"], answer.get("marked_left_out", 0)
             if meaning.kind == "person" and not any(map(is_alert_in_force, records)):
-                near_alerts |= {alert["id"]: alert for alert in find_near_alerts(node, f"{query} {meaning.year}")}
+                for alert in find_near_alerts(node, f"{query} {meaning.year}"):
+                    near_alerts.setdefault(alert["id"], alert)
             for match in records:
                 if not match.get("retracted") and (meaning.kind == "person" or not match.get("alike")):
-                    matches.setdefault(match["id"], match)
+                    if is_alert_in_force(match):
+                        label_alert(match, None)  # unless the list has a verdict, only its words were found
+                    matches.setdefault(match["id"], verdicts.get(match["id"], match))
     notices = []
     if left_out_count:
         text = _("marked records left out of this answer: {count}").format(count=left_out_count)

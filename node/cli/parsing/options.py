@@ -38,7 +38,7 @@ def add_hit(parser: ArgumentParser) -> None:
         (
             "--hit",
             "keep",
-            _("with --to: watch the record's plates, phones and persons as targets (the default at a terminal)"),
+            _("watch a sealed record's plates, phones and persons (the default at a terminal)"),
         ),
         ("--silent", "mute", _("the same, but anyone who asks about them is told nothing")),
         ("--no-hit", "", _("do not ask other agencies about them")),

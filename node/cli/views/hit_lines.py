@@ -10,7 +10,8 @@ from node.text.cut_list import CutList
 from node.text.i18n import _
 from node.text.labels import summary_text, type_label
 from node.text.notices import Notice
-from node.text.record_state import event_and_writing_days, is_alert_in_force, state_word
+from node.text.record_state import event_and_writing_days, is_alert_in_force, message_text, state_word
+from node.text.summaries import alert_title, describe_comparison
 from protocol import list_limits
 
 
@@ -39,8 +40,12 @@ def on_record_lines(matches: Sequence[SearchMatch], heading: str = "") -> list[s
     first_matches = matches[: max(list_limits.ON_RECORD_ROWS, sum(map(is_alert_in_force, matches)))]
     lines = [f"  {heading or _('On record')}:"] if matches else []
     for match in first_matches:
-        parts = (state_word(match), type_label(match["type"]), event_and_writing_days(match)[0], summary_text(match))
-        style = red if is_alert_in_force(match) else str
+        verdict, text = state_word(match), summary_text(match)
+        if "wanted" in match:  # its whole text says if it is an exercise
+            verdict, text = alert_title(match).upper(), message_text(match) or text
+        reason = f"[{describe_comparison(match)}]" if match.get("comparison") else ""
+        parts = (verdict, type_label(match["type"]), event_and_writing_days(match)[0], text, reason)
+        style = red if is_alert_in_force(match) and match.get("wanted") != "known" else str
         lines += hanging_lines(f"    {match['short']}  ", " ".join(filter(None, parts)), 6, style)
     return [*lines, *CutList(first_matches, len(matches), "hamkor find").lines("    ")]
 

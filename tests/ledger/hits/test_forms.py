@@ -204,3 +204,12 @@ def test_a_list_that_cannot_be_read_is_refused_with_its_cause(raw: bytes, cause:
     (tmp_path / "list").write_bytes(raw)
     with pytest.raises(UsageError, match=cause):
         read_selector_file(tmp_path / "list", None)
+
+
+@pytest.mark.parametrize(
+    ("target", "plate"),
+    [("DAF 34 ABC 123", "34ABC123"), ("Нексия 60 Д 118 ФА", "60D118FA"), ("Lexus 01 H 123456", "01H123456")],
+)
+def test_plate_that_an_alert_wants_is_also_watched(target, plate):
+    watched = {form for selector in read_record("alert", {"targets": [target]}).selectors for form in selector.forms}
+    assert watched >= forms_of(plate) != set()

@@ -98,3 +98,9 @@ def test_letter_o_in_a_plate_that_spells_a_month_is_not_signed_as_a_zero(plate):
 def test_end_of_a_turkish_plate_and_its_model_are_not_signed_as_a_kazakh_plate():
     with pytest.raises(UsageError, match="two different plates"):
         plate_of(split_plate_and_words("Volvo 34 KRS 226 FH 12").value)
+
+
+@pytest.mark.parametrize("text", ["60 Д 118 ФА", "Нексия 60 Д 118 ФА"])
+def test_plate_typed_by_its_sound_is_refused_with_its_latin_form(text):
+    with pytest.raises(UsageError, match=r"Latin letters .* 60D118FA"):
+        plate_of(split_plate_and_words(text).value)

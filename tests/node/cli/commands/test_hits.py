@@ -95,6 +95,20 @@ def test_a_terminal_asks_by_itself_unless_told_not_to(net: HitNetwork, monkeypat
     assert [len(rows(net, "scc-hq", "Karimov", f"30C{n}BB")) for n in (111, 222, 333)] == [1, 0, 0]
 
 
+def test_sealed_alert_is_watched_like_any_sealed_record(net: HitNetwork, monkeypatch: pytest.MonkeyPatch) -> None:
+    def send(target, *more):
+        return net.run("scc-hq", "Karimov", "alert", "send", "--to=scc-post", f"--target={target}", "Watch", *more)
+
+    send("30D111BB", "--sealed", "--yes")
+    send("30D222BB", "--sealed", "--yes", "--hit")
+    assert send("30D555BB", "--hit")[0] == 2
+    monkeypatch.setattr("node.app.hits.auto_watch.can_ask", lambda: True)
+    send("30D333BB", "--sealed", "--yes")
+    send("30D444BB", "--sealed", "--yes", "--no-hit")
+    assert [len(rows(net, "scc-hq", "Karimov", f"30D{n}BB")) for n in (111, 222, 333, 444)] == [0, 1, 1, 0]
+    assert "Not watched" in send("Olimov Sardor", "--sealed", "--yes")[1]
+
+
 def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNetwork) -> None:
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]

@@ -157,6 +157,22 @@ def test_a_colleagues_target_and_an_alert_are_shown(net: HitNetwork) -> None:
     assert "No agency reported a match" not in said
 
 
+def test_alert_on_record_is_shown_with_the_verdict_of_the_wanted_list(net: HitNetwork) -> None:
+    scc(net, "alert", "send", "--to=mia-hq", "--target=Xolmatov Sherzod 14.02.1987", "Ushlang")
+    scc(net, "alert", "send", "--to=mia-hq", "--target=60A201AA", "--status=test", "Sinov")
+    scc(net, "alert", "send", "--to=mia-hq", "--target=60A202AA", "--status=exercise", "Mashq")
+    net.settle()
+    for typed, label, is_all_clear in (
+        ("Xolmatov Sherzod 1987", "ALERT IN FORCE", False),
+        ("Xolmatov Sherzod 15.02.1987", "POSSIBLY WANTED", False),
+        ("Xolmatov Sherzod 1999", "[not among its targets]", True),
+        ("60A201AA", "[a test wants nothing]", True),
+        ("60A202AA", "EXERCISE", False),
+    ):
+        said = " ".join(net.run("mia-1", "Umarov", "hit", typed, "--why=x", *WAIT)[1].split())
+        assert (label in said, "No agency reported a match" in said) == (True, is_all_clear), said
+
+
 def test_targets_end_with_the_cancellation_of_their_alert(net: HitNetwork) -> None:
     plate, fields = "70B111AA", ("kind=alert", "status=actual", "to=scc-hq", "instruction=Stop it")
     alert = add(net, "alert", *fields, f"targets={plate}", "--to=scc-hq")
