@@ -17,13 +17,16 @@ from unicodedata import normalize
 
 from keys.errors import UsageError
 from ledger.records.lookalikes import compact_number
+from ledger.search.language import targets
 from ledger.search.language.document_numbers import drop_line_number, isolate_document
+from ledger.search.language.fragments import find_initials
 from ledger.search.language.labels import split_label
 from ledger.search.language.person_names import NamePair, PersonName, pair_keys, passport_keys
 from ledger.search.language.person_text import read_person
 from ledger.search.language.phone_numbers import ascii_digits, dialled_digits, has_exit_code, read_phone, usual_phone
 from ledger.search.language.plate_numbers import plate_readings
 from ledger.search.language.selectors import phones, plain_gaps, plates
+from ledger.search.language.unknown_plates import may_be_model
 from protocol.hit import Selector
 from protocol.limits import NAME_BYTES_MAX, SELECTOR_FORMS_MAX
 
@@ -34,6 +37,7 @@ _DATE: Final = re.compile(rf"(?:\d\d?[./-]\d\d?[./-])?{_YEAR}|{_YEAR}-\d\d-\d\d|
 _HALF_A_NAME: Final = re.compile(rf"(?=.*\b{_YEAR}\b).*(?:[^\W\d]{{4}}|[A-ZА-Я][a-zа-я]{{2}})")
 _LONG_WORD: Final = re.compile(r"[^\W\d_]{5}")
 _PASSPORT: Final = re.compile(r"(?<!\w)[A-ZА-Я]{2} ?\d{7}(?!\w)")
+_PARTS_CHARS_MAX: Final = 2000
 
 
 class TargetMeaning(NamedTuple):
@@ -42,6 +46,13 @@ class TargetMeaning(NamedTuple):
     kind: Literal["phone", "plate", "number", "person"]
     value: str
     year: str = ""
+
+
+class TextSelectors(NamedTuple):
+    """The selectors of some texts, and what these name that is no target, such as a name without a year of birth."""
+
+    selectors: list[Selector]
+    unread: list[str]
 
 
 class TargetReading(NamedTuple):
@@ -93,9 +104,44 @@ def read_selector(typed: str) -> Selector:
 def read_selectors(typed: str, choose: Callable[[str, Sequence[str]], Iterable[str]] | None = None) -> list[Selector]:
     """Return the selectors for all that a typed text names. Raises UsageError if it is no target.
 
-    Usually that is one. A name has more if its spellings do not fit into one, or if a plate, phone or passport stands
-    beside it. If its plausible readings do not fit, `choose(text, readings)` says which are meant; by default all are.
+    Usually that is one. A name has more if its spellings do not fit into one, and each thing beside it has its own.
+    If its plausible readings do not fit, `choose(text, readings)` says which are meant; by default all are.
     """
+    try:
+        selectors = _read_whole(typed, choose)
+    except UsageError:
+        parts = read_parts(typed, ())
+        if parts.unread or not parts.selectors:
+            raise
+        return parts.selectors
+    return [*selectors, *read_parts(typed, selectors).selectors]
+
+
+def read_parts(text: str, known: Sequence[Selector]) -> TextSelectors:
+    """Return what the wanted list reads in a text and the `known` selectors lack, as in "DAF 34 ABC 123"."""
+    if len(text) > _PARTS_CHARS_MAX or _MANGLED.search(text):
+        return TextSelectors([], [text])
+    understood, known_forms = targets.read_target(text), {form for selector in known for form in selector.forms}
+    if understood.is_ambiguous and known:
+        return TextSelectors([], [])
+    selectors, unread = list[Selector](), list[str]()
+    if targets.has_plate(understood.numbers):  # another car of the same model must not cause a call
+        unread += (value for kind, value in understood.numbers if kind == "number" and may_be_model(value))
+    values = [value for _kind, value in understood.numbers if value not in unread]
+    unread += [text] if find_initials(text) and not understood.persons else []
+    has_its_person = len(understood.persons) == 1 and any(form.startswith("1 person ") for form in known_forms)
+    values += (f"{person.name} {person.year}".strip() for person in understood.persons if not has_its_person)
+    for value in values:
+        try:
+            own_selectors = _read_whole(value, None)
+        except UsageError:
+            unread.append(value)
+            continue
+        selectors += own_selectors if known_forms.isdisjoint(own_selectors[0].forms) else ()
+    return TextSelectors(unique_selectors(selectors), unread)
+
+
+def _read_whole(typed: str, choose: Callable[[str, Sequence[str]], Iterable[str]] | None) -> list[Selector]:
     reading = read_target(typed)
     person = reading.person
     if len(reading.needed) > SELECTOR_FORMS_MAX:

@@ -4,21 +4,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from ledger.hits.forms import find_numbers, forms_of, read_selector, read_selectors, unique_selectors
+from ledger.hits.forms import TextSelectors, find_numbers, read_parts, read_selectors, unique_selectors
 from ledger.hits.keeping import NamedSelectors
-from ledger.search.language.targets import has_plate, read_target_numbers
 from protocol.codec import Value
 from protocol.field_meanings import field_meanings, is_never_matched, list_field_texts, texts_holding
 from protocol.hit import Selector
 
 _MARKED: Final = "marked "
-
-
-class RecordSelectors(NamedTuple):
-    """The selectors of a record, and the values of the same fields that are no target, such as a bare surname."""
-
-    selectors: list[Selector]
-    unread: list[str]
 
 
 class RecordVersion(NamedTuple):
@@ -29,7 +21,7 @@ class RecordVersion(NamedTuple):
     is_retracted: bool = False
 
 
-def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
+def read_record(type_name: str, fields: Mapping[str, Value]) -> TextSelectors:
     """Read those fields of a record that its schema declares as `matched`.
 
     Free text is ignored, because it may name a source. Witnesses and victims yield no selectors.
@@ -41,17 +33,10 @@ def read_record(type_name: str, fields: Mapping[str, Value]) -> RecordSelectors:
                 text_selectors = read_selectors(text)
             except UsageError:
                 text_selectors = find_numbers(text)
-            text_selectors += _read_other_plates(text, text_selectors)
-            selectors += text_selectors
-            unread += [] if text_selectors else [text]
-    return RecordSelectors(unique_selectors(selectors), unread)
-
-
-def _read_other_plates(text: str, selectors: Sequence[Selector]) -> list[Selector]:
-    """Return the plates that the wanted list reads in a text and these selectors lack, as in "DAF 34 ABC 123"."""
-    forms = {form for selector in selectors for form in selector.forms}
-    plates = (number.value for number in read_target_numbers(text) if has_plate([number]) and forms_of(number.value))
-    return [selector for selector in map(read_selector, plates) if forms.isdisjoint(selector.forms)]
+            parts = read_parts(text, text_selectors)
+            selectors += (*text_selectors, *parts.selectors)
+            unread += parts.unread if text_selectors or parts.selectors else [text]
+    return TextSelectors(unique_selectors(selectors), unread)
 
 
 def read_history(type_name: str, versions: Sequence[RecordVersion]) -> NamedSelectors:

@@ -24,7 +24,7 @@ from ledger.search.language.phone_numbers import HOME_CODE, read_phone
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE, find_foreigners_plates, set_plates_apart
 from ledger.search.language.plate_numbers import move_region, read_plate, read_wanted_plates
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
-from ledger.search.language.unknown_plates import find_unknown_plates, is_model
+from ledger.search.language.unknown_plates import SHORT_MAKES, find_unknown_plates, is_model
 
 NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
@@ -36,6 +36,7 @@ _KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(
 _SHORT_KYRGYZ: Final = re.compile(r"\b0[1-9][ -]?\d{3}[ -]?[^\W\d]{2}\b")  # 01 123 AB, typed without its KG
 _WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
 _NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
+_ADJECTIVE: Final = re.compile("[а-яё]+ск(?:ий|ая|ое|ие)")  # with a capital, it may be a surname
 _WORD_LIKE_SERIES: Final = re.compile(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -]?\d)")  # «г/н AG 1234 BH» is not HAG1234BH
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
@@ -100,6 +101,10 @@ def _only_describes(person: PersonDescription, beside: tuple[NumberReading, ...]
     has_plate_letters = not plate_letters.isdisjoint(person.name.translate(LOOKALIKES).split())
     if has_plate_letters and len(person.names) == 2 and not any(map(is_surname, person.names)):
         return True  # «прицеп 30 4471 BA»
+    describes_car = any(word in SHORT_MAKES or _ADJECTIVE.fullmatch(word) for word in person.name.split())
+    has_surname = any(is_surname(fold(word)) for word in person.name.split() if not _ADJECTIVE.fullmatch(word))
+    if describes_car and has_plate(beside) and not (has_surname or person.fathers or person.born):
+        return True  # «Opel таджикский», "BYD Han"
     if not beside or looks_like_name(person):
         return False
     labels = {"VIN", "IMEI", *(letters for number in beside for letters in re.findall("[A-Z]+", number.value))}

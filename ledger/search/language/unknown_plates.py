@@ -16,9 +16,10 @@ _NUMBERED_MODEL: Final = re.compile(r"(?:[GMUV]AZ|KAMAZ|ZIL)\d{3,8}")  # other m
 _MODEL: Final = re.compile(  # LX570 or 313CDI, but neither a passport nor a container
     r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}|\d{3,4}[A-Z]{1,3}"
 )
+SHORT_MAKES: Final = ("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL")
 _SHORT_WORDS: Final = AMOUNT_AND_DATE_WORDS | frozenset(
     {
-        *("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL"),  # makes
+        *SHORT_MAKES,
         *("CF", "FH", "FM", "TGA", "TGX", "XF"),  # models of trucks
         *("VA", "DA", "GA", "DAN", "BOR", "YIL", "UY", "DOM", "KV", "KB", "SM", "CT", "YK", "JK"),
     }

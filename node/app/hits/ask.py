@@ -111,7 +111,8 @@ def ask_agencies(
     targets = pack_targets(selectors, mode, why, callback_phone(session, phone))
     with session.node() as node:
         ids = write_targets(session, node, targets)
-        on_record = find_on_record(node, selectors) if searches else OnRecord()
+    on_record = find_on_record(session, selectors) if searches else OnRecord()  # signing has unlocked the key
+    with session.node() as node:
         answer = await_answers(session, node, ids, wait_s)
         report = _make_report(node, answer, answer.get("rows", []), ids, on_record)
     mark_seen(session, report.rows, await_rest=True)

@@ -1,12 +1,14 @@
 """Finds what the ledger already says about the targets of a question, which no desk would report."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ledger.hits.forms import TargetMeaning, group_by_text, list_compared, list_texts
 from ledger.search.wanted_list import read_sought
 from node.api.calls.search import FindRequest, SearchMatch
+from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.near_alerts import find_near_alerts
 from node.app.subjects.wanted import label_alert, load_unmarked_wanted
 from node.client import Node
@@ -35,8 +37,14 @@ class OnRecord:
         return self.has_alert or is_possibly_wanted or bool(self.near_alerts)
 
 
-def find_on_record(node: Node, selectors: Sequence[Selector]) -> OnRecord:
+def find_on_record(session: Session, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
+    with open_search_for_writing(session, is_secret=False) as search:
+        on_record = _search_selectors(search.node, selectors)
+    return replace(on_record, notices=[*on_record.notices, *map(Notice, search.list_gaps())])
+
+
+def _search_selectors(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     sought = [sought_value for text in list_texts(selectors) for sought_value in read_sought(text)]
     compared = load_unmarked_wanted(node, sought).compare(sought)
     matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}

@@ -121,7 +121,13 @@ def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -
 
         related_alerts = target.mine.opened.records.related_alerts  # they may be in force again
         records = dict.fromkeys(related for record in changed_records for related in related_alerts(record))
-        return WriteResult(tuple(ids)).with_notices(*follow_changed_records(session, node, [*records]))
+        notices = follow_changed_records(session, node, [*records])
+    first = changes[0]
+    if not notices and first.assigned and not first.is_imported:  # only a record with a watch is followed
+        from node.app.hits.auto_watch import warn_of_unwatched
+
+        notices = warn_of_unwatched(session, first.type, first.before, first.after)
+    return WriteResult(tuple(ids)).with_notices(*notices)
 
 
 def _changes_record(change: RecordChange) -> bool:

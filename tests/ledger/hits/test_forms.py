@@ -213,3 +213,34 @@ def test_a_list_that_cannot_be_read_is_refused_with_its_cause(raw: bytes, cause:
 def test_plate_that_an_alert_wants_is_also_watched(target, plate):
     watched = {form for selector in read_record("alert", {"targets": [target]}).selectors for form in selector.forms}
     assert watched >= forms_of(plate) != set()
+
+
+@pytest.mark.parametrize(
+    ("target", "part"),
+    [
+        ("Sodiqov Farrux 1986, JShShIR 31203861234567", "31203861234567"),
+        ("Cobalt 01 A 346 KM, VIN XWB3L32EDCA123457", "XWB3L32EDCA123457"),
+        ("тел. +998 93 111 22 33, IMEI 356938035643809", "356938035643809"),
+        ("Юсупов Бахтиёр 1990 г.р., " + "уроженец Самаркандской области, " * 4 + "AC 7650001", "Юсупов Бахтиёр 1990"),
+        ("Karimov Ali 1980, Olimov Sardor 1985", "Olimov Sardor 1985"),
+        ("Cobalt 01 A 346 KM", "01A346KM"),
+        ("MAN 01 H 054321", "01H054321"),
+    ],
+)
+def test_each_part_of_a_text_is_watched_and_asked_about(target, part):
+    watched = read_record("alert", {"targets": [target]})
+    assert {form for selector in watched.selectors for form in selector.forms} & forms_of(part)
+    assert forms_of(target) & forms_of(part)
+    assert watched.unread == []
+
+
+@pytest.mark.parametrize("other", ["Karimov Ali", "Karimov A. 1985", "KIA 4821"])
+def test_part_that_cannot_be_watched_is_named_and_is_not_dropped_from_a_question(other):
+    watched = read_record("alert", {"targets": [f"01 A 777 BC, {other}"]})
+    assert ([selector.text for selector in watched.selectors], len(watched.unread)) == (["01A777BC"], 1)
+    assert not forms_of(f"01 A 777 BC, {other}")
+
+
+@pytest.mark.parametrize("text", ["1.23E+14", "IMEI 3,56938E+14"])
+def test_number_that_a_spreadsheet_has_rounded_has_no_parts(text):
+    assert not forms_of(text)

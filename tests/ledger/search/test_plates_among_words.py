@@ -128,3 +128,14 @@ def test_digits_before_a_foreign_plate_do_not_hide_its_alert(before, plate):
     wanted = WantedList([WantedAlert("a", [plate])])
     assert wanted.compare(read_sought(f"{before} {plate}"))
     assert wanted.compare(list_all_sought({"narrative": f"Остановлен {before} {plate} возле рынка"}))
+
+
+@pytest.mark.parametrize("words", ["Volvo туркменский", "Opel таджикский", "BYD Han"])
+def test_other_car_with_the_same_description_is_not_wanted(words):
+    wanted = WantedList([WantedAlert("a", [f"{words} 1234 AB 01"])])
+    assert "wanted" not in [match.kind for match in wanted.compare(read_sought(f"{words} 5555 KM 02"))]
+
+
+def test_surname_that_is_an_adjective_stays_wanted_beside_a_plate():
+    wanted = WantedList([WantedAlert("a", ["Покровский Иван 1234 AB 01"])])
+    assert [match.kind for match in wanted.compare(read_sought("Покровский Иван"))] == ["wanted"]

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 import hamkor.testing
+from keys.keyfile import load_key_file
 from ledger.hits.forms import read_selectors
 from ledger.search.wanted_list import WantedAlert, WantedList, list_sought
 from node.app.core.session import Session
@@ -19,7 +20,7 @@ from node.app.reading import discreet_search
 from node.app.subjects.identity import mentions_in
 from protocol import list_limits
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
-from tests.support.sealed_town import town
+from tests.support.sealed_town import PASSPHRASE, town
 
 __all__ = ["net", "town"]
 
@@ -385,8 +386,7 @@ def test_own_target_of_a_script_is_not_published_beside_a_sealed_alert(town):
 @pytest.mark.ci
 def test_question_to_the_desks_takes_what_is_wanted_from_the_list(town, line, is_hit):
     town.ok(line.format(town.json("alert send --to scc-hq --target 40A001AA Stop", "Karimov")["ids"][0]), "Karimov")
-    with Session(home_option=Path("mia-hq")).node() as node:
-        on_record = find_on_record(node, read_selectors("75A128BB"))
+    on_record = find_on_record(Session(home_option=Path("mia-hq")), read_selectors("75A128BB"))
     assert (len(on_record.matches), on_record.has_alert) == (1, is_hit)
 
 
@@ -566,6 +566,18 @@ def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(to
     monkeypatch.setattr(discreet_search, "reader", Mock(side_effect=chain([None], repeat("the key"))))
     notices = " ".join(town.ok("add vehicle plate=80E844EA", "Karimov").split())
     assert notices.index("your key is locked") < notices.index("80E844EA is WANTED")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_question_to_the_desks_shows_an_alert_that_only_the_askers_key_opens(town):
+    town.ok(
+        "add alert kind=alert status=actual to=mia-hq targets=80E845EA instruction=Stop --to Karimov --yes", "Tosheva"
+    )
+    session = Session(home_option=Path("mia-hq"), key_option=Path("Karimov.key"))
+    assert "your key is locked" in find_on_record(session, read_selectors("80E845EA")).notices[0].text
+    session.memory.unlocked[Path("Karimov.key")] = load_key_file(Path("Karimov.key"), PASSPHRASE.encode())
+    assert find_on_record(session, read_selectors("80E845EA")).has_alert
 
 
 def test_plate_that_is_typed_in_cyrillic_by_its_sound_is_not_missed(town):

@@ -109,6 +109,19 @@ def test_sealed_alert_is_watched_like_any_sealed_record(net: HitNetwork, monkeyp
     assert "Not watched" in send("Olimov Sardor", "--sealed", "--yes")[1]
 
 
+def test_sender_is_told_of_a_target_that_gets_no_watch(net: HitNetwork) -> None:
+    def run(*words):
+        return " ".join(net.run("scc-hq", "Karimov", *words)[1].split())
+
+    said = run("alert", "send", "--to=scc-post", "Watch 30 E 111 BB", "--sealed", "--yes", "--hit")
+    assert "starts no watch for 30E111BB" in said
+    alert = net.json("scc-hq", "Karimov", "alert", "send", "--to=scc-post", "Watch", "--sealed", "--yes")["ids"][0]
+    assert "starts no watch for 30E222BB" in run("fix", alert, "targets=30E222BB")
+    assert "no watch" not in run("fix", alert, "instruction=Only watch")
+    said = run("alert", "send", "--update", alert, "--target=30E222BB", "--target=30E333BB", "--yes")
+    assert "starts no watch for 30E333BB," in said
+
+
 def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNetwork) -> None:
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]
