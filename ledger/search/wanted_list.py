@@ -494,9 +494,8 @@ def read_sought(words: str) -> list[Sought]:
         ]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
-    if _BARE_DIGITS.fullmatch(words) and all(
-        sought_value.kind == "phone" for sought_value in sought
-    ):  # a Tajik passport has nine
+    is_only_phone = all(sought_value.kind == "phone" for sought_value in sought)
+    if _BARE_DIGITS.fullmatch(words) and is_only_phone:  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
     return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
 

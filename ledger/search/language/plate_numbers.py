@@ -10,6 +10,7 @@ from ledger.search.language.selectors import CASE_ENDING, has_plate_shape, plate
 
 _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
 _WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
+_MASS: Final = re.compile(r" \d ?kg\W{0,3}$", re.IGNORECASE)
 _KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
 _UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
 _AFTER_AMOUNT: Final = (  # «20 500 сум» is no plate, although «20 500 СУМ» may be one
@@ -41,7 +42,7 @@ def read_plate(text: str) -> str | None:
     >>> read_plate("гос. номер O1 A 777 BC uz")
     '01A777BC'
     """
-    key = compact_number(split_label(text).value)
+    key = _read_key(text)
     plate = _guess_plate(key)
     # With a letter in front, an O may be meant: BO123AB is Italian, and B0123AB Kyrgyz.
     return plate if plate is not None and (plate in key or plate[:2].isdigit()) else None
@@ -53,7 +54,7 @@ def plate_readings(text: str) -> list[str]:
     These are good for searching and comparing, but only `read_plate` is certain enough to be signed. A Kyrgyz plate
     without its letters KG looks like that of an Uzbek company, and a zero may have been typed for the letter O.
     """
-    key = compact_number(split_label(text).value)
+    key = _read_key(text)
     plate = _guess_plate(key)
     if kyrgyz := _KYRGYZ.fullmatch(plate or key):
         with_letters, without = f"{kyrgyz[1]}KG{kyrgyz[3]}", kyrgyz[1] + kyrgyz[3]
@@ -118,6 +119,11 @@ def move_region(plate: str) -> str | None:
 
 def has_uzbek_shape(plate: str) -> bool:
     return _UZBEK.fullmatch(plate) is not None
+
+
+def _read_key(text: str) -> str:
+    """Return the letters and digits after a label; none if they end in a mass, whose KG would pass for a country."""
+    return "" if _MASS.search(text) else compact_number(split_label(text).value)
 
 
 def _guess_plate(key: str) -> str | None:

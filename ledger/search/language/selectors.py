@@ -74,6 +74,7 @@ _DOTTED: Final = re.compile(r"\+\d{1,3}(?:\.\d{2,4}){3,5}(?!\d)")  # without the
 _NATIONAL: Final = frozenset(  # 90 123 45 67, with any of the spaces left out, and 90 12 34 567
     {(9,), (2, 7), (5, 4), (7, 2), (2, 3, 4), (2, 5, 2), (5, 2, 2), (2, 3, 2, 2), (2, 2, 2, 3)}
 )
+_SPACED_PHONE: Final = (2, 3, 2, 2)  # no amount is written like this
 _LONG: Final = frozenset({(11,), (1, 10), (1, 3, 7), (1, 3, 3, 4), (1, 3, 3, 2, 2), (1, 3, 2, 2, 3), (4, 3, 2, 2)})
 _WITHOUT_TRUNK: Final = frozenset({(3, 7), (3, 3, 4), (3, 3, 2, 2)})  # 701 234 56 78
 
@@ -182,8 +183,9 @@ def _scan_phones(text: str) -> Iterator[tuple[str, tuple[str, ...]]]:
             continue
         if _PLUS.search(preceding_text):
             groups[0] = "+" + groups[0]
-        elif AMOUNT_UNIT.match(text, run.end()):
-            continue
+        elif AMOUNT_UNIT.match(text, run.end()):  # a phone may stand before the amount: "90 123 45 67 2 kg"
+            has_phone = tuple(map(len, groups[:-1]))[: len(_SPACED_PHONE)] == _SPACED_PHONE
+            groups = groups[: len(_SPACED_PHONE)] if has_phone else []
         elif _CUT_BEFORE.fullmatch(preceding_text[-2:]):
             groups.pop(0)
         if groups and _CUT_AFTER.match(text, run.end()):

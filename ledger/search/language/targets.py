@@ -41,6 +41,10 @@ _WORD_LIKE_SERIES: Final = re.compile(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SOFTWARE_VERSION: Final = re.compile(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
+_CHARGE_OR_BUILD: Final = re.compile(  # «ст. 273 УК» and «вес 100 кг» look like plates, and many people share them
+    r"\b(?:ст\.? ?|С[тТ]\. ?|[aA]rt\. ?)(?:\d{3}, ?){0,5}\d{2,3}(?:[.-]\d)? (?:УК|CC)\b"
+    r"|\b[Рр]ост [12]\d\d ?см\b|\b[Вв]ес \d{2,3} ?кг\b"
+)
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
 _SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
 _YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
@@ -216,7 +220,7 @@ def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
 
 
 def _tidy(text: str) -> str:
-    return set_plates_apart(latinize_series(_SOFTWARE_VERSION.sub("", text)))
+    return set_plates_apart(latinize_series(_CHARGE_OR_BUILD.sub(",", _SOFTWARE_VERSION.sub("", text))))
 
 
 def _spell_out_phones(text: str) -> str:
@@ -286,6 +290,8 @@ def list_overlapping_plates(text: str, values: Sequence[str]) -> Iterator[str]:
             if plate := read_plate(" ".join(words[start : start + _PLATE_GROUPS - 1])):  # as the Turkmen AG 1234 BH
                 following.append(plate)
             yield from (plate for plate in following if plate not in compared)
+    for match in NUMBER_LIKE_PLATE.finditer(text) if values else ():  # "34 KRS 226 FH 12" is read as 226 FH 12
+        yield from (plate for plate in find_unknown_plates(match[0]) if plate not in compared)
 
 
 def _read_several_numbers(text: str) -> tuple[NumberReading, ...]:

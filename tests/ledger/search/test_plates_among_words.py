@@ -2,6 +2,8 @@
 
 import pytest
 
+from ledger.records.lookalikes import compact_number
+from ledger.search.language.selectors import phones
 from ledger.search.language.targets import list_untargeted_plates, read_alert_target
 from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought, read_sought
 
@@ -139,3 +141,41 @@ def test_other_car_with_the_same_description_is_not_wanted(words):
 def test_surname_that_is_an_adjective_stays_wanted_beside_a_plate():
     wanted = WantedList([WantedAlert("a", ["Покровский Иван 1234 AB 01"])])
     assert [match.kind for match in wanted.compare(read_sought("Покровский Иван"))] == ["wanted"]
+
+
+@pytest.mark.parametrize("after", ["1985 г.р.", "2 kg", "500 г героина", "300 dollar", "12 500 000 сум"])
+@pytest.mark.parametrize("before", ["", "Каримов Олим тел. "])
+def test_phone_is_not_lost_in_the_year_or_amount_after_it(before, after):
+    typed = f"{before}90 123 45 67 {after}"
+    for target, sought in ((typed, "+998901234567"), ("+998901234567", typed)):
+        assert [match.kind for match in WantedList([WantedAlert("a", [target])]).compare(read_sought(sought))] == [
+            "wanted"
+        ]
+
+
+@pytest.mark.parametrize("amount", ["90 123 456 789 сум", "901234567 сум", "15 03 2026 90 123 456 000 сум"])
+def test_amount_is_still_no_phone(amount):
+    assert phones(f"изъято {amount}") == []
+
+
+def test_mass_is_not_read_as_a_last_digit_and_a_country():
+    assert ("plate", "A123BC77") in read_alert_target("А 123 ВС 77 2 kg")
+    assert read_alert_target("01 123 ABC kg") == [("plate", "01KG123ABC")]
+
+
+def test_model_after_a_turkish_plate_does_not_hide_its_alert():
+    assert WantedList([WantedAlert("a", ["34 KRS 226"])]).compare(read_sought("34 KRS 226 FH 12"))
+
+
+@pytest.mark.parametrize(
+    "remark", ["ст. 273 УК", "СТ. 273 УК", "ст. 246, 273 УК", "ст 251-1 УК", "art. 273 CC", "рост 180 см", "вес 100 кг"]
+)
+@pytest.mark.parametrize("target", ["01 A 777 BC,", "Каримов Олим 1985", "AA 1234567"])
+def test_charge_height_and_weight_are_no_wanted_numbers(target, remark):
+    numbers = [value for kind, value in read_alert_target(f"{target} {remark}") if kind != "name"]
+    assert numbers == [value for kind, value in read_alert_target(target) if kind != "name"]
+
+
+@pytest.mark.parametrize("target", ["CT 273 YK", "СТ 273 УК", "BEC 100", "ст. 273, 01 777 ABC", "ст. 273, 123 ABC 02"])
+def test_plate_that_looks_like_a_charge_or_follows_one_stays_a_target(target):
+    assert [value for _kind, value in read_alert_target(target)] == [compact_number(target.rpartition(",")[2])]

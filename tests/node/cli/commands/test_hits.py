@@ -122,6 +122,14 @@ def test_sender_is_told_of_a_target_that_gets_no_watch(net: HitNetwork) -> None:
     assert "starts no watch for 30E333BB," in said
 
 
+def test_question_on_a_stopped_node_is_written_and_shows_the_alert(tmp_path: Path) -> None:
+    stopped = HitNetwork(tmp_path)
+    assert stopped.run("mia-1", "mia", "desk", "--phone", "+998 71 231 00 00", "--yes")[0] == 0
+    assert stopped.run("mia-1", "Umarov", "alert", "send", "--to=imt-4", "--target=30F111BB", "Stop")[0] == 0
+    status, said = stopped.run("mia-1", "Tosheva", "hit", "30F111BB", "--why=a stop", "--wait=0")
+    assert (status, "ALERT IN FORCE" in said) == (0, True), said
+
+
 def test_the_carrier_sees_the_same_for_a_hit_a_silent_one_and_nothing(net: HitNetwork) -> None:
     keep(net, "40A001AA")
     silent = net.json("scc-hq", "Karimov", "hit", "40A002AA", "--silent", "--why=a leak", *WAIT)["ids"][0]
