@@ -1,11 +1,21 @@
 """Finds the plates, phones, numbers and persons in a record that its desk should keep (SPEC.md 20.3)."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from ledger.hits.forms import TextSelectors, find_numbers, read_parts, read_selectors, unique_selectors
+from ledger.hits.forms import (
+    TargetMeaning,
+    TextSelectors,
+    find_numbers,
+    group_by_text,
+    list_compared,
+    read_parts,
+    read_selectors,
+    unique_selectors,
+)
 from ledger.hits.keeping import NamedSelectors
+from ledger.search.language.person_comparison import describe_person
 from protocol.codec import Value
 from protocol.field_meanings import field_meanings, is_never_matched, list_field_texts, texts_holding
 from protocol.hit import Selector
@@ -37,6 +47,20 @@ def read_record(type_name: str, fields: Mapping[str, Value]) -> TextSelectors:
             selectors += (*text_selectors, *parts.selectors)
             unread += parts.unread if text_selectors or parts.selectors else [text]
     return TextSelectors(unique_selectors(selectors), unread)
+
+
+def list_doubtful_births(selectors: Iterable[Selector]) -> list[TargetMeaning]:
+    """Return the persons who are compared with a year that the wanted list does not take for their year of birth.
+
+    That is a car's in "Ergashev Bobur, Nexia 2008". The selector stays, since "Ergashev Bobur, Termez, 1980" is right.
+    """
+    persons = []
+    for selector, *_further in group_by_text(selectors):
+        person = next((meaning for meaning in list_compared(selector) or () if meaning.kind == "person"), None)
+        described = describe_person(selector.text, may_be_declined=True) if person else None
+        if person and described and not described.born.startswith(person.year):
+            persons.append(person._replace(value=described.name))
+    return persons
 
 
 def read_history(type_name: str, versions: Sequence[RecordVersion]) -> NamedSelectors:

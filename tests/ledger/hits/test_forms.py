@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from keys.errors import UsageError
 from ledger.hits.forms import forms_of, list_compared, read_selector, read_selectors
-from ledger.hits.record_targets import read_record
+from ledger.hits.record_targets import list_doubtful_births, read_record
 from ledger.search.language.folding import fold
 from ledger.search.language.sounds import sounds
 from node.cli.commands.hits.selector_file import read_selector_file
@@ -244,3 +244,18 @@ def test_part_that_cannot_be_watched_is_named_and_is_not_dropped_from_a_question
 @pytest.mark.parametrize("text", ["1.23E+14", "IMEI 3,56938E+14"])
 def test_number_that_a_spreadsheet_has_rounded_has_no_parts(text):
     assert not forms_of(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "is_doubted"),
+    [
+        ("Ergashev Bobur, Nexia 2008", True),
+        ("Halimov Davron, 2005 yilda sudlangan", True),
+        ("Каримов Олим, в розыске с 2009 года", True),
+        ("Каримов Олим Рустамович 14.02.1985", False),
+        ("Каримов Олим, Термез, 1985 г.р., 01 A 777 BC", False),
+    ],
+)
+def test_year_that_the_wanted_list_takes_for_none_of_birth_is_named(text, is_doubted):
+    doubted = list_doubtful_births(read_record("alert", {"targets": [text]}).selectors)
+    assert [person.year in text for person in doubted] == [True] * is_doubted

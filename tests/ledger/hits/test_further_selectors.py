@@ -89,6 +89,10 @@ def test_a_table_may_have_name_and_birth_apart(table: str, column: str | None, t
     ("Дата;Вид;Вес, г;Гос. номер\n01.03.2026;опий;5;\n02.03.2026;опий;6;01A777BC\nИтого;;11;\n", ["01A777BC"]),
     ("Телефон 90 123 45 67\nSUM 123\nМайор Олим 1985\n", ["Телефон 90 123 45 67", "SUM 123", "Майор Олим 1985"]),
     ('[{"plate": "01A777BC", "make": "MAN"}]', ["01A777BC"]),
+    ("Гос. номер;Марка\n01A777BC;MAN\n95 H 801 AA прицеп без номера;DAF\n", ["01A777BC", "95H801AA"]),
+    ("ФИО;Г.р.;Паспорт\nКаримов Олим;1985;-\n;;N12345678\n;;401234567\n",
+     ["Каримов Олим 1985", "N12345678", "401234567"]),
+    ("ФИО;Г.р.;Гос. номер\nКаримов Олим;1985;-\n;;AG 1234 BH\n", ["Каримов Олим 1985", "AG 1234 BH"]),
 ])  # fmt: skip
 def test_a_table_is_read_as_an_import_reads_it(table: str, texts: list[str], tmp_path: Path) -> None:
     (tmp_path / "list").write_text(table)

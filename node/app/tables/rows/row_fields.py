@@ -12,6 +12,8 @@ from ledger.records.field_values import decimal
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_PARTS, QUALIFIERS, add_qualifiers
 from ledger.search.language.date_words import may_be_hours
 from ledger.search.language.folding import fold
+from ledger.search.language.targets import find_numbers
+from ledger.search.language.unknown_plates import is_model
 from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.amount_phrases import list_opposed_qualifiers, split_amount_qualifiers, split_name_qualifiers
 from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
@@ -377,7 +379,12 @@ def _split(plan: FieldPlan, text: str) -> Value:
 def split_codes(text: str, separators: str = ",;", *, has_codes: bool = True) -> list[str]:
     """Return the plates, phones or other elements that a cell lists, without placeholders."""
     parts = [part for part in map(str.strip, _splitter(separators).split(text)) if not is_empty(part)]
-    return [part for part in parts if not part.casefold().endswith(NO_NUMBER)] if has_codes else parts
+    return [part for part in parts if not _lacks_number(part)] if has_codes else parts
+
+
+def _lacks_number(text: str) -> bool:
+    """Return True for «KAMAZ 5320 без номера», but not for «95 H 801 AA прицеп без номера»."""
+    return text.casefold().endswith(NO_NUMBER) and all(is_model(number.value) for number in find_numbers(text))
 
 
 def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) -> str:

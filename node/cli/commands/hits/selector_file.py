@@ -25,12 +25,15 @@ from node.app.tables.table_rows import Table, unclear_header_problem
 from node.cli.terminal.output import note
 from node.system.clock import wall_ms
 from node.system.encodings import encoding_of
+from node.text.formatting import abbreviate_list
 from node.text.i18n import _, translate
 from protocol.hit import Selector
 from protocol.schema import type_schema
 
 _BYTES_MAX: Final = 4 * 1024 * 1024
 _ROWS_MAX: Final = 10_000
+_HEADINGS_SHOWN_MAX: Final = 10
+_HEADING_CHARS_MAX: Final = 60
 _NAME: Final = "names[0].name"
 _BIRTH: Final = "date_of_birth"
 _SHORT_DATE: Final = re.compile(r"\d\d?[./-]\d\d?[./-]\d\d")
@@ -113,7 +116,8 @@ def _has_only_other_target(row: Row, targets: _Targets) -> bool:
     """Return whether a row lacks the first target but has another, such as a phone without a name."""
     if any(cell_at(row.cells, index) for index in targets[0]):
         return False
-    return any(find_numbers(cell_at(row.cells, columns[-1])) for columns in targets)
+    cells = (cell_at(row.cells, columns[-1]) for columns in targets)
+    return any(forms_of(cell) or find_numbers(cell) for cell in cells)
 
 
 def _targets_in(names: Sequence[str]) -> _Targets:
@@ -170,8 +174,8 @@ def _read_table(table: Table, targets: _Targets) -> Iterator[Selector]:
 
 def _note_what_is_read(table: Table, targets: _Targets) -> None:
     """Say which rows are skipped as headings, and which columns are asked about and which are not."""
-    if left_out := " / ".join(row.text for row in table.sorter.listed(are_unclear=False)):
-        note(_("skipped as a heading: {text}").format(text=left_out[:200]))
+    if left_out := [row.text[:_HEADING_CHARS_MAX] for row in table.sorter.listed(are_unclear=False)]:
+        note(_("skipped as a heading: {text}").format(text=abbreviate_list(left_out, _HEADINGS_SHOWN_MAX, " / ")))
     names, used = dict(enumerate(map(str.strip, table.names))), {index for columns in targets for index in columns}
     if table.header:
         asked_columns = "; ".join(

@@ -123,6 +123,16 @@ def test_ditto_is_the_cell_above_and_no_plate_is_none(
     assert (third.fields["items"][0]["substance"], "vehicles" in third.fields) == ("героин", False)
 
 
+@pytest.mark.parametrize(("cell", "plates"), [
+    ("95 H 801 AA прицеп без номера", ["95 H 801 AA"]), ("MAN 95H801AA tirkama raqamsiz, oq", ["95H801AA"]),
+    ("40 д 318 бн", ["40 д 318 бн"]), ("KLM 482 прицеп б/н", ["KLM 482"]), ("KAMAZ 5320 без номера", []),
+    ("Нексия 2015 б/н", []),
+])  # fmt: skip
+def test_plate_is_kept_beside_a_trailer_that_has_none(tmp_path: Path, cell: str, plates: list[str]) -> None:
+    (row,) = table_in(tmp_path / "t", f"{HEAD.strip()};Гос. номер\n01.03.2026;Навои;героин;2;{cell}\n")
+    assert all(plate in vehicle for plate, vehicle in zip(plates, row.fields.get("vehicles", []), strict=True))
+
+
 @pytest.mark.parametrize(("name", "code"), [
     ("наркотическое средство «героин»", "heroin"), ("н/с опий", "opium"), ("марихуана высушенная", "cannabis"),
     ("geroin moddasi", "heroin"), ("маковая соломка измельченная", "poppy_straw"), ("Tramadol HCl", "tramadol"),

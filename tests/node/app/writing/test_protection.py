@@ -286,7 +286,7 @@ def test_desk_watches_the_plates_of_a_sealed_alert_as_it_is_cancelled_restored_a
     town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
     fields = "kind=alert status=actual to=mia-hq instruction=Stop targets=70B111AA"
     alert = town.json(f"add alert {fields} --to mia-hq --hit --yes", "Karimov")["ids"][0]
-    assert "no longer watches: 70B111AA" in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
+    assert "watch has ended: 70B111AA" in town.ok(f"alert cancel {alert} Found --yes", "Karimov")
     assert "now watches: 70B111AA" in town.ok(f"alert cancel {alert} --undo", "Karimov")
     assert "now watches: 70B222AA" in town.ok(f"fix {alert} targets+=70B222AA", "Karimov")
 

@@ -81,4 +81,5 @@ def test_retraction_of_a_sealed_record_changes_what_its_desk_watches_but_a_resto
         return [notice.text for notice in result.notices]
 
     assert list_notices("withdraw", {"comment": comment, "undo": True}) == []
-    assert list_notices("retract", {"reason": "Mistake"}) == ["Your desk no longer watches: 70B111AA"]
+    ended = "This watch has ended: 70B111AA. Other records or officers may still watch the same."
+    assert list_notices("retract", {"reason": "Mistake"}) == [ended]

@@ -120,6 +120,10 @@ def test_sender_is_told_of_a_target_that_gets_no_watch(net: HitNetwork) -> None:
     assert "no watch" not in run("fix", alert, "instruction=Only watch")
     said = run("alert", "send", "--update", alert, "--target=30E222BB", "--target=30E333BB", "--yes")
     assert "starts no watch for 30E333BB," in said
+    said = run(
+        "alert", "send", "--to=scc-post", "Go", "--target=Ergashev Bobur, Nexia 2008", "--sealed", "--yes", "--hit"
+    )
+    assert "Watched only with this year of birth: Ergashev Bobur 2008." in said
 
 
 def test_question_on_a_stopped_node_is_written_and_shows_the_alert(tmp_path: Path) -> None:

@@ -72,7 +72,7 @@ def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, release
     net.run("mia-1", "Umarov", "hit", "гр. Сафаров Умед 1985", "0555 123 456", "--keep", "--why=case 2", *WAIT)
     for text in ("Safarov Umed 1985", "+996555123456"):
         assert run_released(net, released, "hit", text, "--why=a stop", *WAIT) == 0
-    assert "no longer watches: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
+    assert "watch has ended: 10A111AA" in scc(net, "hits", "--drop", "10A111AA", "--yes")
     assert hit_among(net, *asked) == [*asked[:-1]]
 
 
@@ -94,9 +94,10 @@ def test_targets_follow_a_correction_a_retraction_and_an_erasure(net: HitNetwork
     record = add(net, *seizure, f"suspects={person}", f"vehicles={plates[0]}", "--to=scc-hq")
     assert hit_among(net, person, *plates) == [person, plates[0]]
     said = scc(net, "fix", record, f"vehicles={plates[1]}")
-    assert f"no longer watches: {plates[0]} Your desk now watches: {plates[1]}" in said
+    assert f"watch has ended: {plates[0]}" in said
+    assert f"Your desk now watches: {plates[1]}" in said
     assert hit_among(net, person, *plates) == [person, plates[1]]
-    assert "no longer watches" in scc(net, "retract", record, "a mistake")
+    assert "watch has ended" in scc(net, "retract", record, "a mistake")
     assert hit_among(net, person, *plates) == []
     assert "now watches" in scc(net, "retract", record, "--undo")
     assert hit_among(net, person, *plates) == [person, plates[1]]
@@ -106,9 +107,9 @@ def test_targets_follow_a_correction_a_retraction_and_an_erasure(net: HitNetwork
 
 def test_a_correction_from_another_unit_is_followed_by_the_unit_that_keeps(net: HitNetwork) -> None:
     record = add(net, "vehicle", "plate=30B111AA", "--to=scc")
-    assert "watches" not in scc(net, "fix", record, "plate=30B112AA", by="Karimov")
+    assert not re.search("now watches|watch has ended", scc(net, "fix", record, "plate=30B112AA", by="Karimov"))
     assert "whose record has changed: 1" in scc(net, "news")
-    assert f"The record {record[:7]} has changed. Your desk no longer watches: 30B111AA" in scc(net, "hits")
+    assert f"The record {record[:7]} has changed. This watch has ended: 30B111AA" in scc(net, "hits")
     assert hit_among(net, "30B111AA", "30B112AA") == ["30B112AA"]
 
 
@@ -116,7 +117,7 @@ def test_another_agency_s_proposals_do_not_bring_a_dropped_target_back(net: HitN
     plates = ("35B111AA", "35B222AA")
     seizure = ("seizure", "seized_at=2026-02-01 10:00", "region=Surxondaryo", "items=opiy 7 g kukun")
     record = add(net, *seizure, *(f"vehicles[]={plate}" for plate in plates), "--to=scc-hq,mia")
-    assert "no longer watches" in scc(net, "hits", "--drop", plates[0], "--yes")
+    assert "watch has ended" in scc(net, "hits", "--drop", plates[0], "--yes")
     net.settle()
     for words in (("a mistake",), ("--undo",)):
         status, said = net.run("mia-1", "Umarov", "retract", record, *words)
@@ -179,9 +180,9 @@ def test_targets_end_with_the_cancellation_of_their_alert(net: HitNetwork) -> No
     update = net.json("scc-hq", "Nazarova", "alert", "send", "--update", alert, "Only watch it")["ids"][0]
     assert hit_among(net, plate) == [plate]
     said = scc(net, "alert", "cancel", update, "Found")
-    assert f"no longer watches: {plate}" in said
+    assert f"watch has ended: {plate}" in said
     assert hit_among(net, plate) == []
-    assert "watches" not in scc(net, "hits")
+    assert not re.search("now watches|watch has ended", scc(net, "hits"))
     cancellation = re.findall(r"\b[0-9a-f]{10}\b", said)[0]
     assert "stays ended" in scc(net, "retract", cancellation, "It was another car")
     assert hit_among(net, plate) == []
