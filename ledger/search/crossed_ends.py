@@ -4,6 +4,7 @@ The end holds all the same (SPEC.md 11.2). But a wanted car may be off the list,
 nobody decided that. So the agency is asked.
 """
 
+from collections.abc import Sequence
 from typing import Final, Literal, TypeAlias
 
 from ledger.entries.ledger import Ledger
@@ -21,15 +22,19 @@ _DECISIVE_FIELDS: Final = (*CONTENT_FIELDS["alert"], "to")
 
 
 def find_crossed_change(ledger: Ledger, chains: AlertChains, state: RecordState) -> CrossedChange | None:
-    """Return what an officer who ended an alert, or set its end, may not have known. It depends on no marked value."""
+    """Return what was unknown to whoever ended or retracted an alert, or set its end. It uses no marked value."""
     alert = state.document
     if alert is None:
         return None
     if state.end is not None:
         return _find_unseen_change(ledger, chains, alert)
+    if alert.retracted is not None:
+        retractions = [step for step in alert.slots[RETRACTED].values() if step.value]
+        crossed_slots = _list_crossed_slots(ledger, alert, retractions)
+        return "correction" if _has_lost_correction(chains, alert, crossed_slots, is_given_up=True) else None
     conflicts = alert.conflicts().keys()  # until one is settled, an arbitrary side counts
     is_decisive = bool(conflicts) if state.mark else not conflicts.isdisjoint(("valid_until", "status"))
-    is_open = is_decisive and alert.retracted is None and not chains.cause_of_end(chains.outline_of(alert))
+    is_open = is_decisive and not chains.cause_of_end(chains.outline_of(alert))
     return "conflict" if is_open else None
 
 
@@ -38,24 +43,32 @@ def _find_unseen_change(ledger: Ledger, chains: AlertChains, alert: Document) ->
     if not ends:  # so the cancellation of an earlier alert ends it, whose writer would have ended this one too
         is_latest = all(later.agency != alert.agency for later in chains.list_followers(alert.record))
         return "update" if is_latest and alert.retracted is None else None
-    crossed_slots = {
+    crossed_slots = _list_crossed_slots(ledger, alert, [end.step for end in ends])
+    is_cancelled = ends[0].cause == "cancelled"
+    if alert.retracted is not None:
+        return "retraction" if RETRACTED in crossed_slots and not is_cancelled else None
+    return "correction" if _has_lost_correction(chains, alert, crossed_slots, is_given_up=is_cancelled) else None
+
+
+def _list_crossed_slots(ledger: Ledger, alert: Document, ends: Sequence[SlotValue]) -> set[str]:
+    """Return the slots with a correction or retraction that was written apart from all of these ends."""
+    return {
         slot
         for slot, values in alert.slots.items()
         if slot.startswith((FIELD, RETRACTED))
         for change in values.values()
-        if change.op != alert.record and all(_were_apart(ledger, change, end.step) for end in ends)
+        if change.op != alert.record and all(_were_apart(ledger, change, end) for end in ends)
     }
-    if not crossed_slots:
-        return None
-    is_cancelled = ends[0].cause == "cancelled"
-    if alert.retracted is not None:
-        return "retraction" if RETRACTED in crossed_slots and not is_cancelled else None
+
+
+def _has_lost_correction(chains: AlertChains, alert: Document, crossed_slots: set[str], *, is_given_up: bool) -> bool:
+    """Return whether a crossed correction matters, now that the alert is replaced, or cancelled or retracted."""
     if document_mark(alert):
-        return "correction"
-    if is_cancelled and alert.fields().get("targets"):  # without any, its text says what is wanted
-        return "correction" if FIELD + "targets" in crossed_slots else None
+        return bool(crossed_slots)
+    if is_given_up and alert.fields().get("targets"):  # without any, its text says what is wanted
+        return FIELD + "targets" in crossed_slots
     corrected_fields = [name for name in _DECISIVE_FIELDS if FIELD + name in crossed_slots]
-    return "correction" if corrected_fields and not _is_taken_up(chains, alert, corrected_fields) else None
+    return bool(corrected_fields) and not _is_taken_up(chains, alert, corrected_fields)
 
 
 def _were_apart(ledger: Ledger, change: SlotValue, end: SlotValue) -> bool:
@@ -64,6 +77,9 @@ def _were_apart(ledger: Ledger, change: SlotValue, end: SlotValue) -> bool:
         return False
     change_entry, end_entry = ledger.entry(change.op), ledger.entry(end.op)
     if change_entry is None or change_entry.body is None or end_entry is None or change.op in end_entry.refs:
+        return False
+    end_saw = parse_step(end_entry.body).saw if end_entry.body else None  # only a retraction has it
+    if last_seen(end.author, end_entry.seq, end_saw, change.author) >= change_entry.seq:
         return False
     return last_seen(change.author, change_entry.seq, parse_step(change_entry.body).saw, end.author) < end_entry.seq
 

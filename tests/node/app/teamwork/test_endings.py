@@ -469,6 +469,8 @@ def list_kinds(town, officer="Karimov", node="mia-hq"):
     ("fix {} instruction=Dangerous", UPDATE, "correction", CANCEL),
     ("fix {} valid_until=+9d", "fix {} valid_until=+2d --why check", "conflict", UPDATE),
     ("fix {} status=test", "fix {} status=exercise --why check", "conflict", CANCEL),
+    ("fix {} targets+=25A171MA", "retract {} found", "correction", CANCEL),
+    ("fix {} targets+=25A171MA", "retract {} found", "correction", "retract {} --undo"),
     ("retract {} wrong", UPDATE, "retraction", CANCEL),
     ("retract {} wrong", UPDATE, "retraction", f"{UPDATE} --target {PLATE}"),
 ])  # fmt: skip
@@ -478,6 +480,17 @@ def test_change_that_an_end_has_crossed_is_listed_until_somebody_decides(
     alert = act_on_one_alert(town, ours, theirs, protection=protection)
     assert list_kinds(town) == list_kinds(town, "Yusupov", "imt-4") == [kind]
     town.ok(decision.format(alert), "Karimov")
+    assert list_kinds(town) == []
+
+
+def test_car_that_a_retraction_has_crossed_is_shown_at_the_roadside_and_can_be_sent_anew(town):
+    act_on_one_alert(town, "fix {} targets+=25A171MA", "retract {} found")
+    assert "may not have seen its correction" in town.run("find 25A171MA", "Yusupov", "imt-4")[1]
+    assert "--update" not in town.ok("news", "Karimov")
+
+
+def test_retraction_that_crossed_no_target_asks_nothing(town):
+    act_on_one_alert(town, "fix {} instruction=Dangerous", "retract {} found")
     assert list_kinds(town) == []
 
 
@@ -510,6 +523,7 @@ def test_crossed_correction_is_settled_by_making_it_in_the_update_too(town):
 @pytest.mark.parametrize(("ours", "theirs"), [
     ("fix {} targets=25A171MA", CANCEL), ("fix {} targets=25A171MA", f"{UPDATE} --target {PLATE}"),
     (CANCEL, "fix {} targets=25A171MA"), (UPDATE, "retract {} old"),
+    ("fix {} targets+=25A171MA", "retract {} old"),
 ])  # fmt: skip
 def test_nothing_is_crossed_if_the_second_writer_had_the_first_ones_step(town, ours, theirs):
     act_on_one_alert(town, ours, theirs, is_apart=False)
