@@ -15,8 +15,8 @@ targets = next(lists)
 
 def keep_list() -> None:
     global targets
-    for newer in lists:
-        targets = newer
+    for targets in lists:
+        sys.stderr.writelines(f"{notice}\n" for notice in targets.notices)  # such as that the node is stopped
 
 
 def record_sighting(alert: str, frame: str, plate: str) -> None:

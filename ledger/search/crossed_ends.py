@@ -10,6 +10,7 @@ from typing import Final, Literal, TypeAlias
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS
 from ledger.records.document import FIELD, RETRACTED, Document, SlotValue
+from ledger.records.field_values import time_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState
 from ledger.search.alert_chain import AlertChains
@@ -30,12 +31,27 @@ def find_crossed_change(ledger: Ledger, chains: AlertChains, state: RecordState)
         return _find_unseen_change(ledger, chains, alert)
     if alert.retracted is not None:
         retractions = [step for step in alert.slots[RETRACTED].values() if step.value]
-        crossed_slots = _list_crossed_slots(ledger, alert, retractions)
-        return "correction" if _has_lost_correction(chains, alert, crossed_slots, is_given_up=True) else None
+        return _find_lost_correction(ledger, chains, alert, retractions)
     conflicts = alert.conflicts().keys()  # until one is settled, an arbitrary side counts
     is_decisive = bool(conflicts) if state.mark else not conflicts.isdisjoint(("valid_until", "status"))
     is_open = is_decisive and not chains.cause_of_end(chains.outline_of(alert))
-    return "conflict" if is_open else None
+    return "conflict" if is_open else _find_lost_correction(ledger, chains, alert, list_ending_corrections(alert))
+
+
+def list_ending_corrections(alert: Document) -> list[SlotValue]:
+    """Return the corrections that ended an alert at once, as a register's do. Those of a marked one are a secret."""
+    kinds, ends = (alert.slots.get(FIELD + name, {}).values() for name in ("kind", "valid_until"))
+    steps = [step for step in kinds if step.value == "cancel"]
+    steps += (step for step in ends if (end_ms := time_ms(step.value)) is not None and end_ms <= step.time_ms)
+    return [] if document_mark(alert) else [step for step in steps if step.op != alert.record]
+
+
+def _find_lost_correction(
+    ledger: Ledger, chains: AlertChains, alert: Document, ends: Sequence[SlotValue]
+) -> CrossedChange | None:
+    """Judge an alert that these steps have ended, although none of them is an `end`."""
+    crossed_slots = _list_crossed_slots(ledger, alert, ends) if ends else set()
+    return "correction" if _has_lost_correction(chains, alert, crossed_slots, is_given_up=True) else None
 
 
 def _find_unseen_change(ledger: Ledger, chains: AlertChains, alert: Document) -> CrossedChange | None:
@@ -78,7 +94,7 @@ def _were_apart(ledger: Ledger, change: SlotValue, end: SlotValue) -> bool:
     change_entry, end_entry = ledger.entry(change.op), ledger.entry(end.op)
     if change_entry is None or change_entry.body is None or end_entry is None or change.op in end_entry.refs:
         return False
-    end_saw = parse_step(end_entry.body).saw if end_entry.body else None  # only a retraction has it
+    end_saw = parse_step(end_entry.body).saw if end_entry.body else None  # an `end` has none
     if last_seen(end.author, end_entry.seq, end_saw, change.author) >= change_entry.seq:
         return False
     return last_seen(change.author, change_entry.seq, parse_step(change_entry.body).saw, end.author) < end_entry.seq

@@ -54,12 +54,11 @@ CROSS JOIN steps change INDEXED BY steps_changes USING (record)
 CROSS JOIN steps ending INDEXED BY steps_record USING (record)
 WHERE agency = :agency AND change.type IN ('amend', 'accept', 'retract')
   AND ending.type = 'end' AND ending.author != change.author
-UNION SELECT alert.record FROM docs alert INDEXED BY docs_retracted
-CROSS JOIN authors ON number = alert.author
+UNION SELECT alert.record FROM docs alert INDEXED BY docs_type
 CROSS JOIN steps change INDEXED BY steps_changes ON change.record = alert.record
-CROSS JOIN steps ending INDEXED BY steps_record ON ending.record = alert.record
-WHERE retracted AND alert.type = 'alert' AND agency = :agency AND change.type IN ('amend', 'accept', 'retract')
-  AND ending.type = 'retract' AND ending.author != change.author
+CROSS JOIN authors ON number = alert.author
+WHERE counts AND alert.type = 'alert' AND agency = :agency AND change.type IN ('amend', 'accept', 'retract')
+GROUP BY alert.record HAVING count(DISTINCT change.author) > 1
 ORDER BY 1
 """
 _BATCH_RECORDS: Final = 500

@@ -53,6 +53,7 @@ class ImportedRecordRow(TypedDict):
     import_id: NotRequired[str]  # if it was found by that
     is_absent: NotRequired[bool]  # it is retracted only because its source had lost its row
     is_untouched: NotRequired[bool]  # no step has changed it, so a step on it has nothing to replace
+    has_void_retraction: NotRequired[bool]  # for `voided_source`: the last step that retracted or restored it is void
 
 
 class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
@@ -65,6 +66,8 @@ class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
     records: Sequence[bytes] = ()
     ids: Sequence[str] = ()  # import ids
     agency: AnyText | None = None  # whose records these ids may find
+    voided_source: AnyText | None = None  # also find this source's records that have a void correction or retraction
+    voided_type: AnyText | None = None  # only those of this type
 
 
 class RowNoteRow(TypedDict):

@@ -14,6 +14,7 @@ from node.app.core.session import Session
 from node.app.feed.own_alerts import OwnAlerts
 from node.app.reading.reader import ReadingNode
 from node.client import Node, changes, running_node, wanted
+from node.system.clock import mono_ns
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 
@@ -67,10 +68,13 @@ def read_changes(
             yield page
 
 
-def read_wanted(session: Session, *, follow: bool, before_wait: Callable[[], None] = lambda: None) -> Iterator[Wanted]:
+def read_wanted(
+    session: Session, *, follow: bool, before_wait: Callable[[], None] = lambda: None, repeats_stale: bool = False
+) -> Iterator[Wanted]:
     """Yield the list. With `follow`, yield it again whenever it differs. `before_wait` is as for `read_changes`.
 
-    What only the officer's key decrypts is added only if --key names that key.
+    What only the officer's key decrypts is added only if --key names that key. With `repeats_stale`, the list also
+    comes again once the node has been away for a while: a program gets its notices only together with a list.
     """
     why, own_alerts = session.purpose().get("why", ""), OwnAlerts(session)
     with session.node() as node:
@@ -86,22 +90,39 @@ def read_wanted(session: Session, *, follow: bool, before_wait: Callable[[], Non
             return of_node, listed
         return newer or of_node, own_alerts.add_to(node, newer or of_node)
 
+    is_stale = False
     while follow:
         before_wait()
         before = listed
-        of_node, listed = _wait_for(session, wait)
+        try:
+            of_node, listed = _wait_for(session, wait, gives_up=repeats_stale and not is_stale, has_warned=is_stale)
+        except (BusyError, IndexBehindError):
+            is_stale = True
+            yield listed
+            continue
+        is_stale = False
         session.coverage.claims(Claim.ALL)
         if any(listed.get(key) != before.get(key) for key in ("targets", "marked_left_out", "closed")):
             yield listed
 
 
-def _wait_for(session: Session, ask: Callable[[Node], _Answer]) -> _Answer:
-    """Ask the running node until it answers. It may be restarting, so say once that it does not."""
-    has_warned = False
+def _wait_for(
+    session: Session, ask: Callable[[Node], _Answer], *, gives_up: bool = False, has_warned: bool = False
+) -> _Answer:
+    """Ask the running node until it answers. It may be restarting, so say once that it does not.
+
+    With `gives_up`, that is said only after a while, as an alarm, and the node's error is then raised.
+    """
+    deadline_ns = mono_ns() + _QUIET_S * 10**9
     while True:
         try:
             return ask(ReadingNode(session, running_node(session.home, session.coverage), opens_key=False))
         except (BusyError, IndexBehindError) as error:
+            if gives_up and mono_ns() < deadline_ns:
+                continue
             if not has_warned:
-                notify(Notice(_("nothing new can be shown for now: {why}").format(why=notice_of(error).text)))
+                text = _("nothing new can be shown for now: {why}").format(why=notice_of(error).text)
+                notify(Notice(text, is_alarm=gives_up))
+            if gives_up:
+                raise
             has_warned = True

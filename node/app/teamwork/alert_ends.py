@@ -68,7 +68,7 @@ class AlertChain:
 def load_chain(session: Session, id_: str) -> AlertChain:
     """Return the chain of the alert with this id. Raises UsageError if the id is a step's or a cancellation's."""
     named = target_of(session, id_, "alert", content=True, steps=())
-    if named.values.get("kind") == "cancel":
+    if named.values.get("kind") == "cancel" and not named.crossed:  # a correction may have made it one
         raise UsageError(
             "{id} is a cancellation",
             id=id_,

@@ -10,7 +10,7 @@ from ledger.search.reviews import day_of
 from node.api.calls.hits import EndingWatchRow
 from node.api.calls.upkeep import ReviewRequest
 from node.api.request import Purpose, send
-from node.api.row_state import cause_in, is_in_force, is_lapsed, public_cause_in
+from node.api.row_state import is_in_force, is_lapsed, public_cause_in
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.client import Node
@@ -30,7 +30,7 @@ class Ending(NamedTuple):
     is_masked: bool = False  # a marked alert was not read, so it may have expired long ago
     is_unattended: bool = False  # its agency can no longer review it, so another must send it anew
     is_sealed: bool = False
-    is_cancelled: bool = False  # or retracted without an update, so that nothing is left to replace
+    is_cancelled: bool = False  # or ended otherwise without an update, so that nothing is left to replace
 
     @property
     def is_crossed(self) -> bool:
@@ -97,7 +97,7 @@ def load_lapsing_alerts(session: Session, node: Node, purpose: Purpose) -> list[
             is_masked=bool(row.get("masked")),
             is_unattended=bool(row.get("unattended")) or agency not in (None, row["author"]["agency"]),
             is_sealed=bool(row.get("sealed")),
-            is_cancelled=(public_cause_in(row) or cause_in(row)) in ("cancelled", "retracted"),
+            is_cancelled=(public_cause_in(row) or row.get("crossed")) in ("cancelled", "correction"),
         )
         for row in answer["rows"]
         if "closes_ms" in row and (is_in_force(row) or is_lapsed(row) or "crossed" in row)

@@ -1,6 +1,6 @@
 """Answers the requests about imported rows: what the home has noted about them, and what became of their records."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from threading import Lock
@@ -36,8 +36,9 @@ _creation_lock: Final = Lock()
 
 def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[ImportedRecordRow]:
     """Return the status of these records, and of those that have these import ids."""
-    rows_by_id = {}
-    for import_id, rows in sources.index.imported_as(request.ids, with_retracted=True).items():
+    rows_by_id, voided = {}, sources.index.with_void_changes() if request.voided_source else {}
+    import_ids = [*request.ids, *_list_import_ids(sources, voided, request)]
+    for import_id, rows in sources.index.imported_as(import_ids, with_retracted=True).items():
         agency_rows = [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
         rows_by_id[import_id] = [row for row in agency_rows if request.why or not row.marked]
     readable_rows = [row for rows in rows_by_id.values() for row in rows]
@@ -45,10 +46,20 @@ def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[
         raw_request = request.as_map()
         sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
     described = _describe(sources, [*request.records, *(row.record for row in readable_rows)])
+    for record in described.keys() & voided.keys():
+        described[record]["has_void_retraction"] = voided[record]
     answer = [described[record] for record in request.records if record in described]
     for import_id, rows in rows_by_id.items():
         answer += [{**described[row.record], "import_id": import_id} for row in rows if row.record in described]
     return answer
+
+
+def _list_import_ids(sources: Sources, records: Iterable[bytes], request: ImportedRecordsRequest) -> Iterator[str]:
+    """Yield the import ids of those records that are of the request's `voided_source` and `voided_type`."""
+    for type_name, _entry, document in sources.index.documents(sources.ledger, records):
+        fields = document.fields()
+        if fields.get("import_source") == request.voided_source and request.voided_type in (None, type_name):
+            yield str(fields.get("import_id", ""))
 
 
 def _describe(sources: Sources, records: Sequence[bytes]) -> dict[bytes, ImportedRecordRow]:

@@ -44,7 +44,7 @@ from node.app.tables.importing.options import ImportOptions, RowCounts, RowReaso
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
 from node.app.tables.importing.spool import Spool
-from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target
+from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target, has_removed_target
 from node.app.tables.table_rows import ImportedRow, Table
 from node.client import Node
 from node.client.writing import resubmit
@@ -145,6 +145,7 @@ class ImportPlan:
             self.handles = self.notes.handles_in(node, origin)
             self._handles_before_key = self.notes.handles_in(node, sheet if has_key else [])
         self.origin_size, self._handles_digest = len(self.handles), _digest_of(self.handles)
+        self._voided = self._find_voided_records()
         self._read(source, observe)
         if self.handles or self._handles_before_key:
             with session.node() as node:
@@ -200,6 +201,17 @@ class ImportPlan:
             else:
                 self._not_new.remove(correction.row.line)
         self.lookalikes = []
+
+    def _find_voided_records(self) -> set[bytes]:
+        """Return the source's records on which a revocation has undone a step. The notes on them may be untrue."""
+        if not self.options.source:
+            return set()
+        with self._session.node() as node:
+            rows = self.reader.with_void_steps(node, self.options.source, self.options.type)
+        for row in rows:
+            if row.get("has_void_retraction") and row["status"] in STANDING:  # unless its row is met, it is gone again
+                self.handles.setdefault(row["record"], [])
+        return {row["record"] for row in rows}
 
     # -- each row ---------------------------------------------------------------------------------
 
@@ -304,6 +316,8 @@ class ImportPlan:
         earlier = next((candidate for candidate in findings.own if candidate.status in STANDING), None)
         if earlier is None:
             return False
+        if earlier.record in self._voided:
+            earlier = earlier._replace(is_same=None)
         second_id = findings.is_second_id_free
         is_exported = bool(imported.record) and (not self.options.source or imported.record == earlier.record.hex())
         if is_exported and not earlier.is_same:
@@ -350,7 +364,14 @@ class ImportPlan:
                 self._add_known(correction.row, facts.record, is_noted=False, second_id=second_id)
         else:
             self._set_aside(row, facts.record, "changed", names)
+        self._note_removed_target(row, facts)
         return True
+
+    def _note_removed_target(self, row: CheckedRow, facts: RecordFacts) -> None:
+        """The source may have dropped that target too and want it again now, which the record's steps do not show."""
+        is_named = bool(self.disputes) and self.disputes[-1].line == row.line
+        if not is_named and len(self.disputes) < LISTED_MAX and has_removed_target(row.fields, facts):
+            self.disputes.append(RowWithRecord(row.line, row.key, facts.record, "disputed", ("targets",)))
 
     def _compare_exported(self, node: Node, row: CheckedRow, earlier: EarlierRecord) -> None:
         """Decide on a row of an export. A value that its record never had is an edit, which a person may approve."""

@@ -12,6 +12,7 @@ from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import describe_remaining_update
+from protocol.codec import Value
 
 
 def find_updates_in_force(session: Session, node: Node, records: Sequence[bytes]) -> dict[bytes, str]:
@@ -32,6 +33,12 @@ def has_added_target(facts: RecordFacts) -> bool:
     """
     is_alert_in_force = facts.target.type == "alert" and not facts.target.cause
     return is_alert_in_force and not set(facts.target.all_targets) <= set(names(facts.imported.get("targets")))
+
+
+def has_removed_target(row: Mapping[str, Value], facts: RecordFacts) -> bool:
+    """Return whether a row names a target that an officer has taken off its alert in force."""
+    kept_in_row = set(names(row.get("targets"))) & set(names(facts.imported.get("targets")))
+    return facts.target.type == "alert" and not facts.target.cause and not kept_in_row <= set(facts.target.all_targets)
 
 
 def describe_extended_alerts(records: Sequence[bytes]) -> list[Notice]:

@@ -489,6 +489,19 @@ def test_car_that_a_retraction_has_crossed_is_shown_at_the_roadside_and_can_be_s
     assert "--update" not in town.ok("news", "Karimov")
 
 
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("ending", ["valid_until=2026-01-01T00:00:00Z", "kind=cancel"])
+@pytest.mark.parametrize("is_apart", [True, False])
+def test_car_that_was_added_while_a_correction_ended_its_alert_is_asked_about(town, ending, is_apart):
+    alert = act_on_one_alert(town, "fix {} targets+=25A171MA", f"fix {{}} {ending}", is_apart=is_apart)
+    assert list_kinds(town) == ["correction"] * is_apart
+    if is_apart:
+        assert "--update" not in town.ok("news", "Karimov")
+        town.ok(CANCEL.format(alert), "Karimov")
+        assert list_kinds(town) == []
+
+
 def test_retraction_that_crossed_no_target_asks_nothing(town):
     act_on_one_alert(town, "fix {} instruction=Dangerous", "retract {} found")
     assert list_kinds(town) == []
