@@ -54,6 +54,7 @@ class ImportedRecordRow(TypedDict):
     is_absent: NotRequired[bool]  # it is retracted only because its source had lost its row
     is_untouched: NotRequired[bool]  # no step has changed it, so a step on it has nothing to replace
     has_void_retraction: NotRequired[bool]  # for `voided_source`: the last step that retracted or restored it is void
+    copy_of: NotRequired[bytes]  # for `copies_of`: the void record
 
 
 class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
@@ -68,6 +69,7 @@ class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
     agency: AnyText | None = None  # whose records these ids may find
     voided_source: AnyText | None = None  # also find this source's records that have a void correction or retraction
     voided_type: AnyText | None = None  # only those of this type
+    copies_of: Sequence[bytes] = ()  # also find the records that have the import id of a void one among these
 
 
 class RowNoteRow(TypedDict):

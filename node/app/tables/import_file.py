@@ -38,7 +38,7 @@ from node.app.tables.importing.complete_map import (
     describe_telling_columns,
     reconsider_ignored_columns,
 )
-from node.app.tables.importing.guards import import_turn, wide_change_error
+from node.app.tables.importing.guards import find_stopping_error, import_turn
 from node.app.tables.importing.header_rows import find_header, with_one_header
 from node.app.tables.importing.json_rows import as_sheet, is_json, object_rows
 from node.app.tables.importing.map_choice import (
@@ -265,7 +265,7 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
     if not is_asking:
         refuse_doubtful_guesses(choice.guesses)
     table, plan, preview = _preview_and_ask(session, table, choice, options)
-    if not options.dry_run and (error := wide_change_error(plan)):  # before a confirmation that would be in vain
+    if not options.dry_run and (error := find_stopping_error(plan)):  # before a confirmation that would be in vain
         raise error
     is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, preview))
     while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):

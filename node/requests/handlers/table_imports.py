@@ -37,7 +37,8 @@ _creation_lock: Final = Lock()
 def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[ImportedRecordRow]:
     """Return the status of these records, and of those that have these import ids."""
     rows_by_id, voided = {}, sources.index.with_void_changes() if request.voided_source else {}
-    import_ids = [*request.ids, *_list_import_ids(sources, voided, request)]
+    void_records = dict(_list_void_records(sources.ledger, request.copies_of))
+    import_ids = [*request.ids, *_list_import_ids(sources, voided, request), *void_records]
     for import_id, rows in sources.index.imported_as(import_ids, with_retracted=True).items():
         agency_rows = [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
         rows_by_id[import_id] = [row for row in agency_rows if request.why or not row.marked]
@@ -48,6 +49,9 @@ def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[
     described = _describe(sources, [*request.records, *(row.record for row in readable_rows)])
     for record in described.keys() & voided.keys():
         described[record]["has_void_retraction"] = voided[record]
+    for import_id in void_records.keys() & rows_by_id.keys():
+        for record in described.keys() & {row.record for row in rows_by_id[import_id]}:
+            described[record]["copy_of"] = void_records[import_id]
     answer = [described[record] for record in request.records if record in described]
     for import_id, rows in rows_by_id.items():
         answer += [{**described[row.record], "import_id": import_id} for row in rows if row.record in described]
@@ -60,6 +64,16 @@ def _list_import_ids(sources: Sources, records: Iterable[bytes], request: Import
         fields = document.fields()
         if fields.get("import_source") == request.voided_source and request.voided_type in (None, type_name):
             yield str(fields.get("import_id", ""))
+
+
+def _list_void_records(ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, bytes]]:
+    """Yield the import id and the id of each void record among these."""
+    for record in records:
+        entry = ledger.entry(record) if len(record) == 32 else None
+        if entry is not None and entry.kind == "record" and entry.body is not None and ledger.status(entry) != "ok":
+            with suppress(FormatError):  # no import wrote such a record
+                if import_id := parse_record(entry.body).fields.get("import_id"):
+                    yield str(import_id), record
 
 
 def _describe(sources: Sources, records: Sequence[bytes]) -> dict[bytes, ImportedRecordRow]:

@@ -50,8 +50,26 @@ def import_turn(session: Session, *, is_needed: bool = True) -> Iterator[None]:
         yield
 
 
-def wide_change_error(plan: ImportPlan) -> UsageError | None:
-    """Return the error that stops a plan which would retract or rewrite much of its source; None if it may go on."""
+def find_stopping_error(plan: ImportPlan) -> UsageError | None:
+    """Return the error that stops a plan whatever a person answers; None if it may go on."""
+    return _unreadable_source_error(plan) or _wide_change_error(plan)
+
+
+def _unreadable_source_error(plan: ImportPlan) -> UsageError | None:
+    """A key cannot match rows with records that it does not decrypt, so it would take them for new and for gone."""
+    if not plan.unreadable_count or not (plan.options.whole or (plan.options.readers and plan.counts().new)):
+        return None
+    return UsageError(
+        "the import stops: your key cannot decrypt {count} of the source's records, so their rows would be doubled",
+        hint=translatable(
+            "import as one of their readers. A new key gets access when another reader is online, or with: hamkor "
+            "rekey --key OLD.key --hand-to NEW.key. If nobody can read them any more, give --source a new name"
+        ),
+        count=plan.unreadable_count,
+    )
+
+
+def _wide_change_error(plan: ImportPlan) -> UsageError | None:
     count, total = len(plan.retracted) + plan.rewritten, plan.source_size
     if count <= max(_FEW_RECORDS, total // _ROWS_PER_CHANGED, plan.options.expect or 0):
         return None
@@ -67,8 +85,8 @@ def wide_change_error(plan: ImportPlan) -> UsageError | None:
 
 
 def check_changes(plan: ImportPlan) -> None:
-    """Raise UsageError if much of a source would be retracted or rewritten, and nobody has agreed to that."""
-    if error := wide_change_error(plan):
+    """Raise UsageError if a plan must stop, or would retract much of its source and nobody has agreed to that."""
+    if error := find_stopping_error(plan):
         raise error
     count = len(plan.retracted)
     if plan.options.confirms_retractions:

@@ -130,6 +130,7 @@ class ImportPlan:
         self.updates_of_gone: dict[bytes, str] = {}
         self.updates_of_changed: dict[bytes, str] = {}
         self.extended_alerts: list[bytes] = []  # their rows are gone, but an officer has added a target
+        self.unreadable_count = 0  # standing records of the source that the officer's key does not decrypt
         self.repeated = 0  # new rows that say the same as a record from another file
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
@@ -208,6 +209,8 @@ class ImportPlan:
             return set()
         with self._session.node() as node:
             rows = self.reader.with_void_steps(node, self.options.source, self.options.type)
+            for copy in self.reader.copies_of(node, [*self.handles]):  # it stands for the void record's row
+                self.handles.setdefault(copy["record"], []).extend(self.handles.pop(copy["copy_of"], ()))
         for row in rows:
             if row.get("has_void_retraction") and row["status"] in STANDING:  # unless its row is met, it is gone again
                 self.handles.setdefault(row["record"], [])
@@ -434,6 +437,8 @@ class ImportPlan:
     def _look_for_vanished_rows(self, node: Node) -> None:
         """Find the records whose rows are gone. A row without a key may only have been renumbered or changed."""
         statuses = self.reader.statuses(node, [*self.handles, *self._handles_before_key])
+        if self.options.source and not self.notes.is_key_locked:
+            self.unreadable_count = sum(statuses.get(record) == "sealed" for record in self.handles)
         vanished, before_key = (
             dict.fromkeys(record for record in handles if statuses.get(record) in STANDING)
             for handles in (self.handles, self._handles_before_key)

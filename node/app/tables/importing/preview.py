@@ -16,7 +16,7 @@ from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.doubtful_cells import doubt_cells
-from node.app.tables.importing.guards import wide_change_error
+from node.app.tables.importing.guards import find_stopping_error
 from node.app.tables.importing.item_remarks import (
     doubt_heading,
     doubt_own_lots,
@@ -173,7 +173,7 @@ class PreviewBuilder:
         table = plan.table
         has_questions = plan.has_questions or bool(table and can_ask() and _is_open(table, plan))
         cannot_retract = plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows
-        stopping_error = wide_change_error(plan) if plan.options.dry_run else None
+        stopping_error = find_stopping_error(plan) if plan.options.dry_run else None
         preview = ImportPreview(
             file_name=plan.file_name,
             type=plan.options.type or "",

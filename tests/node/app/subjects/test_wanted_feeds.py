@@ -11,31 +11,65 @@ __all__ = ["net", "town"]
 
 pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
+IMPORT = "import register.csv --type alert --map key.toml --source cars --whole --expect 9 --yes"
+plain_and_sealed = pytest.mark.parametrize("options", ["", "--to mia-hq"])
 
-def import_register(town, by, rows):
+
+def import_register(town, by, rows, options=""):
     lines = (f"{key};alert;actual;mia-hq;Stop;{plate}\n" for key, plate in rows.items())
     Path("register.csv").write_text("".join(["key;kind;status;to;instruction;targets\n", *lines]))
     Path("key.toml").write_text('[options]\nkey = "key"\n')
-    return town.ok("import register.csv --type alert --map key.toml --source cars --whole --expect 9 --yes", by)
+    return town.ok(f"{IMPORT} {options}", by)
 
 
-def test_feed_repeats_the_changes_that_a_revocation_has_undone(town):
+def list_wanted(town, by="Karimov"):
+    return {target["value"]: target["alert"] for target in town.json("wanted", by)["targets"]}
+
+
+@plain_and_sealed
+def test_feed_repeats_the_changes_that_a_revocation_has_undone(town, options):
     town.hire("Program", "mia", "mia-hq")
-    import_register(town, "Program", {1: "20A001AA", 2: "20A002AA", 3: "20A003AA"})
+    import_register(town, "Program", {1: "20A001AA", 2: "20A002AA", 3: "20A003AA"}, options)
     last = town.json("add case title=Burgut", "Program")["ids"][0]
     rows = {1: "20B001BB", 3: "20A003AA"}
-    import_register(town, "Program", rows)
+    import_register(town, "Program", rows, options)
     town.ok(f"revoke Program --last {last} --reason leaked --yes", "mia")
-
-    def list_wanted():
-        return {target["value"]: target["alert"] for target in town.json("wanted", "Karimov")["targets"]}
-
-    found = list_wanted()["20A002AA"]
-    import_register(town, "Karimov", rows)
-    assert sorted(list_wanted()) == ["20A003AA", "20B001BB"]
+    found = list_wanted(town)["20A002AA"]
+    import_register(town, "Karimov", rows, options)
+    assert sorted(list_wanted(town)) == ["20A003AA", "20B001BB"]
     town.ok(f"retract {found} --undo", "Karimov")
-    import_register(town, "Karimov", rows)
-    assert "20A002AA" in list_wanted(), "an officer's decision stays"
+    import_register(town, "Karimov", rows, options)
+    assert "20A002AA" in list_wanted(town), "an officer's decision stays"
+
+
+@plain_and_sealed
+def test_alert_that_was_written_again_stays_with_its_row_and_ends_with_it(town, options):
+    town.hire("Program", "mia", "mia-hq")
+    import_register(town, "Karimov", {1: "20A001AA"}, options)
+    last = town.json("add case title=Burgut", "Program")["ids"][0]
+    import_register(town, "Program", {1: "20A001AA", 2: "20A002AA", 3: "20A003AA"}, options)
+    alerts = list_wanted(town)
+    town.ok(f"revoke Program --last {last} --reason leaked --yes", "mia")
+    for plate in ("20A002AA", "20A003AA"):
+        town.ok(f"add --again {alerts[plate]} --yes", "Karimov")
+    copies = list_wanted(town)
+    for _night in range(2):
+        import_register(town, "Karimov", {1: "20A001AA", 3: "20A003AA"}, options)
+        assert list_wanted(town) == {plate: copies[plate] for plate in ("20A001AA", "20A003AA")}
+
+
+def test_new_key_does_not_double_a_register_that_it_cannot_read_yet(town):
+    town.hire("Program", "mia", "mia-hq")
+    rows = {1: "20A001AA", 2: "20A002AA"}
+    import_register(town, "Program", rows, "--to Program")
+    town.ok(f"alert cancel {list_wanted(town, 'Program')['20A002AA']} found --yes", "Program")
+    town.ok("rekey -o Program-2.key", "Program")
+    town.ok("certify Program-2.card --same-person", "mia")
+    for line in (IMPORT, IMPORT.replace(" --whole", "")):
+        assert "cannot decrypt 2 of the source's records" in town.refused(f"{line} --to Program", "Program-2")
+    town.ok("rekey --hand-to Program-2.key", "Program")
+    assert "0 written, 2 were already imported" in import_register(town, "Program-2", rows, "--to Program")
+    assert [*list_wanted(town, "Program-2")] == ["20A001AA"]
 
 
 def test_feed_says_that_a_target_of_a_changed_row_stays_removed(net):
