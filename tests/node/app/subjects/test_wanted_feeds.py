@@ -12,14 +12,15 @@ __all__ = ["net", "town"]
 pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 IMPORT = "import register.csv --type alert --map key.toml --source cars --whole --expect 9 --yes"
+IMPORT_PART = IMPORT.replace(" --whole", "")
 plain_and_sealed = pytest.mark.parametrize("options", ["", "--to mia-hq"])
 
 
-def import_register(town, by, rows, options=""):
+def import_register(town, by, rows, options="", line=IMPORT):
     lines = (f"{key};alert;actual;mia-hq;Stop;{plate}\n" for key, plate in rows.items())
     Path("register.csv").write_text("".join(["key;kind;status;to;instruction;targets\n", *lines]))
     Path("key.toml").write_text('[options]\nkey = "key"\n')
-    return town.ok(f"{IMPORT} {options}", by)
+    return town.ok(f"{line} {options}", by)
 
 
 def list_wanted(town, by="Karimov"):
@@ -53,6 +54,7 @@ def test_alert_that_was_written_again_stays_with_its_row_and_ends_with_it(town, 
     for plate in ("20A002AA", "20A003AA"):
         town.ok(f"add --again {alerts[plate]} --yes", "Karimov")
     copies = list_wanted(town)
+    import_register(town, "Karimov", {1: "20A001AA"}, options, line=IMPORT_PART)
     for _night in range(2):
         import_register(town, "Karimov", {1: "20A001AA", 3: "20A003AA"}, options)
         assert list_wanted(town) == {plate: copies[plate] for plate in ("20A001AA", "20A003AA")}
@@ -65,11 +67,39 @@ def test_new_key_does_not_double_a_register_that_it_cannot_read_yet(town):
     town.ok(f"alert cancel {list_wanted(town, 'Program')['20A002AA']} found --yes", "Program")
     town.ok("rekey -o Program-2.key", "Program")
     town.ok("certify Program-2.card --same-person", "mia")
-    for line in (IMPORT, IMPORT.replace(" --whole", "")):
+    for line in (IMPORT, IMPORT_PART):
         assert "cannot decrypt 2 of the source's records" in town.refused(f"{line} --to Program", "Program-2")
     town.ok("rekey --hand-to Program-2.key", "Program")
     assert "0 written, 2 were already imported" in import_register(town, "Program-2", rows, "--to Program")
     assert [*list_wanted(town, "Program-2")] == ["20A001AA"]
+
+
+def test_feed_leaves_alone_what_another_agency_has_written_again(town):
+    town.hire("Program", "mia", "mia-hq")
+    last = town.json("add case title=Burgut", "Program")["ids"][0]
+    import_register(town, "Program", {1: "20A001AA"})
+    void_id = list_wanted(town)["20A001AA"]
+    town.ok(f"revoke Program --last {last} --reason leaked --yes", "mia")
+    town.ok(f"add --again {void_id} --yes", "Tosheva")
+    assert "retract" not in import_register(town, "Karimov", {2: "20A002AA"})
+    assert sorted(list_wanted(town)) == ["20A001AA", "20A002AA"]
+
+
+def test_unreadable_records_stop_only_the_imports_that_would_go_wrong(town):
+    Path("key.toml").write_text('[options]\nkey = "key"\n')
+    Path("cars.csv").write_text("key;plate\n1;20A001AA\n")
+    line = "import cars.csv --type vehicle --map key.toml --source cars"
+    town.ok(f"{line} --to Karimov --yes", "Karimov")
+    assert "cannot decrypt" not in town.ok(f"{line} --to Karimov --dry-run --key Karimov.key"), "it is only locked"
+    Path("cars.csv").write_text("key;plate\n2;20A002AA\n")
+    assert "1 written" in town.ok(f"{line} --publish --yes", "Yusupov")
+    assert "cannot decrypt 1 of" in town.refused(f"{line} --whole --publish --yes", "Yusupov")
+
+
+def test_sealed_files_of_one_name_do_not_stop_each_other(town):
+    for officer, plate in (("Karimov", "20A001AA"), ("Yusupov", "20A002AA")):
+        Path("cars.csv").write_text(f"plate;make\n{plate};MAN\n")
+        assert "1 written" in town.ok(f"import cars.csv --type vehicle --to {officer} --yes", officer)
 
 
 def test_feed_says_that_a_target_of_a_changed_row_stays_removed(net):
