@@ -27,6 +27,7 @@ from node.requests.handlers.search import agency_of
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
 from protocol.body import parse_record
+from protocol.entry import Entry
 
 _RECORD_END: Final = DIGEST_BYTES + 32  # in a row of `NoteImportsRequest`
 _PAGE_ROWS: Final = 20_000
@@ -68,12 +69,19 @@ def _list_import_ids(sources: Sources, records: Iterable[bytes], request: Import
 
 def _list_void_records(ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, bytes]]:
     """Yield the import id and the id of each void record among these."""
+    for entry, body in _list_record_entries(ledger, records):
+        if ledger.status(entry) != "ok":
+            with suppress(FormatError):  # no import wrote such a record
+                if import_id := parse_record(body).fields.get("import_id"):
+                    yield str(import_id), entry.id
+
+
+def _list_record_entries(ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[Entry, bytes]]:
+    """Yield the entry and the body of each of these records whose text is here."""
     for record in records:
         entry = ledger.entry(record) if len(record) == 32 else None
-        if entry is not None and entry.kind == "record" and entry.body is not None and ledger.status(entry) != "ok":
-            with suppress(FormatError):  # no import wrote such a record
-                if import_id := parse_record(entry.body).fields.get("import_id"):
-                    yield str(import_id), record
+        if entry is not None and entry.kind == "record" and entry.body is not None:
+            yield entry, entry.body
 
 
 def _describe(sources: Sources, records: Sequence[bytes]) -> dict[bytes, ImportedRecordRow]:
@@ -166,14 +174,12 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
 
 def _notes_from_records(ledger: Ledger, records: Sequence[bytes]) -> Iterator[RowNote]:
     """Yield a note for each imported record among these. An earlier program or another node may have imported it."""
-    for record in records:
-        entry = ledger.entry(record) if len(record) == 32 else None
-        if entry is not None and entry.kind == "record" and entry.body is not None:
-            with suppress(FormatError, ValueError):  # no import wrote such a record
-                content = parse_record(entry.body)
-                if row_id := bytes.fromhex(str(content.fields.get("import_id", ""))):
-                    agency = author_row(ledger.authority, entry.key)["agency"]
-                    yield RowNote(row_id, record, content_digest(agency, content.type, content.fields))
+    for entry, body in _list_record_entries(ledger, records):
+        with suppress(FormatError, ValueError):  # no import wrote such a record
+            content = parse_record(body)
+            if row_id := bytes.fromhex(str(content.fields.get("import_id", ""))):
+                agency = author_row(ledger.authority, entry.key)["agency"]
+                yield RowNote(row_id, entry.id, content_digest(agency, content.type, content.fields))
 
 
 def _open(path: Path) -> AbstractContextManager[ImportNotes]:

@@ -181,8 +181,10 @@ class ThreadFinder:
             self._records.add([Arrived(row.arrival, entry, disputed=False)])
 
 
-def find_void_changes(entries: Iterable[Arrived]) -> dict[bytes, bool]:
+def find_void_changes(entries: Collection[Arrived]) -> dict[bytes, bool]:
     """Return what `Index.with_void_changes` does, for decrypted entries."""
+    if not any(arrived.disputed for arrived in entries):  # as usual, so no step need be parsed
+        return {}
     changed, is_retraction_void = set[bytes](), dict[bytes, bool]()
     for arrived in sorted(entries, key=lambda arrived: arrived.arrival):
         if (step := _parse_step_entry(arrived)) is None:

@@ -31,14 +31,17 @@ def has_added_target(facts: RecordFacts) -> bool:
 
     Nothing tells a corrected slip from another car, so that counts too.
     """
-    is_alert_in_force = facts.target.type == "alert" and not facts.target.cause
-    return is_alert_in_force and not set(facts.target.all_targets) <= set(names(facts.imported.get("targets")))
+    return _is_alert_in_force(facts) and not set(facts.target.all_targets) <= set(names(facts.imported.get("targets")))
 
 
 def has_removed_target(row: Mapping[str, Value], facts: RecordFacts) -> bool:
     """Return whether a row names a target that an officer has taken off its alert in force."""
     kept_in_row = set(names(row.get("targets"))) & set(names(facts.imported.get("targets")))
-    return facts.target.type == "alert" and not facts.target.cause and not kept_in_row <= set(facts.target.all_targets)
+    return _is_alert_in_force(facts) and not kept_in_row <= set(facts.target.all_targets)
+
+
+def _is_alert_in_force(facts: RecordFacts) -> bool:
+    return facts.target.type == "alert" and not facts.target.cause
 
 
 def describe_extended_alerts(records: Sequence[bytes]) -> list[Notice]:
