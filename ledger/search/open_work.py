@@ -156,6 +156,9 @@ class OpenWorkIndex(Protocol):
     def urgent_answers(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return the latest answers to the requests by a reader or their unit that are or were urgent."""
 
+    def urgent_retractions(self, most: int) -> list[EntryId]:
+        """Return the latest steps `retract` on the requests that are or were urgent, whomever they are for."""
+
     def latest_withdrawals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         """Return the latest steps `withdraw` on a reader's alerts and requests, and on records that are not here."""
 

@@ -22,7 +22,9 @@ from node.api.request import ARGUMENT_DEFAULTS, ARGUMENT_NAMES
 from protocol.codec import Value
 
 _NEEDING: Final = "needing"
-_ADDED_BY_CLIENTS: Final = frozenset({"officer", "sign", "public_why", "follow", "user", "unread_for", "elsewhere"})
+_ADDED_BY_CLIENTS: Final = frozenset(
+    {"officer", "sign", "public_why", "signs_public_why", "follow", "user", "unread_for", "elsewhere"}
+)
 _HINTS: Final = frozenset(
     {"updates_max", "groups_exports", "whole", "with_retracted", "with_arrivals"}
 )  # no answer becomes wrong without these

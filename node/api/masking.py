@@ -15,7 +15,6 @@ from protocol.ids import EntryId
 if TYPE_CHECKING:
     from node.api.calls.states import StateRow
 
-PURPOSE_WITHHELD: Final = "purpose_withheld"  # in an answer: its search was logged with "public_why"
 _PUBLIC_KEYS: Final = frozenset({  # what a row may say of a record whose content is hidden
     "id", "short", "kind", "type", "seq", "time_ms", "header_ms", "author", "agency", "status", "marked", "arrival",
     "record", "to", "for_us", "urgency", "units", "open", "due_ms", "late", "lead_unit", "meets", "acknowledged",

@@ -5,6 +5,9 @@
     ask {"op": "signed", "time_ms", "signature"}
         -> {"answer", "read": [[salt, ids], ...]}
 
+A request may add "public_why" and "signs_public_why": true. If it turns out to be a search that shows no marked record,
+the statement has "is_public_why": true, and the officer signs that text in place of "why".
+
 The node holds the answer back until the signature has arrived and is logged. `read` is a root over the answer's
 records, and reveals nothing about them. Their ids come with the answer, so the signer can check that they match what
 is shown.

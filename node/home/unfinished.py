@@ -25,7 +25,12 @@ def list_parts(home: Home) -> list[Path]:
     index = [Path(f"{home.search_path}{end}") for end in ("", "-wal", "-shm")]
     key = [home.key_path, home.mark_path, home.path / f".{home.mark_path.name}.new", home.card_path]
     store = [home.store_path / "data.mdb", home.store_path]  # the folder may have been prepared on another disk
-    carried = [home.files_path, home.incoming_path, *(home.path / name for name in (*CARRIED_FILES, ORIGIN))]
+    carried = [
+        home.files_path,
+        home.incoming_path,
+        home.unsure_path,
+        *(home.path / name for name in (*CARRIED_FILES, ORIGIN)),
+    ]
     return [home.settings_path, *key, *index, *store, *carried, home.charter_path]
 
 

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
+from node.api.case_rows import continued_case_id
 from node.api.row_state import workplace_in
 from node.text.cut_list import CutList
 from node.text.entities import people_in
@@ -16,7 +17,7 @@ from protocol import list_limits
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
     from node.api.calls.records import ShowAnswer
-    from node.api.calls.rows import Author, EntryView, Fields, FieldValue, OverlappingOperation
+    from node.api.calls.rows import Author, EntryView, Fields, FieldValue, OverlappingOperation, Validity
     from node.api.calls.teamwork import OperationRow
 
 
@@ -38,15 +39,30 @@ def row_text(row: "AnyRecordRow") -> str:
     return text
 
 
+def list_protections(row: Mapping[str, object]) -> list[str]:
+    """Return the words that must stand beside a row's text: that it is sealed, and its mark unless it is masked."""
+    words = [_("sealed")] if row.get("sealed") else []
+    if row.get("marked") and not row.get("masked"):
+        words.append(str(row["marked"]))
+    return words
+
+
+def with_protections(row: Mapping[str, object], text: str) -> str:
+    """Return a text that is taken from a row, preceded by `list_protections`."""
+    return "".join(f"[{word}] " for word in list_protections(row)) + text
+
+
 def row_marks(row: "AnyRecordRow", *, with_ended: bool = False) -> list[str]:
     """Return a word for each thing that is unsettled in a row, or that limits it.
 
     `with_ended` adds "retracted" and "expired", by which scripts filter.
     """
+    earlier_id = continued_case_id(cast("Validity", row))
     flags = [
         (row.get("conflicts"), _("conflict")),
         (row.get("proposals"), _("proposed")),
-        (row.get("sealed"), _("sealed")),
+        *((True, word) for word in list_protections(row)),
+        (earlier_id, _("continues {id}").format(id=earlier_id[:7])),
         (row.get("alike") or row.get("comparison"), describe_comparison(row)),
         (row.get("only_in"), match_mark(row)),
         (row.get("counted_as"), _("counted as {id}").format(id=str(row.get("counted_as"))[:7])),

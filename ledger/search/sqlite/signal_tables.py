@@ -46,9 +46,14 @@ SELECT id FROM (
   FROM signals WHERE type = 'sighting' OR is_pressing OR is_masked
 ) WHERE place <= :most
 """  # noqa: S608
-_URGENT_REQUESTS: Final = (  # a step may have made a request urgent
+_EVER_URGENT_REQUESTS: Final = (  # a step may have made a request urgent
     f"w.doc IN (SELECT rowid FROM {_PRESSING} UNION SELECT doc FROM steps WHERE arrival IN {_PRESSING})"  # noqa: S608
-    f" AND w.type = 'rfi' AND w.stage < {RETRACTED}"
+    " AND w.type = 'rfi'"
+)
+_URGENT_REQUESTS: Final = f"{_EVER_URGENT_REQUESTS} AND w.stage < {RETRACTED}"
+_RETRACTIONS_SQL: Final = (
+    "SELECT s.id FROM work w CROSS JOIN steps s INDEXED BY steps_record ON s.record = w.record"  # noqa: S608
+    f" WHERE {_EVER_URGENT_REQUESTS} AND s.type = 'retract' ORDER BY s.arrival DESC LIMIT :most"
 )
 _OWED_REQUESTS_SQL: Final = (
     f"SELECT w.record FROM work w WHERE {_URGENT_REQUESTS} AND EXISTS"  # noqa: S608
@@ -99,6 +104,9 @@ class SignalTables(NewsTables):
 
     def urgent_answers(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_ANSWERS_SQL, {**_bind(reader), "most": most})
+
+    def urgent_retractions(self, most: int) -> list[EntryId]:
+        return self._select_ids(_RETRACTIONS_SQL, {"most": most})
 
     def latest_withdrawals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
         return self._select_ids(_WITHDRAWALS_SQL, {**_bind(reader), "most": most})

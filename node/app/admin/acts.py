@@ -1,12 +1,13 @@
 """What all acts have in common: finding a key or a cutoff, predicting the effect on logs, and signing."""
 
 import re
-from collections.abc import Sequence
-from contextlib import nullcontext
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
 from keys.errors import LocalError, UsageError
+from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
 from ledger.authority.council import ActEntry
@@ -18,9 +19,13 @@ from node.api.calls.rows import Author
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.client import Node
+from node.client.connection import borrow_node
+from node.client.sealed_access import fetch_people
+from node.home import Home
+from node.home.sureness import is_unsure, note_witnessed
 from node.requests.views.key_lookup import one_standing
 from node.requests.views.rows import author_row
-from protocol.acts import Act, encode_act
+from protocol.acts import Act, Certify, encode_act
 from protocol.charter import Charter
 from protocol.entry import Entry, EntryId
 from protocol.frame import Draft
@@ -136,7 +141,23 @@ def sign_acts(session: Session, key: Path, acts: Sequence[Act], node: Node | Non
     """Sign acts as `sign_as_certifier` does. Raises UsageError if one of them has an invalid field."""
     with as_usage_error():
         drafts = [("act", encode_act(act), ()) for act in acts]
-    return sign_as_certifier(session, key, drafts, node)
+    with witnessing(session.home, read_owner(key).public, acts):
+        return sign_as_certifier(session, key, drafts, node)
+
+
+@contextmanager
+def witnessing(home: Home, signer: PublicKey, acts: Sequence[Act]) -> Iterator[None]:
+    """Make an unsure home sure of the keys that a block certifies for the first time, and of a root key that begins."""
+    new_keys = []
+    if is_unsure(home):
+        with borrow_node(home) as node:
+            people = fetch_people(home.charter(), node)
+        subjects = (act.subject for act in acts if isinstance(act, Certify))
+        new_keys = [key for key in subjects if key not in people.authority.standings]
+        if signer in people.roots and signer not in people.last:
+            new_keys.append(signer)
+    yield
+    note_witnessed(home, new_keys)
 
 
 def with_next_acts(charter: Charter, people: People, signer: PublicKey, acts: Sequence[Act]) -> Authority:

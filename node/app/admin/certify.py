@@ -20,7 +20,7 @@ from ledger.authority.evaluate import Authority, Standing, has_consent
 from ledger.compartments.people import People
 from node.api.calls.members import KeyStanding, WhoRequest
 from node.api.request import send
-from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts
+from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts, witnessing
 from node.app.admin.departures import LeftBehind, find_left_behind
 from node.app.core.files import read_card, read_cards
 from node.app.core.input_errors import as_usage_error
@@ -322,6 +322,7 @@ def certificate(
 def certify_own_node(session: Session, home: Home, signer: SigningKey, owner: KeyOwner, key_path: Path) -> None:
     """Sign the certificate of a new home's node, and store it in that home."""
     with as_usage_error():
-        body = encode_act(certificate(read_card(home.card_path), owner))
-    with open_node(home) as node:
+        act = certificate(read_card(home.card_path), owner)
+        body = encode_act(act)
+    with witnessing(home, signer.public, [act]), open_node(home) as node:
         session.sign(node, signer, key_path, "act", [("act", body, ())])

@@ -1,8 +1,8 @@
 """Keeps a cutoff from being set on a part of a log, as if that were the whole.
 
-A cutoff is permanent, and by default it is the last entry on this node. If the node knows that it lacks later ones, a
-command waits for them and then refuses. A peer can claim anything, and a thief's key must be revoked now. So whoever
-names the cutoff, or chooses to go on, is only warned.
+A cutoff is permanent, and by default it is the last entry on this node. If the node knows that it lacks later ones, or
+has not synced yet, a command waits for them and then refuses. A peer can claim anything, and a thief's key must be
+revoked now. So whoever names the cutoff, or chooses to go on, is only warned.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping
@@ -22,14 +22,13 @@ from ledger.entries.what_counts import end_of
 from node.app.core.interaction import agreed, notify
 from node.app.core.session import Session
 from node.app.core.store import open_reader
-from node.app.enrolment.new_home import own_key
 from node.app.reading.doubts import keeping_coverage
 from node.app.reading.gaps import add_node_faults
 from node.client.holdings import fetch_holdings
 from node.home import Home
 from node.home.command_lines import command_for
 from node.home.lost_store import is_awaited
-from node.requests.handlers.outbox import UnsentEntries
+from node.home.sureness import list_unsure_keys
 from node.system.clock import mono_ns
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
@@ -146,24 +145,9 @@ def _describe_unknown(
     """Say so if this node lacks entries and cannot tell yet whose they are."""
     if is_awaited(home) or measure_shortfall(ledger, holdings).has_unknown_logs:
         yield _("This node is catching up, and may lack entries of {names}.").format(names=_list_names(ledger, keys))
-    elif _has_only_its_invitation(ledger, home, keys):
-        yield _("This node has never synced, and may lack entries of {names}.").format(names=_list_names(ledger, keys))
-
-
-def _has_only_its_invitation(ledger: Ledger, home: Home, keys: Collection[PublicKey]) -> bool:
-    """Return whether this node joined after one of the keys did, and has got nothing since but certificates."""
-    if not home.key_path.exists() or any(home.path.glob("node.key.????????????")):  # `rekey` has kept an earlier key
-        return False
-    authority, me = ledger.authority, own_key(home)
-    written_here = {me, *(key for key, seqs in UnsentEntries(home, ledger).unconfirmed().items() if seqs.start == 0)}
-    if any(head.key not in written_here and not authority.certifies(head.key) for head in ledger.heads):
-        return False
-    own_certificate = authority.of(me)
-    certificates = [authority.standings[key] for key in keys if key != me and authority.standings[key].act]
-    return any(
-        own_certificate is None or ledger.date_of(certificate) < ledger.date_of(own_certificate)
-        for certificate in certificates
-    )
+    elif unsure_keys := list_unsure_keys(home, keys):
+        text = _("This node has never synced since it was set up or restored, and may lack entries of {names}.")
+        yield text.format(names=_list_names(ledger, unsure_keys))
 
 
 def _list_names(ledger: Ledger, keys: Collection[PublicKey]) -> str:

@@ -31,6 +31,7 @@ class LeftBehind(TypedDict):
     unit: str
     dissolved: bool  # no officer will serve there any more
     exhibits: OpenWork
+    marked_exhibits: int  # of the whole network; who holds one is not shown without a purpose
     handovers: OpenWork
     questions: OpenWork
     not_heard: list[SilentNode]  # its nodes, which may hold entries that have not arrived
@@ -58,7 +59,7 @@ def _describe_unit(
     keys = {officer.key.hex() for officer in officers}
     rows, unlisted_exhibits, unlisted_questions, sealed_unread = _fetch_waiting(node, unit, officers)
     exhibits = [cast("ExhibitRow", row) for row in rows if row["type"] == "evidence" and not row.get("masked")]
-    marked = [row for row in rows if row["type"] == "evidence" and row.get("masked")]  # who holds one is not shown
+    marked_count = sum(row["type"] == "evidence" and bool(row.get("masked")) for row in rows)
     exhibits.sort(key=lambda row: keys.isdisjoint(holder["key"] for holder in holders(row["author"], row["moves"])))
     questions = sorted(
         (row for row in rows if row["type"] != "evidence"), key=lambda row: row["author"]["key"] not in keys
@@ -67,7 +68,8 @@ def _describe_unit(
     return {
         "unit": unit,
         "dissolved": is_dissolved,
-        "exhibits": _list_work([*held_exhibits, *marked], unlisted_exhibits),
+        "exhibits": _list_work(held_exhibits, unlisted_exhibits),
+        "marked_exhibits": marked_count,
         "handovers": _list_work([row for row in exhibits if pending_gives(row)], 0),
         "questions": _list_work(questions, unlisted_questions),
         "not_heard": _select_silent_nodes(silent, unit, leavers),

@@ -32,6 +32,7 @@ from node.home.command_lines import command_for
 from node.home.copies import newest_backup, read_origin, restore_files, settings_for_this_machine
 from node.home.layout import SETTINGS, create_home, is_copy, write_settings
 from node.home.settings import Settings
+from node.home.sureness import mark_unsure
 from node.home.unfinished import filling, list_parts
 from node.requests.readings.journal_copy import read_ends
 from node.system.accounts import group_of
@@ -144,6 +145,7 @@ def _plan_settings(copied: Settings, plan: NodePlan, path: Path) -> Settings:
 def _adopt_copy(home: Home, key: NewNodeKey) -> None:
     """Turn a copy into a node where it is."""
     try:
+        mark_unsure(home, key.signer.public)
         write_settings(home)
     except OSError as error:
         raise LocalError("{path} cannot be written: {strerror}", path=home.path, strerror=error) from None
@@ -160,6 +162,7 @@ def _fill_home(source: Home, home: Home, key: NewNodeKey) -> tuple[int, list[str
                 home.path.chmod(0o700)
             entries, warnings = _import_entries(source, home)
             restore_files(source, home)
+            mark_unsure(home, key.signer.public)
             key.save(home)
             create_home(home.path, source.charter_file(), home.settings)
     except OSError as error:

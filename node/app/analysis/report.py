@@ -118,7 +118,7 @@ def gather_report(
     if not sealed:
         scope["plain"] = True
     elif session.purpose():  # merely counting a marked plain record of another type would publish the purpose
-        session.memory.is_about_sealed, counts_all_types = True, False
+        session.memory.purpose_use.is_about_sealed, counts_all_types = True, False
     with open_reading(session) as node:
         typed, words = words, read_search(session, node, words, for_figures=True)
         query = parse_query(words, wall_ms())
@@ -218,7 +218,7 @@ def _load_findings(
 
     With `lists_seizures`, the paper lists no record of another type. The other options are those of `gather_report`.
     """
-    is_narrowed = lists_seizures and not counts_all_types and bool(words or session.memory.is_about_sealed)
+    is_narrowed = lists_seizures and not counts_all_types and bool(words or session.memory.purpose_use.is_about_sealed)
     find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
     search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
     is_preview = preview_rows is not None and len(search["hits"]) > preview_rows

@@ -5,7 +5,7 @@ The terminal, the page and the printed file all show this. Nothing of it is stor
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final, cast
+from typing import Final, NamedTuple, cast
 
 from ledger.records.case_words import CASE_HANDOVER_STEPS
 from node.api.calls.records import ShowAnswer
@@ -22,6 +22,7 @@ from node.app.case_contents.pursuit import Pursuit, load_pursuit
 from node.app.cases.removed_members import find_removed_ids
 from node.app.core.session import Session
 from node.app.records.drug_totals import add_up_drugs
+from node.app.records.show import displayed_fields
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import describe_holder, move_doubts
@@ -38,13 +39,22 @@ from node.text.holder_statements import (
     quote_statement,
 )
 from node.text.i18n import _
-from node.text.labels import answer_text, describe_item, qualifiers_text, step_label, value_text
+from node.text.labels import answer_text, describe_item, page_lines, qualifiers_text, step_label, value_text
 from node.text.record_state import sender_name
 from node.text.summaries import row_text
 from node.text.uncounted import warn_of_missing
 
 # Each with the field that has its text.
 _STORY_STEPS: Final = {"comment": "text", "reply": "answer", "refuse": "reason", "delay": "reason"}
+_INHERITED_FIELDS: Final = ("narrative", "region", "deadline")
+
+
+class InheritedField(NamedTuple):
+    """A field that a case lacks, as an earlier case has it now. A copy would miss its erasure or a later mark."""
+
+    name: str
+    text: str
+    case: ShowAnswer
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +81,18 @@ class CaseFile:
     def story_rows(self) -> list[EntryView]:
         """The records and the sightings of its story."""
         return [*self.records, *self.pursuit.alerts, *self.pursuit.sightings]
+
+    @property
+    def inherited_fields(self) -> list[InheritedField]:
+        """The description, region and deadline that the case lacks, each from the nearest earlier case that has it."""
+        inherited: dict[str, InheritedField] = {}
+        for earlier in self.earlier_cases:
+            fields = displayed_fields(earlier)
+            for name in _INHERITED_FIELDS:
+                is_own = name in self.case["fields"] or name in self.case["conflicts"]
+                if name in fields and not is_own:
+                    inherited.setdefault(name, InheritedField(name, page_lines(name, fields[name]), earlier))
+        return [*inherited.values()]
 
     def caveat_of(self, event: RecordEvent) -> str:
         return _("name only") if event.row["id"] in self.by_name_ids else ""

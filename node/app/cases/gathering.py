@@ -2,9 +2,12 @@
 
 from collections.abc import Iterable
 
-from node.app.cases.membership import add_to_case, load_member_ids
+from node.app.cases.membership import load_member_ids
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.writing.case_ties import read_ties
+from node.app.writing.path import write_changes
+from node.app.writing.target import target_of
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -19,9 +22,13 @@ def add_all_to_case(
     is_by_name = dict.fromkeys(by_name_ids, True) | dict.fromkeys(record_ids, False)
     present_ids = {case_id, *load_member_ids(session, case_id)}
     new_ids = [record_id for record_id in is_by_name if record_id not in present_ids]
-    steps = [step for id_ in new_ids for step in add_to_case(session, id_, case_id, is_by_name=is_by_name[id_]).ids]
+    case = target_of(session, case_id, "case")
+    ties = [
+        tie for id_ in new_ids for tie in read_ties(session, case, target_of(session, id_), is_by_name=is_by_name[id_])
+    ]
+    written = write_changes(session, ties)
     present_count = len(is_by_name) - len(new_ids)
     text = _("Added to the case: {count}.")
     if present_count:
         text = _("Added to the case: {count}. Already in it: {present}.")
-    return WriteResult(tuple(steps)).with_notices(Notice(text.format(count=len(new_ids), present=present_count)))
+    return written.with_notices(Notice(text.format(count=len(new_ids), present=present_count)))

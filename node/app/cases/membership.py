@@ -1,23 +1,28 @@
-"""Adds a record to a case, or takes it out. `node/app/writing/case_ties.py` explains the links."""
+"""Puts a record into a case, or takes it out, for every front end. `node/app/writing/case_ties.py` has the links."""
 
-from copy import copy
+from collections.abc import Sequence
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
 from node.app.case_contents.members import NAME_ONLY, load_members
+from node.app.core.interaction import YesOrNo, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
-from node.app.reading.purpose import to_write
 from node.app.reading.reader import open_reading
-from node.app.records.links import find_gone_id, find_remaining_end, read_link
+from node.app.records.links import find_remaining_end
 from node.app.records.same import write_any_link
 from node.app.writing.case_ties import read_leaving_out, read_ties
 from node.app.writing.change import RecordChange
-from node.app.writing.path import write_changes
+from node.app.writing.path import WriteBatch, preview, tell_findings, write_changes
+from node.app.writing.read import read_step
+from node.app.writing.rules.common import RuleFinding, list_other_links
+from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target, target_of
+from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -35,77 +40,143 @@ def load_member_ids(session: Session, case_id: str) -> list[str]:
         return [*load_members(session, node, case).ids] if case else []
 
 
-def add_to_case(
-    session: Session, record_id: str, case_id: str, *, remove: bool = False, is_by_name: bool = False
+def link_records(
+    session: Session, record_id: str, other_id: str, relation: str, *, remove: bool = False
 ) -> WriteResult:
-    """Put a record into a case, or with `remove` take it out. `is_by_name` labels it. Raises UsageError."""
-    if remove and (ends := find_remaining_end(session, record_id, case_id)):
+    """Link a record to another, or remove that link. One between a case and its record goes where it is protected."""
+    if relation not in (PART_OF, INCLUDES):
+        return write_any_link(session, record_id, other_id, relation, remove=remove)
+    member_id, case_id = (record_id, other_id) if relation == PART_OF else (other_id, record_id)
+    if remove and (ends := find_remaining_end(session, record_id, other_id)):
         return _remove_ended_membership(session, *ends)
+    if target_of(session, case_id).type != "case":
+        return write_any_link(session, record_id, other_id, relation, remove=remove)
+    if remove:
+        return remove_from_case(session, member_id, case_id)
+    return add_to_case(session, member_id, case_id, plain_relation=relation)
+
+
+def add_to_case(session: Session, record_id: str, case_id: str, *, plain_relation: str = PART_OF) -> WriteResult:
+    """Put a record into a case. Raises HamkorError.
+
+    If neither is protected, `plain_relation` says which of them gets the link.
+    """
+    case, record = _find_case_and_record(session, case_id, record_id, content=False)
+    if plain_relation == INCLUDES and not (case.is_secret or record.is_secret):
+        steps = [read_step(session, case, "link", {"to": record.record.hex(), "relation": INCLUDES})]
+    else:
+        steps = read_ties(session, case, record)
+    written = write_changes(session, steps)
+    return _confirm(written, _("{id} is now in the case {case}.").format(id=record.short, case=case.short))
+
+
+def remove_from_case(session: Session, record_id: str, case_id: str) -> WriteResult:
+    """Take a record out of a case, whichever of the two has the link. Raises HamkorError if nothing can be removed."""
+    if ends := find_remaining_end(session, record_id, case_id):
+        return _remove_ended_membership(session, *ends)
+    case, record = _find_case_and_record(session, case_id, record_id, content=True)
+    names = {"id": record.short, "case": case.short}
+    steps = [
+        *_read_unlinking(session, case, record.record.hex(), (INCLUDES, NAME_ONLY)),
+        *_read_unlinking(session, record, case.record.hex(), (PART_OF, NAME_ONLY)),
+    ]
+    is_inherited, comes_along = _find_other_ways_in(session, case, record)
+    if is_inherited:
+        steps.append(read_leaving_out(session, case, record.record.hex()))
+    if not steps and comes_along:
+        raise UsageError(
+            "{id} is in the case because it belongs to the case or to one of its records; nothing was written",
+            id=record.short,
+            hint=translatable("to see which: hamkor show {id}", id=record.short),
+        )
+    if not steps:
+        for error in (*list_other_links(record, case.record.hex()), *list_other_links(case, record.record.hex())):
+            raise error
+        return WriteResult().with_notices(Notice(_("{id} is not in the case {case}.").format(**names)))
+    batch = WriteBatch()
+    preview(session, steps, batch)  # so that nobody is asked before a refusal
+    _confirm_removal(session, case, record)
+    written = write_changes(session, steps, batch)
+    if comes_along or any(
+        after for step in steps if step.fields.get("remove") for _before, after in step.members.values()
+    ):
+        text = _("The link is removed, but {id} stays in the case {case}, because something else ties it there.")
+        return written.with_notices(Notice(text.format(**names), is_alarm=True))
+    return _confirm(written, _("{id} was removed from the case {case}.").format(**names))
+
+
+def _find_case_and_record(session: Session, case_id: str, record_id: str, *, content: bool) -> tuple[Target, Target]:
     case, record = target_of(session, case_id, "case"), target_of(session, record_id)
     if case.record == record.record:
         raise UsageError("a record cannot be linked to itself")
-    case_id, record_id = case.record.hex(), record.record.hex()
-    steps = (
-        _read_removal(session, case, record_id) if remove else read_ties(session, case, record, is_by_name=is_by_name)
+    if content:  # only now is it known whether either is sealed, and so who may read the purpose
+        return target_of(session, case_id, content=True), target_of(session, record_id, content=True)
+    return case, record
+
+
+def _confirm(written: WriteResult, sentence: str) -> WriteResult:
+    """Tell a person what was done. A script gets the ids, as from any other link."""
+    return written.with_notices(Notice(sentence)) if written.ids and can_ask() else written
+
+
+def _confirm_removal(session: Session, case: Target, record: Target) -> None:
+    """Have a person confirm that a record leaves another agency's case. Raises UsageError if they do not."""
+    if case.agency == session.key[1].agency:
+        return
+    text = _("The case {case} belongs to {agency}. {id} leaves it for all its readers, with any exhibits.")
+    notice = Notice(
+        text.format(case=case.short, agency=case.agency, id=record.short), is_alarm=True, kind="other_agency"
     )
-    written = write_changes(session, steps)
-    if not written.ids:
-        return written
-    text = _("{id} was removed from the case {case}.") if remove else _("{id} is now in the case {case}.")
-    return written.with_notices(Notice(text.format(id=record_id[:7], case=case_id[:7])))
+    question = YesOrNo(_("Remove it from their case?"), _("Remove from the case"))
+    tell_findings(session, [RuleFinding(notice, question=question)], is_strict=session.is_answering)
 
 
-def _read_removal(session: Session, case: Target, record_id: str) -> list[RecordChange]:
-    """Return the steps that take a record out of a case."""
-    case_id = case.record.hex()
-    # Which end has the link must be looked up, since the case may have been marked since.
-    is_on_case = _has_link(target_of(session, case_id, content=True), INCLUDES, record_id)
-    source_id, other_id, relation = (case_id, record_id, INCLUDES) if is_on_case else (record_id, case_id, PART_OF)
-    source = target_of(session, source_id, content=True)
-    leaving_out = _read_leaving_out(session, case, record_id)
-    relations = [name for name in (relation, NAME_ONLY) if _has_link(source, name, other_id)]
-    if not leaving_out and relation not in relations:
-        relations.insert(0, relation)  # so that the write path says why there is nothing to remove
-    return [*(read_link(session, source_id, other_id, name, remove=True) for name in relations), *leaving_out]
-
-
-def _read_leaving_out(session: Session, case: Target, record_id: str) -> list[RecordChange]:
-    """Return the step without which a record would still show in a case, because an earlier case has it."""
-    if not case.continues:
-        return []
-    reading = copy(session)
-    reading.why = to_write(session)["why"]  # either of the two may be marked
+def _find_other_ways_in(session: Session, case: Target, record: Target) -> tuple[bool, bool]:
+    """Return whether a case has a record from an earlier case, and whether that comes along with another record."""
+    may_come_along = record.type in ("evidence", "alert")
+    if not (case.continues or may_come_along):
+        return False, False
+    reading, record_id = read_all_for_writing(session), record.record.hex()
     with open_reading(reading) as node:
-        earlier = send(node, ShowRequest(prefix=case.continues, is_unshown=True, **reading.purpose()))
+        earlier = None
+        if case.continues:
+            earlier = send(node, ShowRequest(prefix=case.continues, is_unshown=True, **reading.purpose()))
         is_inherited = earlier is not None and record_id in load_members(reading, node, earlier).ids
-    return [read_leaving_out(session, case, record_id)] if is_inherited else []
+        comes_along = may_come_along and _comes_along(reading, node, case, record_id)
+    return is_inherited, comes_along
+
+
+def _comes_along(session: Session, node: Node, case: Target, record_id: str) -> bool:
+    """Return whether a record is an exhibit of a seizure in a case, or an alert that was sent from the case."""
+    from node.app.case_contents.alerts import find_sent_from  # imported late: they load searching
+    from node.app.case_contents.contents import load_case_contents
+
+    row = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **session.purpose()))
+    assert row is not None, "a target is on the node"
+    contents = load_case_contents(session, node, row)
+    if any(record_id in ids for ids in contents.exhibit_ids.values()):
+        return True
+    source_ids = {row["id"], *(other["id"] for other in (*contents.members.earlier_cases, *contents.standing))}
+    alerts = (alert for alert in find_sent_from(session, node, sorted(source_ids)) if alert["id"] == record_id)
+    links = (link for alert in alerts for link in alert.get("links") or ())
+    return any(link["to"] in source_ids and link["relation"] not in (PART_OF, NAME_ONLY) for link in links)
 
 
 def _remove_ended_membership(session: Session, remaining: Target, gone_id: str) -> WriteResult:
     """Remove the links by which a record is in a case that is gone, or a case includes a record that is."""
-    relations = [name for name in (PART_OF, INCLUDES, NAME_ONLY) if _has_link(remaining, name, gone_id)] or [PART_OF]
-    steps = [read_link(session, remaining.record.hex(), gone_id, name, remove=True) for name in relations]
-    return write_changes(session, steps)
+    steps = _read_unlinking(session, remaining, gone_id, (PART_OF, INCLUDES, NAME_ONLY))
+    return write_changes(session, steps or [_read_removal(session, remaining, gone_id, PART_OF)])
 
 
-def _has_link(record: Target, relation: str, other_id: str) -> bool:
-    return f"{LINK}{relation}:{other_id}" in (record.members or record.live)
+def _read_unlinking(session: Session, source: Target, other_id: str, relations: Sequence[str]) -> list[RecordChange]:
+    """Return the steps that remove those of these links that a record has."""
+    slots = source.members or source.live
+    present = [relation for relation in relations if f"{LINK}{relation}:{other_id}" in slots]
+    return [_read_removal(session, source, other_id, relation) for relation in present]
 
 
-def link_records(session: Session, record_id: str, other_id: str, relation: str) -> WriteResult:
-    """Link a record to another. If that puts it into a case, the link is as protected as the case."""
-    if relation == PART_OF and target_of(session, other_id).type == "case":
-        return add_to_case(session, record_id, other_id)
-    return write_any_link(session, record_id, other_id, relation)
-
-
-def unlink_records(session: Session, record_id: str, other_id: str, relation: str) -> WriteResult:
-    """Remove a link. If it has a record in a case that continues another, that case cannot bring the record back."""
-    if relation in (PART_OF, INCLUDES) and not find_gone_id(session, other_id):
-        member_id, case_id = (record_id, other_id) if relation == PART_OF else (other_id, record_id)
-        if target_of(session, case_id).continues:
-            return add_to_case(session, member_id, case_id, remove=True)
-    return write_any_link(session, record_id, other_id, relation, remove=True)
+def _read_removal(session: Session, source: Target, other_id: str, relation: str) -> RecordChange:
+    return read_step(session, source, "link", {"to": other_id, "relation": relation, "remove": True})
 
 
 def relation_to_case(relation: str, *, is_outgoing: bool) -> str | None:

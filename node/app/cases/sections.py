@@ -11,8 +11,9 @@ from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
+from node.text.labels import label
 from node.text.record_state import sender_name, state_word
-from node.text.summaries import describe_comparison, row_text
+from node.text.summaries import describe_comparison, list_protections, row_text, with_protections
 from node.text.tasks import describe_officer, is_task
 
 
@@ -46,7 +47,12 @@ def list_sections(case_file: CaseFile, now_ms: int, rows_max: int | None = None,
         for event in case_file.events
     ]
     handover = [CaseLine("", fact.text) for fact in case_file.handover]
+    inherited = [
+        CaseLine("", with_protections(field.case, f"{label(field.name)}: {field.text}"), "", field.case["short"])
+        for field in case_file.inherited_fields
+    ]
     lists = [
+        (_("From the earlier case"), inherited),
         (_("Handover of a case"), handover),
         (_("Exhibits that have not been handed over"), staying),
         (_("Case history"), history),
@@ -73,19 +79,19 @@ def list_offers(case_file: CaseFile, rows_max: int | None, more: str) -> list[Ca
 
 
 def _exhibit_line(row: ExhibitRow) -> CaseLine:
-    return CaseLine("", describe_exhibit(row), describe_keeping(row), row["short"])
+    return CaseLine("", with_protections(row, describe_exhibit(row)), describe_keeping(row), row["short"])
 
 
 def _event_line(event: RecordEvent, *caveats: str) -> CaseLine:
     states = [] if event.is_step else [state_word(event.row)]
-    title = " ".join(filter(None, (*states, event.title, f"[{_('sealed')}]" if event.row.get("sealed") else "")))
+    title = " ".join(filter(None, (*states, event.title, *(f"[{word}]" for word in list_protections(event.row)))))
     details = " · ".join(filter(None, (event.details, *caveats)))
     return CaseLine(event.day, f"{title}: {event.text}", details, event.row["short"])
 
 
 def _request_line(row: RfiRow, now_ms: int) -> CaseLine:
     details = filter(None, (describe_officer(row), describe_owing_units(row, now_ms)))
-    return CaseLine("", row_text(row), " · ".join(details), row["short"])
+    return CaseLine("", with_protections(row, row_text(row)), " · ".join(details), row["short"])
 
 
 def _associate_line(associate: Associate) -> CaseLine:
@@ -96,4 +102,5 @@ def _associate_line(associate: Associate) -> CaseLine:
 
 def _describe_alert(alert: CaseAlert) -> str:
     is_doubtful = alert.get("wanted") == "possibly_wanted"
-    return f"{row_text(alert)} [{describe_comparison(alert)}]" if is_doubtful else row_text(alert)
+    text = with_protections(alert, row_text(alert))
+    return f"{text} [{describe_comparison(alert)}]" if is_doubtful else text

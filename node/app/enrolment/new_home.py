@@ -25,6 +25,7 @@ from node.home.bundle_import import commit_bundle
 from node.home.layout import SETTINGS, create_home, write_settings
 from node.home.lost_store import renew
 from node.home.settings import FETCH_ALL_KIB, Settings
+from node.home.sureness import mark_unsure
 from node.home.unfinished import filling, is_unfinished, remove_new_parts
 from node.system.interfaces import machine_hosts
 from node.system.proxy import parse_proxy
@@ -123,6 +124,7 @@ def new_home(
     home = Home(path, settings)
     try:
         with filling(home) as new_parts:
+            mark_unsure(home, key.signer.public)
             key.save(home)
             _create_store(home, charter_file)
             home = create_home(path, charter_file, settings)  # last, since the settings make it a node's folder

@@ -15,6 +15,7 @@ from ledger.search.query import join_query, split_query
 from node.api.calls.search import FindRequest
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
+from node.app.core.purpose_readers import Errand
 from node.app.core.session import Session
 from node.app.reading.doubts import keeping_coverage
 from node.app.reading.purpose import looking_aside
@@ -60,7 +61,7 @@ def explain_empty_search(
         request = FindRequest(words=words, limit=limit if purpose else 1, total=True, earlier=earlier, **purpose)
         return send(node, FindRequest.parse({**request.fields(), "plain": plain})).get("total", 0)
 
-    with keeping_coverage(node), looking_aside(session):
+    with keeping_coverage(node), looking_aside(session, Errand.HINT):
         return _explain(_split_parts(query, joins_words=is_one_number), count)
 
 
@@ -72,7 +73,7 @@ def explain_empty_figures(session: Session, node: Node, query: str, *, plain: bo
         request = StatsRequest(words=words, by="month", plain=plain, **session.purpose())
         return sum(row["count"] for row in send(node, request)["rows"])
 
-    with keeping_coverage(node), looking_aside(session):
+    with keeping_coverage(node), looking_aside(session, Errand.HINT):
         return _explain(_split_parts(query), count)
 
 

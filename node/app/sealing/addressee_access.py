@@ -46,6 +46,25 @@ def find_shut_out_officers(
     return sorted({f"{officer.agency} {officer.name}" for officer in meant})
 
 
+def list_shut_out_readers(
+    sealed: Sealed, audiences: Iterable[Definition], present: Iterable[Definition]
+) -> list[Definition]:
+    """Return each agency, unit, person or list in `audiences` that has somebody who is not among the `present` ones."""
+    readers = list_reader_keys(sealed, present)
+    parts: list[Definition] = []
+    for audience in audiences:
+        parts += [audience] if audience.owner is not None else [definition([reader]) for reader in audience.readers]
+    return [part for part in dict.fromkeys(parts) if not list_reader_keys(sealed, [part]) <= readers]
+
+
+def join_audiences(audiences: Sequence[Definition]) -> list[Definition]:
+    """Return the same readers in as few audiences as possible. A list cannot be joined with others."""
+    readers = [*dict.fromkeys(reader for where in audiences if where.owner is None for reader in where.readers)]
+    lists = [where for where in audiences if where.owner is not None]
+    with as_usage_error():
+        return [definition(readers), *lists] if readers else lists
+
+
 def can_any_read(view: DecryptedView, record: EntryId, people: "Sequence[Standing]") -> bool:
     """Return whether one of these people is a reader of a decrypted record."""
     return not _are_shut_out(people, list_reader_keys(view.sealed, view.opened.list_compartments(record)))

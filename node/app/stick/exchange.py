@@ -36,7 +36,7 @@ def exchange_with_stick(session: Session, folder: Path) -> StickResult:
         raise LocalError(
             "there is no folder {folder}: plug in the USB drive, and give the path of its folder", folder=folder
         )
-    is_on_own_disk = folder.stat().st_dev == home.path.stat().st_dev
+    is_on_own_disk = home.is_on_same_disk(folder)
     with progress() as bar:
         report = StickExchange(
             home, folder, _node_key(session), lambda done, total: bar.show(done / max(1, total), "")

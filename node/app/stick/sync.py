@@ -44,6 +44,7 @@ from node.home import Home
 from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
 from node.home.peer_versions import load_hellos, programs
+from node.home.sureness import mark_sure
 from node.requests.handlers.stick import has_met_note
 from node.requests.views.boards import RECEIPTED, URGENT_AGE_MS
 from node.system.clock import wall_ms
@@ -182,6 +183,8 @@ class StickExchange:
             report.heard_ms = {ledger.authority.standings[word.node].name: word.time_ms for word in new_words}
             report.is_behind = words.own_log_size() > ledger.heads.get(self._me).size
             may_sign = has_met(ledger, self._me, words, new_words, awaited=is_awaited(home))
+            if has_met(ledger, self._me, words, new_words, awaited=True):
+                mark_sure(home)
             request = words_request(ledger, words.others(), met=may_sign)
         self._report_to_node(request)
         return words

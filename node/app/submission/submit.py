@@ -14,6 +14,7 @@ from node.app.forms.questions import Answers, Question
 from node.app.records.drafts import drop, is_gone, note_record_id
 from node.app.submission.answers import add_implied_answers, move_plate_words
 from node.app.submission.readers import choose_readers
+from node.app.writing.change import PendingTie
 from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_record
 from node.text.i18n import _
@@ -43,9 +44,11 @@ def submit_form(
     *,
     readers: Readers = None,
     files: Sequence[FormFile] = (),
+    ties: Sequence[PendingTie] = (),
 ) -> SubmittedRecord:
     """Complete and check the answers, settle who reads the record, sign it, drop its draft and attach the files.
 
+    `ties` put it into a case, or records into the case that it is.
     If this raises HamkorError, the draft stays unless the record was signed. Later failures are in the result.
     """
     if is_gone(session, answers) and can_ask():
@@ -56,6 +59,7 @@ def submit_form(
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)
     record, batch = read_record(session, answers.type, answers.fields(questions), readers=readers), WriteBatch()
+    record.ties = tuple(ties)
     preview(session, [record], batch)
     protector = batch.protector(session)
     protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, readers))

@@ -67,7 +67,7 @@ def export_records(
     the columns that versions 0.1 and 0.2 cannot import. Marked records have no content unless a purpose is given. With
     one, the node first logs the reading. `only` names unsealed records to export in place of those that match.
     """
-    session.memory.is_about_sealed |= sealed
+    session.memory.purpose_use.is_about_sealed |= sealed
     check_target(file)
     export_format, source = FORMATS[format_], open_source(session)
     counted, omissions = export_format.counts_seizures, SealedOmissions()

@@ -13,8 +13,8 @@ from node.app.core.interaction import YesOrNo
 from node.app.core.session import Session
 from node.app.teamwork.alert_ends import AlertChain
 from node.app.teamwork.reviews import load_usual_review_ms
-from node.app.writing.path import notify_once
 from node.app.writing.rules.common import RuleFinding
+from node.app.writing.shown import notify_once
 from node.app.writing.target import Target
 from node.text.changes import change_lines
 from node.text.i18n import _

@@ -35,8 +35,9 @@ from node.app.writing.custody import (
     warn_before_taking,
 )
 from node.app.writing.exhibit_condition import ExhibitCondition, condition_in, last_condition
-from node.app.writing.path import DeclinedError, notify_once, preview, warn_of_plain_step, write_changes, write_step
+from node.app.writing.path import DeclinedError, preview, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
+from node.app.writing.shown import notify_once
 from node.app.writing.target import Target, target_of
 from node.text.changes import (
     caveat_text,

@@ -122,7 +122,7 @@ def _compare_with_wanted(
     """Return the loaded alerts and their matches, and say which were left out or have another name of the person."""
     with open_reading(session) as node, open_discreet_search(session, node) as search:
         if session.purpose() and _has_sealed_alerts(node):  # which alert is meant is known only after the search
-            session.memory.is_about_sealed = True
+            session.memory.purpose_use.is_about_sealed = True
         alerts = load_wanted(search, sought)
         left_out = describe_left_out(search, alerts)
         matches = alerts.compare(sought)

@@ -45,6 +45,7 @@ _TITLES: Final = {
     "request": noted("URGENT REQUEST"),
     "answer": noted("URGENT REQUEST ANSWERED"),
     "withdrawn": noted("REPORT WITHDRAWN"),
+    "called_off": noted("URGENT REQUEST CALLED OFF"),
 }
 
 
@@ -127,6 +128,10 @@ class SignalCard:
             return _("COMMENT BY THE SENDER")
         if self.kind == "withdrawn" and self.is_masked:
             return _("REPORT WITHDRAWN OR RESTORED")
+        if self.kind == "called_off" and self.is_masked:
+            return _("URGENT REQUEST CALLED OFF OR RESTORED")
+        if self.kind == "called_off" and self.signals[-1].is_restoring:
+            return _("URGENT REQUEST RESTORED")
         if self.signals[-1].is_restoring:
             return _("REPORT RESTORED")
         return _(_TITLES[self.kind])

@@ -4,7 +4,7 @@ The schemas say which fields name them. Unlike an addressee in `to`, such a unit
 only warned, and a person may decline.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
 from shlex import quote
 
@@ -16,6 +16,7 @@ from node.app.sealing.addressee_access import ask_to_share, cannot_read_notice
 from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.change import RecordChange
 from node.app.writing.protection import Protector
+from node.app.writing.shown import notify_once
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value
@@ -29,16 +30,20 @@ def reach_acting_units(session: Session, protector: Protector, change: RecordCha
     shut_out = protector.planner.list_shut_out(protector.list_audiences(change), units) if units else []
     if not shut_out:
         return change
-    is_asked = session.is_answering and not (change.position or change.is_imported)
-    warning = cannot_read_notice(shut_out)
-    if not is_asked:
-        if warning.text not in session.memory.shown:  # once for all rows of a file
-            session.memory.shown.add(warning.text)
-            notify(replace(warning, advice=_advise(change, shut_out)))
+    audience = protector.planner.define(shut_out)
+    return offer_further_readers(session, protector, change, audience, cannot_read_notice(shut_out))
+
+
+def offer_further_readers(
+    session: Session, protector: Protector, change: RecordChange, audience: Definition, warning: Notice
+) -> RecordChange:
+    """Warn that an audience cannot read a sealed change, and return it with them if the person agrees to share it."""
+    readers = protector.planner.name(audience)
+    if not session.is_answering or change.position or change.is_imported:
+        notify_once(session, [replace(warning, advice=_advise(change, readers))])  # once for all rows of a file
         return change
     notify(warning)
-    audience = protector.planner.define(shut_out)
-    if not _is_sharing_agreed(session, protector, change, audience, shut_out):
+    if not _is_sharing_agreed(session, protector, change, audience, readers):
         return change
     return replace(change, told=(*change.told, audience))
 
@@ -59,7 +64,7 @@ def _list_new_units(change: RecordChange, agency: str) -> list[str]:
 
 
 def _is_sharing_agreed(
-    session: Session, protector: Protector, change: RecordChange, audience: Definition, units: Sequence[str]
+    session: Session, protector: Protector, change: RecordChange, audience: Definition, readers: str
 ) -> bool:
     """Ask the person, unless they may not share the record. Then say why."""
     target = change.target
@@ -74,15 +79,14 @@ def _is_sharing_agreed(
     if target is not None and target.mine is not None:
         return ask_to_share(session, target.mine, target.record, audience, _("Go on without sharing"))
     notify(Notice(protector.planner.describe([audience]), is_detail=True))
-    readers = ", ".join(units)
     question = _("Share the record that you are writing with {readers}?").format(readers=readers)
     yes = _("Share with {readers}").format(readers=readers)
     return agreed(YesOrNo(question, yes, _("Go on without sharing")), default=False)
 
 
-def _advise(change: RecordChange, units: Sequence[str]) -> str:
+def _advise(change: RecordChange, readers: str) -> str:
     if change.target is None:
-        command = f"hamkor tell ID --to {quote(','.join(units))}"
+        command = f"hamkor tell ID --to {quote(readers)}"
     else:
-        command = tell_command(change.target.record, units)
+        command = tell_command(change.target.record, [readers])
     return _("To share it: {command}").format(command=command)

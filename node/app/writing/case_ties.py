@@ -1,4 +1,4 @@
-"""Reads the links that tie a record to a case.
+"""Decides which end gets the link that ties a record to a case, and reads that link.
 
 Usually the record is linked to the case as `part_of`. That would tell everybody what a sealed or marked case is about,
 so such a case is linked to the record instead, as `includes`, and the link is as protected as the case.
@@ -6,12 +6,19 @@ A second link in the same direction, `name_only`, says that the record was added
 A link `left_out` keeps a record out of a case, although it is in an earlier case that this one continues.
 """
 
+from collections.abc import Iterator
+
 from node.app.case_contents.members import NAME_ONLY
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, LEFT_OUT, PART_OF
-from node.app.writing.change import RecordChange
+from node.app.writing.change import PendingTie, RecordChange
 from node.app.writing.read import read_step
 from node.app.writing.target import Target, target_of
+
+
+def is_tie_on_case(*, is_case_sealed: bool, is_case_marked: bool, is_record_sealed: bool) -> bool:
+    """Return whether the case gets the link. A plain case never does for a sealed record, which it cannot name."""
+    return is_case_sealed or (is_case_marked and not is_record_sealed)
 
 
 def read_ties(session: Session, case: Target, record: Target | str, *, is_by_name: bool = False) -> list[RecordChange]:
@@ -20,6 +27,16 @@ def read_ties(session: Session, case: Target, record: Target | str, *, is_by_nam
     relation = INCLUDES if source is case else PART_OF
     relations = [NAME_ONLY, relation] if is_by_name else [relation]  # so an interruption leaves no member unlabelled
     return [read_step(session, source, "link", {"to": other_id, "relation": name}) for name in relations]
+
+
+def read_pending_ties(session: Session, record_id: str, ties: tuple[PendingTie, ...]) -> Iterator[RecordChange]:
+    """Yield the steps for the ties of a new record, which has been signed by now. Raises HamkorError."""
+    record = target_of(session, record_id)
+    for tie in ties:
+        if tie.relation == INCLUDES:
+            yield from read_ties(session, record, tie.other_id, is_by_name=tie.is_by_name)
+        else:
+            yield from read_ties(session, target_of(session, tie.other_id, "case"), record, is_by_name=tie.is_by_name)
 
 
 def read_leaving_out(session: Session, case: Target, record_id: str) -> RecordChange:
@@ -33,4 +50,6 @@ def _find_ends(session: Session, case: Target, record: Target | str) -> tuple[Ta
     if case.mine is not None:
         return case, record_id
     member = target_of(session, record) if isinstance(record, str) else record
-    return (case, record_id) if case.marked and member.mine is None else (member, case.record.hex())
+    if is_tie_on_case(is_case_sealed=False, is_case_marked=bool(case.marked), is_record_sealed=member.mine is not None):
+        return case, record_id
+    return member, case.record.hex()

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document, Operation, SlotValue, changes
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -21,6 +21,21 @@ if TYPE_CHECKING:
 _UNSIGNED_ID: Final = EntryId(b"unsigned")  # stands for the id that the step will get
 
 
+class PendingTie(NamedTuple):
+    """A tie between a new record and a case, or a new case and a record. It is signed as a step, after the record."""
+
+    relation: str  # as the new record has it: "part_of" or "includes"
+    other_id: str
+    is_by_name: bool = False
+
+
+class AgreedSharing(NamedTuple):
+    """Sealed records that the officer has agreed to share, and with whom."""
+
+    records: Sequence[EntryId]
+    audiences: "Sequence[Definition]"
+
+
 @dataclass(slots=True)
 class RecordChange:
     """A new record, or a step on `target`. What is checked and shown are `fields`, and `draft` is their encoding."""
@@ -33,6 +48,8 @@ class RecordChange:
     target: Target | None = None
     readers: Readers = None  # of a new record, or of a step that is sealed apart from its unsealed record
     told: "tuple[Definition, ...]" = ()  # the further readers with whom the record is shared once this is signed
+    sharings: tuple[AgreedSharing, ...] = ()  # of other records, likewise
+    ties: tuple[PendingTie, ...] = ()
     # The parts of the mark that the request names (`node/app/core/named_marks.py`). None: those that it sets.
     named_mark_parts: Collection[str] | None = None
     earlier: "Sequence[RecordChange]" = ()  # steps that protect the record, and so are signed before this one
@@ -51,6 +68,14 @@ class RecordChange:
         """The record's fields that this sets, with None for one that it removes."""
         assigned = self.fields.get("set") if self.step in CORRECTING_STEPS else None if self.step else self.fields
         return assigned if isinstance(assigned, Mapping) else {}
+
+    @property
+    def new_links(self) -> list[Mapping[str, Value]]:
+        """The link that a step adds, or those with which a record begins."""
+        links = [dict(self.fields)] if self.step == "link" else self.fields.get("links")
+        if not isinstance(links, list):
+            return []
+        return [link for link in links if isinstance(link, dict) and not link.get("remove")]
 
     @property
     def is_sealed(self) -> bool:

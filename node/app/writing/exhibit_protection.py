@@ -23,6 +23,7 @@ from node.app.sealing.share import (
     read_wish,
     share_if_confirmed,
 )
+from node.app.writing.case_sharing import offer_case_records
 from node.app.writing.change import RecordChange
 from node.app.writing.read import read_correction
 from node.app.writing.takeover import read_all_for_writing
@@ -37,16 +38,23 @@ from protocol.entry import EntryId
 
 
 def share_records(session: Session, *, ids: Sequence[str], to: Sequence[str]) -> ShareResult:
-    """Share sealed records with the readers named in `to`, and those of their exhibits that the person agrees to."""
+    """Share sealed records with the readers named in `to`, and what the person agrees to of all that goes with them.
+
+    That is the exhibits of a seizure, and the records of a case.
+    """
     view, records, audiences = read_wish(session, ids=ids, to=to)
-    bodies = {record: view.opened.records.items[record].entry.body or b"" for record in records}
-    seizures = [record for record, body in bodies.items() if parse_record(body).type == "seizure"]
-    for seizure in seizures:  # no exhibit is offered before a refusal
-        check_may_share(session, view, seizure, audiences)
+    types = {record: parse_record(view.opened.records.items[record].entry.body or b"").type for record in records}
+    seizures, cases = ([record for record in records if types[record] == name] for name in ("seizure", "case"))
+    for record in (*seizures, *cases):  # nothing is offered before a refusal
+        check_may_share(session, view, record, audiences)
     exhibits = [
         row for row in find_exhibits_for_writing(session, seizures) if row.get("sealed") and _id_of(row) not in records
     ]
-    return share_if_confirmed(session, [*records, *_offer_sharing(session, exhibits, audiences, to)], audiences)
+    records = [*records, *_offer_sharing(session, exhibits, audiences, to)]
+    for case in cases:
+        for sharing in offer_case_records(session, case, audiences, but=records):
+            records += sharing.records
+    return share_if_confirmed(session, records, audiences)
 
 
 def _offer_sharing(

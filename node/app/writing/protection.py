@@ -57,8 +57,8 @@ class Protector:
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        self._finder = RecordFinder(session)
-        self._marker = StepMarker(session, self._finder)
+        self.finder = RecordFinder(session)
+        self._marker = StepMarker(session, self.finder)
 
     @cached_property
     def _agency(self) -> str:
@@ -81,6 +81,10 @@ class Protector:
             change = replace(change, fields=protection.fields, after=protection.fields, draft=draft)
         if protection.readers:
             change = replace(change, readers=protection.readers, told=(*change.told, *protection.told))
+        if change.new_links and not change.is_imported:  # the next import must find a row as it has written it
+            from node.app.writing.tie_protection import move_ties  # imported late: few records have links
+
+            change = move_ties(self, change)
         if not change.is_sealed:
             self._refuse_sealed_ids(change)
         return change, protection
@@ -93,8 +97,8 @@ class Protector:
             if target.names_step and step.step != "withdraw":
                 refuse_sealed_reply(self._session, target)
             # Its record shows these ids already, as earlier releases allowed.
-            source_ids = [id_ for id_ in source_ids if self._finder.find_sealed(id_) is None]
-        tied = self._finder.list_sources(source_ids)
+            source_ids = [id_ for id_ in source_ids if self.finder.find_sealed(id_) is None]
+        tied = self.finder.list_sources(source_ids)
         if tied and target.mine is not None:
             self.planner.check_sources(self.list_audiences(step), tied)
         marked = self._marker.mark(step, target, tied)
@@ -121,7 +125,7 @@ class Protector:
         protection = Protection(marked_fields, notices=tuple(mark_notices))
         if not is_sealed(protection.fields, readers=readers) and all(source.view is None for source in sources):
             return protection
-        self._session.memory.is_about_sealed = True
+        self._session.memory.purpose_use.is_about_sealed = True
         planned = self.planner.plan(type_name, protection.fields, readers, sources)
         protection = Protection(
             protection.fields, planned.readers, planned.told, protection.notices, planned.is_widened
@@ -132,8 +136,7 @@ class Protector:
     def _warn_of_mentioned(self, type_name: str, protection: Protection) -> Iterator[Notice]:
         """A form that was begun on a record mentions it. That is no source, but its plates and names were copied."""
         for id_ in list_linked_ids(protection.fields, ("mentions",)):
-            sealed_id = self._finder.find_sealed(id_)
-            source = self._finder.find_source(id_) if sealed_id and self._finder.decrypt(sealed_id) else None
+            source = self.finder.find_readable(id_) if self.finder.find_sealed(id_) else None
             if source is None or source.agency == self._agency or not limits_sharing(source.mark):
                 continue
             try:
@@ -163,7 +166,7 @@ class Protector:
 
     def covers(self, change: RecordChange, record_id: str) -> bool:
         """Return whether a new record has all the marks of another record, and no readers beyond those of that one."""
-        source, mark = self._finder.find_source(record_id), handling_level(change.fields.get("handling"))
+        source, mark = self.finder.find_source(record_id), handling_level(change.fields.get("handling"))
         if source is None or is_weaker(mark, mark_to_pass_on(source)):
             return False
         if source.view is None or not change.is_sealed:
@@ -183,7 +186,7 @@ class Protector:
         self.planner.check_sources([audience], self._list_sources(record.type, record.fields))
 
     def _list_sources(self, type_name: str, fields: Mapping[str, Value]) -> list[RecordSource]:
-        return self._finder.list_sources(list_source_ids(type_name, fields))
+        return self.finder.list_sources(list_source_ids(type_name, fields))
 
     def _list_audiences(self, type_name: str, protection: Protection) -> "list[Definition]":
         return [self.planner.resolve(type_name, protection.fields, protection.readers), *protection.told]
@@ -213,10 +216,10 @@ class Protector:
             if is_bulk and not word.islower() and len(word) < ID_DIGITS:
                 continue  # a register has a phone or a number such as AA1234567 in every row
             prefix = word.lower()
-            sealed_id = self._finder.find_sealed(prefix)
+            sealed_id = self.finder.find_sealed(prefix)
             if sealed_id is None or any(sealed_id.hex().startswith(id_.lower()) for id_ in _list_public_ids(change)):
                 continue
-            view = self._finder.decrypt(sealed_id)
+            view = self.finder.decrypt(sealed_id)
             if view is None and len(prefix) < ID_DIGITS:
                 continue  # somebody who cannot read a record may ask for it in a text
             if view is not None and change.target and view.opened.records.record_of(sealed_id) == change.target.record:

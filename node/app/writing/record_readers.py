@@ -18,7 +18,9 @@ from node.app.sealing.addressee_access import (
     cannot_read_notice,
     find_shut_out_officers,
     find_shut_out_units,
+    join_audiences,
     list_reader_keys,
+    list_shut_out_readers,
 )
 from node.app.sealing.parse_readers import Directory, build_directory
 from node.app.sealing.seal import (
@@ -80,6 +82,13 @@ class ReaderPlanner:
     def list_shut_out(self, audiences: Sequence[Definition], units: Sequence[str]) -> list[str]:
         """Return those of the units in which nobody is among these audiences."""
         return find_shut_out_units(self._members[0], audiences, units)
+
+    def list_shut_out_readers(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
+        """Return those in `audiences` who are not all among the `present` ones, in as few audiences as possible."""
+        return join_audiences(list_shut_out_readers(self._members[0], audiences, present))
+
+    def name(self, audience: Definition) -> str:
+        return compartment_text(self._members[0].held, audience)
 
     def define(self, units: Sequence[str]) -> Definition:
         """Return the audience that consists of these units. Raises UsageError."""
@@ -173,7 +182,7 @@ class ReaderPlanner:
         if not left_out or fields.get("kind") == "cancel" or source.agency != self._session.key[1].agency:
             return PlannedReaders(readers, told, is_widened=is_asked and bool(told))
         text = _("For those who cannot read the update, the alert ends. That concerns: {readers}")
-        left_out_names = ", ".join(compartment_text(self._members[0].held, where) for where in left_out)
+        left_out_names = ", ".join(map(self.name, left_out))
         return PlannedReaders(readers, told, (Notice(text.format(readers=left_out_names), is_alarm=True),), is_asked)
 
     def _needs_confirming(self, audience: Definition) -> bool:

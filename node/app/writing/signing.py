@@ -47,9 +47,29 @@ def sign_changes(
             written += result
     finally:
         session.memory.before_submit = None
+    for index, change in enumerate(changes):
+        written = written.with_notices(*_sign_what_follows(session, change, ids[index]))
     records = {change.target.record if change.target else None for change in changes}
     steps_on = records.pop() if len(records) == 1 else None
     return replace(written, ids=tuple(ids[index] for index in range(len(changes))), steps_on=steps_on)
+
+
+def _sign_what_follows(session: Session, change: RecordChange, entry_id: EntryId) -> list[Notice]:
+    """Sign a change's ties and share what was agreed to. As in `_share`, a failure is only a notice."""
+    notices = []
+    with session.memory.signed.leaving_out():
+        if change.ties:
+            from node.app.writing.case_ties import read_pending_ties  # imported late: few records have such ties
+
+            try:
+                sign_changes(session, [*read_pending_ties(session, entry_id.hex(), change.ties)])
+            except HamkorError as error:
+                text = _("{id} is written, but its link between case and record is not: {why}")
+                text = text.format(id=entry_id.hex()[:7], why=notice_of(error).text)
+                notices.append(Notice(text, command="hamkor link", is_alarm=True))
+        for sharing in change.sharings:
+            notices += _share(session, *sharing)
+    return notices
 
 
 def _group_of(change: RecordChange) -> tuple[object, ...]:

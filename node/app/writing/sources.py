@@ -17,6 +17,7 @@ from protocol.entry import EntryId
 
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
+    from protocol.compartment import Definition
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,10 +29,16 @@ class RecordSource:
     mark: str
     addressees: tuple[str, ...]
     view: "DecryptedView | None" = None
+    type: str = ""  # unknown if it is void
 
     @property
     def short(self) -> str:
         return self.id.hex()[:7]
+
+    @property
+    def audiences(self) -> "list[Definition]":
+        """Those for whom it is sealed or with whom it was shared since; empty if it is plain."""
+        return [*self.view.opened.list_compartments(self.id)] if self.view else []
 
 
 class RecordFinder:
@@ -52,6 +59,7 @@ class RecordFinder:
         from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
 
         if entry_id not in self._views:
+            self._session.memory.purpose_use.is_about_sealed = True
             with self._session.node() as node:
                 view = decrypt_thread(self._session, node, entry_id)
             self._views[entry_id] = view if view is not None and entry_id in view.opened.records.items else None
@@ -66,6 +74,11 @@ class RecordFinder:
         if isinstance(answer, bytes):
             return self._describe_sealed(answer)
         return None if answer is None else _to_source(answer)
+
+    def find_readable(self, prefix: str) -> RecordSource | None:
+        """Do `find_source`, but return None for a record that is sealed for others."""
+        sealed_id = self.find_sealed(prefix)
+        return None if sealed_id and self.decrypt(sealed_id) is None else self.find_source(prefix)
 
     def list_sources(self, ids: Iterable[str]) -> list[RecordSource]:
         """Do `find_source` for each id, and leave out those that no record has."""
@@ -126,4 +139,4 @@ class RecordFinder:
 
 def _to_source(answer: RecordAnswer, view: "DecryptedView | None" = None) -> RecordSource:
     addressees = tuple(names(as_value(answer.get("to"))))
-    return RecordSource(EntryId(answer["record"]), answer["agency"], answer["marked"], addressees, view)
+    return RecordSource(EntryId(answer["record"]), answer["agency"], answer["marked"], addressees, view, answer["type"])

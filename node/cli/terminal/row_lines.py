@@ -28,7 +28,7 @@ from node.text.record_state import (
     sender_name,
     state_sentences,
 )
-from node.text.summaries import alert_title, detail_lines, row_marks, row_text
+from node.text.summaries import alert_title, detail_lines, row_marks, row_text, with_protections
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -38,7 +38,12 @@ _PLACE_CHARS: Final = 24
 _REPORT_CHARS_MAX: Final = 600  # a third of a screen
 
 
-def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, warning: str = "") -> list[str]:
+def row_lines(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, head: str = "") -> list[str]:
+    """Lay out a row: its id and state, then `head`, such as its time and sender, its protection, and `text`."""
+    return _lay_out(row, head + with_protections(row, text), now_ms, indent)
+
+
+def _lay_out(row: RecordRow, text: str, now_ms: int, indent: int = 0, *, warning: str = "") -> list[str]:
     """Lay out a row: its id, `warning` and its state in red if it has any, and the whole of `text`."""
     start, text_indent = " " * indent + bold(str(row["short"])) + "  ", indent + 4
     states = [*filter(None, [warning]), *state_sentences(row, now_ms)]
@@ -103,7 +108,7 @@ def hit_line(hit: SearchMatch, query: str = "", *, label: str = "") -> None:
         text = fit(text, width)
     is_warning = is_terminal and fields and is_alert_in_force(hit) and hit.get("wanted") != "known"
     warning = alert_title(hit).upper() if is_warning else ""
-    say_lines(row_lines(hit, start + text, now_ms, warning=warning))
+    say_lines(_lay_out(hit, start + text, now_ms, warning=warning))
     if not is_terminal:
         return
     say_lines(line for detail in detail_lines(fields, query, text) for line in hanging_lines("    ", detail, 6))

@@ -28,7 +28,14 @@ class TerminalSession(ReadingSession):
         return None if unlocked is None else unlocked.path
 
     def default_purpose(self) -> str:
-        return os.environ.get("HAMKOR_WHY", "")
+        text, settled = os.environ.get("HAMKOR_WHY", "").strip(), self.memory.default_purposes
+        if not text or self.is_source_untrusted:  # an auditor's own log of readings is not published
+            return text
+        if text not in settled:
+            from node.app.reading.standing_purpose import settle_standing_purpose  # imported late: it is rarely set
+
+            settled[text] = settle_standing_purpose(self, text)
+        return settled[text]
 
     def shift_key(self) -> OpenedKey | None:
         return find_unlocked_key()

@@ -3,7 +3,7 @@
 from node.app.teamwork.case_handovers import CaseNews, WaitingCase
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.case_handovers import describe_offer, describe_wait
-from node.text.summaries import row_text
+from node.text.summaries import row_text, with_protections
 
 
 def to_take_lines(waiting: WaitingCase) -> list[str]:
@@ -27,4 +27,4 @@ def outcome_lines(outcome: CaseNews) -> list[str]:
 
 
 def _title_lines(row: WaitingCase | CaseNews) -> list[str]:
-    return hanging_lines(f"  {bold(row.case['short'])}  ", row_text(row.case), 6)
+    return hanging_lines(f"  {bold(row.case['short'])}  ", with_protections(row.case, row_text(row.case)), 6)

@@ -7,7 +7,7 @@ from node.cli.terminal.output import bold, format_type, hanging_lines, red
 from node.text.i18n import _
 from node.text.labels import is_bookkeeping, label
 from node.text.record_state import cause_word, sender_name
-from node.text.summaries import row_text
+from node.text.summaries import row_text, with_protections
 
 
 def change_lines(match: SearchMatch) -> list[str]:
@@ -15,7 +15,9 @@ def change_lines(match: SearchMatch) -> list[str]:
     changed_fields = ", ".join(label(name) for name in match.get("changed", ()) if not is_bookkeeping(name))
     heading = ": ".join(filter(None, (_name_change(match["change"]), changed_fields or match["reason"])))
     has_text = bool(match["summary"] or match.get("masked"))
-    record = "  ".join([sender_name(match), format_type(match), *([row_text(match)] if has_text else [])])
+    record = "  ".join(
+        [sender_name(match), format_type(match), *([with_protections(match, row_text(match))] if has_text else [])]
+    )
     start = "  " + bold(match["short"]) + "  "
     if not sys.stdout.isatty():
         return hanging_lines(start, f"[{heading}] {record}", 6)

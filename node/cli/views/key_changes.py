@@ -130,6 +130,9 @@ def say_left_behind(units: Sequence[LeftBehind], *, is_revocation: bool) -> None
                 say_row(f"  {row['short']}  {row['summary']}")
             if work["count"] > len(work["rows"]):
                 say("  " + _("and {count} more").format(count=work["count"] - len(work["rows"])))
+        if left_work["marked_exhibits"]:
+            text = _("Marked exhibits were not checked. To see whether {unit} holds any: {command}")
+            say(text.format(unit=unit, command="hamkor evidence list --why …"))
         if left_work["dissolved"] and left_work["exhibits"]["count"]:
             say(_("A coordinator of an agency that served there can hand the exhibits on: hamkor evidence give"))
         if left_work["sealed_unread"]:

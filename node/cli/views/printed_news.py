@@ -7,7 +7,7 @@ from node.app.teamwork.case_handovers import CaseHandovers, CaseNews
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row
 from node.app.teamwork.signal_cards import SignalCard
 from node.cli.views.news_lines import pressing_sections
-from node.cli.views.signal_card_lines import leave_out_shown_steps, select_alert_cards, urgent_section
+from node.cli.views.signal_card_lines import leave_out_shown_steps, select_printed_cards, urgent_section
 
 
 class PrintedNews:
@@ -19,7 +19,7 @@ class PrintedNews:
     def lay_out_new(self, inbox: OfficerInbox, cards: Sequence[SignalCard]) -> list[tuple[str, list[list[str]]]]:
         """Return the sections of `news` that concern the officer, without what an earlier call has returned."""
         new_inbox = self._drop_printed(inbox)
-        new_cards = [*filter(self._is_new_card, select_alert_cards(cards))]
+        new_cards = [*filter(self._is_new_card, select_printed_cards(cards))]
         leave_out_shown_steps(new_inbox, new_cards)
         urgent = [urgent_section(new_cards, inbox.now_ms)] if new_cards else []
         return [*urgent, *pressing_sections(new_inbox)]

@@ -10,12 +10,12 @@ from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import clock_time, describe_absence, sender_name
-from node.text.summaries import row_text
+from node.text.summaries import row_text, with_protections
 
 
-def select_alert_cards(cards: Iterable[SignalCard]) -> list[SignalCard]:
-    """Return the cards that a terminal lays out. Requests have their own sections."""
-    return [card for card in cards if card.row["type"] == "alert"]
+def select_printed_cards(cards: Iterable[SignalCard]) -> list[SignalCard]:
+    """Return the cards that a terminal lays out. Requests that stand have their own sections."""
+    return [card for card in cards if card.row["type"] == "alert" or card.kind == "called_off"]
 
 
 def urgent_section(cards: Iterable[SignalCard], now_ms: int) -> tuple[str, list[list[str]]]:
@@ -25,7 +25,7 @@ def urgent_section(cards: Iterable[SignalCard], now_ms: int) -> tuple[str, list[
 
 def describe_urgent(cards: Iterable[SignalCard]) -> str:
     """Return one line on the cards that `news` has yet to show in its first section; "" if there are none."""
-    titles = [card.title for card in select_alert_cards(cards) if not card.is_printed]
+    titles = [card.title for card in select_printed_cards(cards) if not card.is_printed]
     return f"{_('urgent for you')} ({len(titles)}): {', '.join(dict.fromkeys(titles))}" if titles else ""
 
 
@@ -37,17 +37,19 @@ def turned_section(cards: Iterable[AlertCard]) -> tuple[str, list[list[str]]]:
 def _turned_lines(card: AlertCard) -> list[str]:
     word = choose_word(card)
     text = describe_absence(card.cause, card.row["short"]) if card.state["state"] == "gone" else row_text(card.row)
-    return hanging_lines(f"  {bold(card.row['short'])}  ", f"[{word}] {text}", 6, red)
+    return hanging_lines(f"  {bold(card.row['short'])}  ", f"[{word}] {with_protections(card.row, text)}", 6, red)
 
 
 def card_lines(card: SignalCard, now_ms: int) -> list[str]:
     """Lay out a card: its alert, its latest signals, and the command that cancels the alert if that may be due."""
     precedence = f"[{code_label('precedence', card.precedence).upper()}] " if card.precedence else ""
-    lines = hanging_lines(f"  {bold(card.row['short'])}  ", precedence + card.title, 6, red)
+    lines = hanging_lines(f"  {bold(card.row['short'])}  ", precedence + with_protections(card.row, card.title), 6, red)
     for signal in card.latest:
         start = bold(f"{clock_time(signal.entry['time_ms'], now_ms)} {sender_name(signal.entry)}")
-        seizure_id = f"{signal.entry['short']} " if card.kind == "seizure" else ""
-        lines += hanging_lines(f"      {start} ", seizure_id + signal.text, 8)
+        text = signal.text
+        if card.kind == "seizure":  # another record than the card's
+            text = f"{signal.entry['short']} {with_protections(signal.entry, text)}"
+        lines += hanging_lines(f"      {start} ", text, 8)
     if not card.is_masked:
         lines += hanging_lines(" " * 6, row_text(card.row), 8)
     if card.may_cancel:

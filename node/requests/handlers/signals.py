@@ -33,6 +33,7 @@ def list_signals(sources: Sources, request: SignalsRequest) -> SignalsAnswer:
     reader = AlarmCardReader(request.unit, request.by, sources.clock(), has_purpose=bool(request.why))
     step_ids = index.alert_signals(reader, list_limits.CARD_ENTRIES)
     step_ids += index.urgent_answers(reader, list_limits.CARD_REQUESTS)
+    step_ids += index.urgent_retractions(list_limits.CARD_REQUESTS)
     step_ids += index.latest_withdrawals(reader, list_limits.CARD_REQUESTS)
     if isinstance(sources.ledger, InMemory):  # such as a sealed comment on a plain alert
         step_ids += index.lone_signals(list_limits.CARD_REQUESTS)

@@ -1,8 +1,9 @@
 """The last step of every answer: log who reads marked records, or hide their content (SPEC.md 12).
 
 A request gives its purpose in "why", and may name "officer" (a key) and "command". "user" is the caller's account.
-Requests with the same "reading" are logged together. "public_why" stands in for a purpose that is a secret, if a
-search shows no marked record. Every agency may come to read a purpose, so none may name a sealed entry.
+Requests with the same "reading" are logged together. "public_why" stands in for the purpose if a search shows no marked
+record; `node/api/signed_reading.py` says how that is signed. Every agency may come to read a purpose, so none may name
+a sealed entry.
 """
 
 import re
@@ -17,14 +18,7 @@ from ledger.entries.ledger import Ledger
 from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
-from node.api.masking import (
-    PURPOSE_WITHHELD,
-    content_rows,
-    drop_links,
-    hide_or_collect,
-    pop_counted_records,
-    record_id_of,
-)
+from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
 from node.api.signed_reading import check_purpose
 from node.api.table import spec_of
 from node.requests.readings.journal import JournalLine, ReadingJournal
@@ -134,18 +128,19 @@ class Disclosure:
 
     def _log_answer(self, request: Request, answer: Value, records: set[EntryId], *, own: bool) -> Value:
         """Do as `note` does for the marked records that an answer shows, or for a search that shows none."""
-        logged = request if records else self._without_secret_purpose(request, own=own)
-        if logged is not request and request.get("public_why") and isinstance(answer, dict):
-            answer[PURPOSE_WITHHELD] = True
+        logged = request if records else self._without_purpose(request, own=own)
         return self.note(logged, answer, self._add_to_reading(logged, records, own=own))
 
-    def _without_secret_purpose(self, request: Request, *, own: bool = False) -> Request:
-        """Return a search that shows no marked record as it is to be logged, if it is made for a sealed record."""
-        is_for_sealed = request.get("public_why") or self._find_sealed_id(str(request.get("words") or ""))
-        if not is_for_sealed or not self._add_to_reading(request, set(), own=own):
+    def _without_purpose(self, request: Request, *, own: bool = False) -> Request:
+        """Return a search that shows no marked record as it is to be logged.
+
+        A released program gives "public_why" only for a sealed record, or not at all, and would sign its own purpose.
+        """
+        has_stand_in = request.get("public_why") or self._find_sealed_id(str(request.get("words") or ""))
+        if not has_stand_in or not self._add_to_reading(request, set(), own=own):
             return request
-        # The officer would sign the secret purpose, so this search is logged without a name.
-        return {**request, "why": request.get("public_why") or _SECRET_PURPOSE, "sign": False}
+        can_sign = request.get("sign") is True and request.get("signs_public_why") is True
+        return {**request, "why": request.get("public_why") or _SECRET_PURPOSE, "sign": can_sign}
 
     def _refuse_sealed_ids(self, request: Request) -> None:
         """This must not depend on what was found, or the refusal would tell that without being logged."""
@@ -182,7 +177,7 @@ class Disclosure:
         covering = [line for line in earlier if officer is None or line.read.officer == officer]
         if _is_logged(covering, records, own=own):
             return []
-        replaced, kept_records = _list_stand_ins(open_lines, read), set[EntryId]()
+        replaced, kept_records = _list_stand_ins(open_lines, read, officer), set[EntryId]()
         for added_ns, group in _group_by_time_added(earlier).items():
             group_records, signer = _records_of(group), group[0].read.officer
             is_absorbed = signer == officer or (signer is None and group_records <= records)
@@ -217,7 +212,7 @@ class Disclosure:
         stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
         if not stored_ids and request.get("searched") is not True:
             return 0
-        request = request if stored_ids else self._without_secret_purpose(request)
+        request = request if stored_ids else self._without_purpose(request)
         return self.note(
             request,
             len(stored_ids),
@@ -255,6 +250,8 @@ class Disclosure:
         if request.get("sign") is True and isinstance(officer, bytes):
             statement = self._journal.to_sign(notes, PublicKey(officer))
             if statement:
+                if request.get("signs_public_why") is True and request.get("why") == request.get("public_why"):
+                    statement["is_public_why"] = True
                 self._unsigned[cast("int", statement["time_ms"])] = answer
                 if len(self._unsigned) > _UNSIGNED_MAX:
                     del self._unsigned[next(iter(self._unsigned))]
@@ -320,10 +317,17 @@ def _select_same_purpose(lines: Iterable[JournalLine], read: Consultation) -> li
     ]
 
 
-def _list_stand_ins(lines: Iterable[JournalLine], read: Consultation) -> list[int]:
-    """Return `added_ns` of the same command's searches that were logged without the purpose which `read` has."""
-    searches = (line for line in lines if line.added_ns and not line.read.records and line.read.officer is None)
-    return [line.added_ns for line in searches if line.read.command == read.command and line.read.why != read.why]
+def _list_stand_ins(lines: Iterable[JournalLine], read: Consultation, officer: Value) -> list[int]:
+    """Return `added_ns` of the same command's searches that were logged without the purpose which `read` has.
+
+    One that an officer has signed gives way only to a reading that the same `officer` signs.
+    """
+    searches = (line for line in lines if line.added_ns and not line.read.records)
+    return [
+        line.added_ns
+        for line in searches
+        if line.read.officer in (None, officer) and line.read.command == read.command and line.read.why != read.why
+    ]
 
 
 def _group_by_time_added(lines: Sequence[JournalLine]) -> dict[int, list[JournalLine]]:

@@ -20,6 +20,7 @@ from node.api.incomplete import FAULTS, REASONS, Claim
 from node.api.masking import content_rows
 from node.api.request import send
 from node.app.core.interaction import YesOrNo, agreed
+from node.app.core.purpose_readers import Errand, PurposeUse
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.network.delivery import delivery_notice
@@ -93,12 +94,12 @@ class PageCall:
 
     def _carry_purpose_over(self) -> None:
         """A button on a sealed record's screen may search before it opens that record, so carry the secrecy too."""
-        shift, memory = self.shift, self.session.memory
+        shift = self.shift
         self.session.why = shift.purpose
         if shift.is_purpose_sealed:
-            memory.is_about_sealed, memory.purpose_record = True, shift.purpose_record
             may_sign = self.path.startswith("/r/") or self.path.endswith(("/case", "/selected"))
-            memory.is_writing = self.request.method == "POST" and may_sign and shift.purpose_record is None
+            errand = Errand.CHECK if self.request.method == "POST" and may_sign else Errand.ANSWER
+            self.session.memory.purpose_use = PurposeUse(errand, is_about_sealed=True, opened_id=shift.purpose_record)
 
     # -- what the browser sent ----------------------------------------------------------------------
 
@@ -190,10 +191,10 @@ class PageCall:
         """Render a screen in its frame, with the notices so far below it. `renews` reloads it when entries arrive."""
         purpose = self.session.why
         if purpose:
-            self.shift.offered_purpose = "" if self.session.memory.is_about_sealed else purpose
+            self.shift.offered_purpose = "" if self.session.memory.purpose_use.is_about_sealed else purpose
         if purpose and self._shows_sealed_record():
             self.shift.is_purpose_sealed = True
-            self.shift.purpose_record = self.session.memory.purpose_record if self.part("id") else None
+            self.shift.purpose_record = self.session.memory.purpose_use.opened_id if self.part("id") else None
         if not self._is_renewal:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False

@@ -14,7 +14,7 @@ from node.app.cases.case_file import CaseFile, load_case_file
 from node.app.cases.choice import choose_case, choose_record
 from node.app.cases.closing import close_case
 from node.app.cases.gathering import add_all_to_case
-from node.app.cases.membership import add_to_case
+from node.app.cases.membership import add_to_case, remove_from_case
 from node.app.cases.paper import render_case_file
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
@@ -76,8 +76,10 @@ def put_into_case(call: PageCall) -> Response:
 
     def sign() -> WriteResult:
         nonlocal destination
-        if case_id := call.field("leave") or choose_case(call.session, _("Add it to which case?")):
-            return add_to_case(call.session, record_id, case_id, remove=bool(call.field("leave")))
+        if call.field("leave"):
+            return remove_from_case(call.session, record_id, call.field("leave"))
+        if case_id := choose_case(call.session, _("Add it to which case?")):
+            return add_to_case(call.session, record_id, case_id)
         whole_id = target_of(call.session, record_id).record.hex()
         destination = prepare_form(call, "case", start_case(call.session, [whole_id]))
         return WriteResult()

@@ -16,14 +16,13 @@ from keys.translatable import TranslatableMessage
 from keys.workplace import workplace_of
 from ledger.records.sharing_limits import limits_sharing
 from node.api.calls.search import SearchMatch
-from node.app.cases.gathering import add_all_to_case
-from node.app.cases.membership import add_to_case
 from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import answer_menu, implied_answers
 from node.app.forms.points import describe_point
 from node.app.forms.questions import Answers, Question, summarize_answers
+from node.app.reading.case_links import INCLUDES, PART_OF
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.records.correct import current_answers
 from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
@@ -36,8 +35,10 @@ from node.app.submission.next_steps import FormStart, complete_links, start_from
 from node.app.submission.readers import EVERY_AGENCY, must_choose_readers, reader_choices
 from node.app.submission.submit import submit_form
 from node.app.writing.addressees import ADDRESSED
+from node.app.writing.change import PendingTie
 from node.app.writing.protection import Protector
 from node.app.writing.record_readers import ReaderPlanner
+from node.app.writing.target import target_of
 from node.system.clock import wall_ms
 from node.text.consent import consent_notice
 from node.text.formatting import shorten_ids
@@ -224,23 +225,21 @@ def write(call: PageCall) -> Response:
         nonlocal record
         readers = _require_readers(call, answers)
         complete_links(answers, source)
-        fields = answers.fields(questions)
+        fields, ties = answers.fields(questions), _list_ties(call, case)
         if call.field(":origin") == "sealed" and not is_sealed(fields, readers=readers):
             _confirm_if_plain(call, answers.type, fields, readers)
         else:
             readers = offer_readers_of_alerts(session, answers.type, fields, readers)
         try:
             with open_uploads(call) as files:
-                written = submit_form(session, questions, answers, readers=readers, files=files).written
+                written = submit_form(session, questions, answers, readers=readers, files=files, ties=ties).written
         except HamkorError as error:
             if error.is_kept:
                 close_form("kept")
             raise
         record, session.has_written = written.ids[0].hex(), True
         close_form(record)
-        if case:
-            return written.with_notices(*add_to_case(session, record, case).notices)
-        return written.with_notices(*_add_members(call, record).notices)
+        return written
 
     refusal = refuse_open_lines(answers, questions, lines, lambda: _describe_wrong_readers(call, answers))
     return refusal or call.run(sign, lambda: f"/r/{case or record}")
@@ -267,12 +266,14 @@ def _describe_wrong_readers(call: PageCall, answers: Answers) -> str:
     return _("Choose who may read it.") if must_choose_readers(answers, readers) else ""
 
 
-def _add_members(call: PageCall, case_id: str) -> WriteResult:
-    """Add to a new case the records for which it was opened, if any."""
-    ids, by_name_ids = call.fields(":member"), call.fields(":member-by-name")
-    if not (ids or by_name_ids) or not call.field(":link"):
-        return WriteResult()
-    return add_all_to_case(call.session, ids, case_id, by_name_ids)
+def _list_ties(call: PageCall, case_id: str) -> list[PendingTie]:
+    """Return the tie to the case on which a form was begun, or those to the records for which a case is opened."""
+    if case_id:
+        return [PendingTie(PART_OF, target_of(call.session, case_id, "case").record.hex())]
+    if not call.field(":link"):
+        return []
+    is_by_name = dict.fromkeys(call.fields(":member-by-name"), True) | dict.fromkeys(call.fields(":member"), False)
+    return [PendingTie(INCLUDES, id_, flag) for id_, flag in is_by_name.items()]
 
 
 def _begin(call: PageCall) -> int:

@@ -10,7 +10,6 @@ from node.app.cases.membership import link_records
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import ask_text
 from node.app.core.results import WriteResult
-from node.app.records.links import write_link
 from node.app.records.steps import change_tags
 from node.app.submission.link_lines import parse_relation
 from node.text.i18n import _
@@ -49,7 +48,7 @@ def link(call: PageCall) -> Response:
 
     def sign() -> WriteResult:
         if other := call.field("remove"):
-            return write_link(call.session, id_, other, call.field("relation"), remove=True)
+            return link_records(call.session, id_, other, call.field("relation"), remove=True)
         relation = parse_relation(call.field("relation"))
         other = choose_record(call.session, call.required("words", _("Plate, phone, name or id")), with_cases=True)
         return link_records(call.session, id_, other, relation)

@@ -145,8 +145,8 @@ class CaseRules(Rules):
 
     def prepare(self, change: RecordChange, write: WriteChanges) -> RecordChange:
         case = change.target
-        if case is not None and change.step == TRANSFER:
-            self._share_records(case, str(change.fields["to"]))
+        if case is not None and (change.step == TRANSFER or change.told):
+            self._share_records(change, case)
         if case is None or change.step not in ANSWERS:
             return change
         transfer = self._choose_transfer(change, case)
@@ -158,13 +158,17 @@ class CaseRules(Rules):
         answer = read_step(self.session, case, change.step, fields, case.refs((), transfer["id"]))
         return replace(change, fields=answer.fields, draft=answer.draft)
 
-    def _share_records(self, case: Target, unit: str) -> None:
+    def _share_records(self, change: RecordChange, case: Target) -> None:
+        """Offer a case's sealed records to the unit that is to take it over, and to its new readers."""
         from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
-        from node.app.writing.case_sharing import offer_sealed_records
+        from node.app.writing.case_sharing import offer_case_records
+        from node.app.writing.record_readers import ReaderPlanner
 
-        records, audiences = offer_sealed_records(self.session, case, unit)
-        if records:
-            share_as_agreed(self.session, records, audiences)
+        audiences = [*change.told]
+        if change.step == TRANSFER:
+            audiences.append(ReaderPlanner(self.session).define([str(change.fields["to"])]))
+        for sharing in offer_case_records(self.session, case.record, audiences):
+            share_as_agreed(self.session, *sharing)
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
         if change.step == TRANSFER:

@@ -74,10 +74,7 @@ def check_withdrawal(target: Target, agency: str) -> Iterator[UsageError]:
 
 def check_new_links(session: Session, change: RecordChange) -> Iterator[UsageError]:
     """Check the link that a step adds, or those with which a record begins."""
-    links = [dict(change.fields)] if change.step == "link" else change.fields.get("links")
-    for link in links if isinstance(links, list) else ():
-        if not isinstance(link, dict) or link.get("remove"):
-            continue
+    for link in change.new_links:
         if change.target is not None and link["to"] == change.target.record.hex():
             yield UsageError("a record cannot be linked to itself")
         elif link.get("relation") == SAME_EVENT and not _are_seizures(session, change, str(link["to"])):

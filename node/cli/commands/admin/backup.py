@@ -34,6 +34,8 @@ def backup(session: TerminalSession, *, folder: Path) -> int:
     moment = datetime.fromtimestamp(machine_ms() // 1000, UTC).astimezone()
     dated = next(path for path in numbered_paths(folder / f"hamkor-{moment:%Y-%m-%d-%H%M%S}") if not path.exists())
     status = print_copy(session, make_copy(session, dated))
+    if session.home.is_on_same_disk(dated):
+        note(_("This backup is on the node's own disk, and would be lost with it. Copy it to another disk."))
     if not session.json:
         if not session.home.settings.fetch_kib_max:
             say(_("This node does not keep other nodes' files, so sealed ones may be missing without being counted."))

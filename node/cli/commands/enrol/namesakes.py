@@ -1,4 +1,4 @@
-"""Stops two people, or two nodes, of one agency from having the same name.
+"""Stops two people, two nodes or two units from having the same name by accident.
 
 What is sealed for a person's name opens for all its keys (SPEC.md 13.1), and `revoke NAME` cannot tell two nodes apart.
 """
@@ -11,7 +11,8 @@ from keys.signing import PublicKey
 from keys.workplace import workplace_of
 from ledger.authority.evaluate import Authority
 from ledger.compartments.people import People
-from node.app.core.interaction import agreed, can_ask
+from node.app.admin.shared_names import warn_of_shared_names
+from node.app.core.interaction import agreed, can_ask, notify
 from node.app.enrolment.new_home import node_named
 from node.cli.terminal.output import note
 from node.cli.terminal.prompt import needed
@@ -36,6 +37,8 @@ def with_own_names(who: People, certifier: PublicKey, acts: Sequence[Certify], *
     """
     agency = who.agency(certifier)
     bearers = [act for signer, act in who.leaving.certified() if who.agency(signer) == agency and act.rank != "node"]
+    for notice in warn_of_shared_names(who.authority, acts):
+        notify(notice)
     settled: list[Certify] = []
     for act in acts:
         warn_of_node_namesake(who.authority, act)

@@ -1,8 +1,7 @@
 """`hamkor link`: say how a record relates to another."""
 
-from node.app.cases.membership import unlink_records
+from node.app.cases.membership import link_records
 from node.app.core.results import WriteResult
-from node.app.records.same import write_any_link
 from node.cli.parsing.arguments import Parser, add_id, add_key, runs
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
@@ -21,6 +20,4 @@ def declare(parser: Parser) -> None:
 
 def link(session: TerminalSession, *, id_: str, to: str, relation: str, remove: bool) -> WriteResult:
     """Link a record to another, or remove that link."""
-    if remove:
-        return unlink_records(session, id_, to, relation)
-    return write_any_link(session, id_, to, relation)
+    return link_records(session, id_, to, relation, remove=remove)

@@ -23,7 +23,7 @@ def test_search_for_the_alerts_of_a_sealed_case_is_logged_without_its_purpose(to
     case = town.json("add case title=Termiz handling.tlp=AMBER --to Karimov --yes", "Tosheva")["ids"][0]
     with running("mia-hq") if is_running else nullcontext(), unlocked("Karimov"):
         assert "Termiz" in town.ok(f"show {case} --why 'Termiz channel'", "Karimov")
-    assert list_public_purposes(town) == ["the purpose is sealed"]
+    assert list_public_purposes(town) == ["no purpose is recorded"]
     assert "Termiz channel" in town.ok(f"consultations {case}", "Karimov")
 
 
@@ -108,7 +108,7 @@ def test_locked_key_does_not_publish_the_purpose_of_a_search_for_what_it_would_o
     with monkeypatch.context() as patch:
         patch.setenv("HAMKOR_KEY", "Karimov.key")
         assert town.run("find Qoplon --why 'the governor'")[0] == 9
-    assert list_public_purposes(town) == ["the purpose is sealed"]
+    assert list_public_purposes(town) == ["no purpose is recorded"]
 
 
 @pytest.mark.parametrize("line", ["same {plain} {sealed}", "link 60M600MM {sealed} --relation mentions"])

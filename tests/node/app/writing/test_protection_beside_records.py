@@ -53,7 +53,7 @@ def list_published(town, words, sealed_record):
 def test_purpose_for_a_sealed_record_is_not_published(town, line, readers):
     write(town, "add vehicle plate=01A111AA handling.tlp=AMBER")
     record = write(town, f"{SEIZURE if line != 'show {}' else 'add case title=Lochin --yes'} --to {readers}")
-    town.run("find 01A999AA --why 'routine check'", "Karimov")
+    town.run("find 01A111AA --why 'routine check'", "Karimov")
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HAMKOR_WHY", "the deputy governor")
         assert town.run(line.format(record), "Karimov")[0] in (0, 1)
@@ -167,7 +167,7 @@ def test_search_that_finds_nothing_is_one_signed_reading_although_the_officer_ha
     write(town, "add case title=Qirgiy --to Karimov --yes")
     town.run("find 01A999AA --why 'routine check'", "Karimov")
     [reading] = town.json("consultations")["pending"]
-    assert (reading["why"], bool(reading["officer"])) == ("routine check", True)
+    assert (reading["why"], bool(reading["officer"])) == ("no purpose is recorded", True)
 
 
 def test_sealed_report_of_all_time_does_not_publish_its_purpose(town):
