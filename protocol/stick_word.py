@@ -44,6 +44,7 @@ class Word:
     wants: bytes = b""  # hashes of the chunk lists of files that its unsealed entries attach, and that it lacks
     offers: bytes = b""  # hashes of the chunk lists of the sealed files that were attached at this node
     took: bytes = b""  # hashes of the chunk lists of the offered files that it has, or had
+    unsure: bool = False  # it may lack entries without knowing, as a restored node does
 
     def holding(self) -> dict[PublicKey, tuple[int, bytes]]:
         """Return, for each log, the size that the node held and the print of its last entry."""
@@ -84,7 +85,8 @@ def unpack_hashes(packed: bytes) -> set[bytes]:
 
 def encode_word(word: Word) -> bytes:
     """Encode a word as the canonical map that follows its signature."""
-    return encode({name: getattr(word, name) for name in Word.__dataclass_fields__})
+    names = (name for name in Word.__dataclass_fields__ if name != "unsure" or word.unsure)
+    return encode({name: getattr(word, name) for name in names})
 
 
 def sign_word(key: SigningKey, network_id: bytes, digest: bytes) -> bytes:
@@ -106,7 +108,10 @@ def read_word(raw: bytes) -> SignedWord:
         number(fields, "signed", 0, SEQ_MAX),
         _parse_packed(fields, "heads", _HEAD.size, STICK_WORDS_BYTES_MAX // _HEAD.size),
         _parse_packed(fields, "bodies", _SPAN.size, STICK_SPANS_MAX),
-        *(_parse_packed(fields, name, _HASH_BYTES, STICK_FILES_MAX) for name in ("wants", "offers", "took")),
+        _parse_packed(fields, "wants", _HASH_BYTES, STICK_FILES_MAX),
+        _parse_packed(fields, "offers", _HASH_BYTES, STICK_FILES_MAX),
+        _parse_packed(fields, "took", _HASH_BYTES, STICK_FILES_MAX),
+        fields.get("unsure") is True,
     )
     sizes = [size for _, size, _ in _HEAD.iter_unpack(word.heads)] + [max(span[1:]) for span in word.spans()]
     if max(sizes, default=0) > SEQ_MAX:

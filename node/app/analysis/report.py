@@ -117,8 +117,10 @@ def gather_report(
     scope: _Scope = {**session.purpose()}
     if not sealed:
         scope["plain"] = True
-    elif session.purpose():  # merely counting a marked plain record of another type would publish the purpose
-        session.memory.purpose_use.is_about_sealed, counts_all_types = True, False
+    elif session.purpose():
+        session.memory.purpose_use.is_about_sealed = True
+    if session.purpose():  # merely counting a marked plain record of another type would publish the purpose
+        counts_all_types = False
     with open_reading(session) as node:
         typed, words = words, read_search(session, node, words, for_figures=True)
         query = parse_query(words, wall_ms())
@@ -218,7 +220,7 @@ def _load_findings(
 
     With `lists_seizures`, the paper lists no record of another type. The other options are those of `gather_report`.
     """
-    is_narrowed = lists_seizures and not counts_all_types and bool(words or session.memory.purpose_use.is_about_sealed)
+    is_narrowed = lists_seizures and not counts_all_types and bool(words or session.purpose())
     find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
     search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
     is_preview = preview_rows is not None and len(search["hits"]) > preview_rows

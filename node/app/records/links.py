@@ -36,7 +36,7 @@ def read_link(session: Session, prefix: str, other: str, relation: str, *, remov
     source, target = target_of(session, prefix, content=remove), target_of(session, other)
     fields: dict[str, Value] = {"to": target.record.hex(), "relation": relation} | ({"remove": True} if remove else {})
     if remove and source.members is not None and not any(slot.endswith(target.record.hex()) for slot in source.members):
-        for error in list_other_links(target, source.record.hex()):
+        for error in list_other_links(target_of(session, other, content=True), source.record.hex()):
             raise error
     return read_step(session, source, "link", fields)
 

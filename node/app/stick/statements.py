@@ -13,6 +13,7 @@ from ledger.entries.late_bodies import wanted
 from ledger.entries.ledger import Ledger
 from node.files.store import FileStore
 from node.home import Home
+from node.home.sureness import may_assure_others
 from protocol.codec import decode, encode
 from protocol.limits import SEQ_MAX, STICK_FILES_MAX, STICK_SPANS_MAX
 from protocol.stick_word import (
@@ -36,6 +37,7 @@ class KnownWords:
 
     def __init__(self, home: Home, ledger: Ledger, me: PublicKey) -> None:
         self._path = home.path / _FILE
+        self._home = home
         self._me = me
         self._newest: dict[PublicKey, SignedWord] = {}
         self.took: set[bytes] = set()  # sealed files that came by stick; if one is missing now, it was erased
@@ -92,6 +94,7 @@ class KnownWords:
             _pack_sample(lacking, serial),
             _pack_sample(store.pinned(), serial),
             _pack_sample(self.took & self.offered(), serial),
+            unsure=not may_assure_others(self._home),
         )
         raw = encode_word(word)
         self._newest[self._me] = read_word(sign(sha256(raw).digest()) + raw)

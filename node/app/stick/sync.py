@@ -183,7 +183,7 @@ class StickExchange:
             report.heard_ms = {ledger.authority.standings[word.node].name: word.time_ms for word in new_words}
             report.is_behind = words.own_log_size() > ledger.heads.get(self._me).size
             may_sign = has_met(ledger, self._me, words, new_words, awaited=is_awaited(home))
-            if has_met(ledger, self._me, words, new_words, awaited=True):
+            if has_met(ledger, self._me, words, (word for word in new_words if not word.unsure), awaited=True):
                 mark_sure(home)
             request = words_request(ledger, words.others(), met=may_sign)
         self._report_to_node(request)

@@ -102,6 +102,18 @@ def warn_of_shown_cases(protector: ProtectionFacts, change: RecordChange) -> Ite
             yield Notice(text, is_alarm=True, kind="shown_tie", records=case_ids)
 
 
+def note_earlier_ties(change: RecordChange) -> Iterator[Notice]:
+    """Yield a notice if a plain case gets its first mark, which cannot reach the links that other records have."""
+    case = change.target
+    if change.type != "case" or case is None or case.is_secret or not handling_level(change.after.get("handling")):
+        return
+    text = _(
+        "The mark does not hide which records were put into the case until now, nor a case that continues it. To see "
+        "what stays public, search without a purpose: {command}"
+    )
+    yield Notice(text.format(command=f"hamkor find {case.short}"))
+
+
 def _list_links_to_cases(protector: ProtectionFacts, change: RecordChange) -> Iterator[CaseTie]:
     """Yield the links of any relation that will stand in a record and name a case."""
     for link in change.new_links:

@@ -46,6 +46,17 @@ def test_restored_node_refuses_until_a_drive_has_come_but_a_cutoff_can_be_named(
     assert "never synced" not in town.ok(REVOKE, "mia", "new")
 
 
+def test_drive_from_another_restored_node_makes_nobody_sure(town, restored):
+    town.ok(f"restore copied --name mia-3 --agency mia --unit mia-hq {NODE} --yes", at="other")
+    town.ok("certify other/node.card", "mia")
+    for name in ("new", "other"):
+        town.carry("mia-hq", name)
+    Path("usb").mkdir()
+    town.ok("stick usb", at="other")
+    town.ok("stick usb", at="new")
+    assert town.run(REVOKE, "mia", "new")[0] == 9
+
+
 def test_lone_survivor_names_the_cutoff_and_is_sure_of_whom_it_certifies(town, restored):
     assert "never synced" in town.ok(f"{REVOKE} --all", "mia", "new")
     town.hire("Nazarov", "mia", "mia-hq", at="new")

@@ -163,3 +163,15 @@ def test_continuing_case_shows_the_earlier_description_until_it_has_its_own(town
     assert "Surxondaryo" in town.page(later)
     town.ok(f"fix {first} {AMBER}", "Karimov")
     assert "Surxondaryo" not in town.page(later)
+
+
+def test_removal_with_another_relation_names_the_tie_of_a_marked_case(town):
+    case, seizure = add(town, f"case title=Burgut {AMBER}"), add(town, SEIZURE)
+    town.ok(f"link {seizure} {case} --relation part_of", "Karimov")
+    assert "--relation includes --remove" in town.refused(f"link {seizure} {case} --remove", "Karimov")
+
+
+def test_marking_a_case_says_that_earlier_ties_stay_public(town):
+    case = add(town, "case title=Burgut")
+    assert "stays public" not in town.ok(f"fix {case} narrative=Couriers", "Karimov")
+    assert f"hamkor find {case[:7]}" in town.ok(f"fix {case} {AMBER}", "Karimov")

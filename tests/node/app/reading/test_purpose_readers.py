@@ -96,3 +96,9 @@ def test_marked_text_is_printed_with_its_mark(town, line):
     lines = [text for text in town.ok(f"{line} --why 'file 3'").splitlines() if "courier" in text]
     assert lines
     assert all("[AMBER]" in text for text in lines)
+
+
+def test_report_that_lists_no_marked_record_publishes_no_purpose(town, marked):
+    town.ok("add seizure seized_at=now region=UZ-SU items='heroin 5 kg powder'", "Karimov")
+    town.ok(f"report --why '{SECRET}'", "Karimov")
+    assert SECRET not in str(list_readings(town))
