@@ -75,6 +75,7 @@ PAGE_SETTLED_ROWS = 5
 PAGE_SHIFT_HANDOVER_ROWS = 12
 PAGE_NEWS = 12
 PAGE_OWED = 10
+LIST_ROWS_ACKNOWLEDGED = 5_000  # of a wanted list, by one tap; its card stays for the rest
 PAGE_AWAITED = 6
 PAGE_DECISIONS = 3  # of each kind
 PAGE_ALARMS = 10  # alert cards at the top of a screen

@@ -93,8 +93,16 @@ class OpenWorkIndex(Protocol):
         others, those that are marked, have not expired or have steps come before the rest.
         """
 
-    def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
-        """Select the newest alerts that a unit must acknowledge, or the most urgent requests that it must answer."""
+    def owed(
+        self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False, with_lists: bool = True
+    ) -> Shortlist:
+        """Select the newest alerts that a unit must acknowledge, or the most urgent requests that it must answer.
+
+        Without `with_lists`, the rows of `owed_lists` are left out.
+        """
+
+    def owed_lists(self, unit: str, now_ms: int) -> list[tuple[str, list[EntryId]]]:
+        """Return the name of each imported wanted list, and its rows that a unit must acknowledge, the oldest first."""
 
     def owed_by_name(
         self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False

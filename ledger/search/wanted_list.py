@@ -7,6 +7,7 @@
 | only in its own text: the duty officer's phone, say | possibly wanted, with the doubt text |
 | only in its text, and it updates another agency's   | possibly wanted, with the doubt text |
 | as a similar number, or as possibly the same person | possibly wanted, with that doubt     |
+| as characters that no reader has understood        | possibly wanted, with those characters |
 | only in a comment or a sighting                     | nothing                              |
 
 The list is given the alerts that a reader may read. It has an index, so that a comparison costs about the same
@@ -28,6 +29,7 @@ from ledger.search.language.document_numbers import DECLARATION, isolate_documen
 from ledger.search.language.folding import Remembered, fold, words_of
 from ledger.search.language.fragments import find_initials, fragment_tokens, list_fragment_keys, list_inner_parts
 from ledger.search.language.name_words import POLITE_ENDING
+from ledger.search.language.number_net import net_token, to_net_key
 from ledger.search.language.people_lists import split_people
 from ledger.search.language.person_comparison import (
     Doubt,
@@ -57,36 +59,36 @@ from ledger.search.language.targets import (
     NumberKind,
     NumberReading,
     complete_imei,
+    drop_common_figures,
     drop_software_version,
     find_declarations,
     find_numbers,
     find_plates,
     has_plate,
-    list_overlapping_plates,
     read_target,
     read_target_numbers,
 )
-from ledger.search.language.unknown_plates import find_unknown_plates, may_be_model
+from ledger.search.language.unknown_plates import may_be_model
 from ledger.search.query import Query, any_of, make_sound_term
 from ledger.search.record_persons import find_person, read_stated_birth
+from ledger.search.wanted_net import list_runs
 from protocol.field_meanings import FieldText, texts_holding
 
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
-WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country"]
+WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country", "characters"]
 
 _MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
 _MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
 _SOLID_NUMBER: Final = re.compile(
     r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{10,24})(?!\w)", re.ASCII
 )
-_NATIONAL_PHONE: Final = re.compile(  # wherever it begins in a run of digits, unless that is after a country's code
-    r"(?<![\d+])(?<!99\d[ .-])(?<!99\d \()(?<!\+\d\d[ .-])(?=(\d\d\)?[ .–-]?\d{3}[ .–-]?\d\d[ .–-]?\d\d)(?!\d))"
-)
 _NEIGHBOURS_CODES: Final = ("+992", "+996", "+93")  # their national numbers are as long as ours
 _IMEI_LABEL: Final = re.compile("imei|име[йи]", re.IGNORECASE)
 _CONTAINER_WITHOUT_CHECK_DIGIT: Final = re.compile(r"^[A-Z]{3}U\d{6}(?=\d$)")
 _BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
+_STRONG, _WEAK = "+", "~"  # before a run in the value of a `Sought`
+_RUNS_PER_SOUGHT: Final = 18  # they fit into _PACKED_CHARS_MAX
 _NO_WORD: Final = '"zq"'
 _HOME_COUNTRY: Final = "UZ"
 _PACKED_CHARS_MAX: Final = 500
@@ -97,8 +99,8 @@ _NAME_WORDS_MAX: Final = 24  # with their spellings
 class Sought(NamedTuple):
     """A plate, phone, other number or person that is compared with the list."""
 
-    kind: NumberKind | Literal["name"]
-    value: str  # a number as it is compared, or the whole text that names a person
+    kind: NumberKind | Literal["name", "runs"]
+    value: str  # a number as it is compared, the whole text that names a person, or what `_list_runs_sought` says
     born: str = ""  # from another field than the name
     doubt: WantedDoubt = ""  # why it may not be meant at all
 
@@ -113,6 +115,8 @@ class Sought(NamedTuple):
         born, _space, value = rest.partition(" ")
         if kind in get_args(NumberKind):
             return cls(cast("NumberKind", kind), compact_number(value) or "0")
+        if kind == "runs":
+            return cls("runs", " ".join(word for word in value.split() if word.isascii() and word[1:].isalnum()))
         return cls("name", value, read_stated_birth(born))
 
 
@@ -147,6 +151,7 @@ class WantedMatch(NamedTuple):
     doubt: WantedDoubt = ""
     person: PersonVerdict | None = None
     sought: Sought | None = None  # which of the compared values it is about
+    characters: str = ""  # that both texts have, if only the net has found it
 
     @property
     def kind(self) -> Literal["wanted", "possibly_wanted"]:
@@ -155,7 +160,7 @@ class WantedMatch(NamedTuple):
     @property
     def rank(self) -> tuple[object, ...]:
         """What orders the matches of one alert, from the weakest to the surest."""
-        return not self.doubt, bool(self.target), self.person.rank if self.person else ()
+        return not self.doubt, not self.characters, bool(self.target), self.person.rank if self.person else ()
 
 
 class _Place(NamedTuple):
@@ -174,13 +179,18 @@ class WantedList:
         """Return the surest match of each alert with any of these, the certain ones first."""
         if not self._alerts:
             return []
-        matches = [match._replace(sought=value) for value in sought for match in self._compare_one(value)]
+        matches: list[WantedMatch] = []
+        for value in sought:
+            matches += (match._replace(sought=value) for match in self._compare_one(value))
+            matches += self._catch_in_net(value)
         surest: dict[str, WantedMatch] = {}
         for match in sorted(matches, key=lambda match: match.rank, reverse=True):
             surest.setdefault(match.alert, match)
         return [*surest.values()]
 
     def _compare_one(self, sought: Sought) -> Iterator[WantedMatch]:
+        if sought.kind == "runs":
+            return
         if sought.kind == "name":
             yield from self._compare_name(sought)
             return
@@ -239,6 +249,28 @@ class WantedList:
     def _list_beginning_with(self, part: str) -> Iterator[str]:
         positions = range(bisect_left(self._sorted_parts, part), len(self._sorted_parts))
         return takewhile(lambda token: token.startswith(part), map(self._sorted_parts.__getitem__, positions))
+
+    # -- the net ----------------------------------------------------------------------------------
+
+    def _catch_in_net(self, sought: Sought) -> Iterator[WantedMatch]:
+        """Yield the longest runs first, so that one of those is shown."""
+        for strength, key in sorted(_list_net_keys(sought), key=lambda run: (-len(run[1]), run)):
+            for place in self._runs.get((strength, key), ()):
+                number = Sought("number", key, doubt="characters") if sought.kind == "runs" else sought
+                yield self._match(place, "characters")._replace(sought=number, characters=key)
+
+    @cached_property
+    def _runs(self) -> Mapping[tuple[str, str], list[_Place]]:
+        """The places that a run of a compared text matches, by that run's strength and key."""
+        places = defaultdict(list)
+        for position, alert in enumerate(self._alerts):
+            texts = [(target, list_runs(target, read_target(target).numbers)) for target in alert.targets]
+            texts += (("", list_runs(text, find_numbers(text), is_prose=True)) for text in alert.texts)
+            for target, runs in texts:
+                for strength, keys in ((_STRONG, runs.strong | runs.weak), (_WEAK, runs.strong)):
+                    for key in keys:
+                        places[strength, key].append(_Place(position, target))
+        return places
 
     # -- persons ----------------------------------------------------------------------------------
 
@@ -398,6 +430,30 @@ def _list_similar_tokens(sought: Sought) -> list[str]:
     return [*tokens, *(NumberReading("plate", plate).token for plate in list_sound_doubles(sought.value))]
 
 
+def _list_net_keys(sought: Sought) -> list[tuple[str, str]]:
+    """Return the runs by which something is compared, each with its strength. A number that was read is strong."""
+    if sought.kind == "runs":
+        return [(word[0], word[1:]) for word in sought.value.split()]
+    key = "" if sought.kind == "name" or sought.doubt else to_net_key(sought.value)
+    return [(_STRONG, key)] if key else []
+
+
+def _list_runs_sought(text: str, read: Sequence[Sought], *, is_prose: bool = False) -> list[Sought]:
+    """Return the runs of a text, apart from the numbers that were `read` in it. Each stands after its strength."""
+    numbers = [NumberReading(kind, value) for kind, value, *_rest in read if kind != "name" and kind != "runs"]
+    runs = list_runs(text, numbers, is_prose=is_prose)
+    strengths = dict.fromkeys(runs.weak, _WEAK) | dict.fromkeys(runs.strong, _STRONG)
+    known_keys = {key for sought_value in read for _strength, key in _list_net_keys(sought_value)}
+    words = sorted(strength + key for key, strength in strengths.items() if key not in known_keys)
+    starts = range(0, len(words), _RUNS_PER_SOUGHT)
+    return [Sought("runs", " ".join(words[start : start + _RUNS_PER_SOUGHT])) for start in starts]
+
+
+def list_telling_runs(sought: Sought) -> list[str]:
+    """Return those of the runs of a `Sought` that are no ordinary words or amounts."""
+    return [key for strength, key in _list_net_keys(sought) if strength != _WEAK]
+
+
 def list_name_words(person: PersonDescription) -> list[str]:
     """Return the folded words by which a person may agree with another."""
     words = [*(word for reading in person.readings for word in reading), *person.names] or [*person.words]
@@ -416,10 +472,11 @@ def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
     """Return a query for the alerts that may want one of these, by the keys that the list itself goes by."""
     terms: list[str] = []
     for sought_value in sought:
+        terms += (f'"{net_token(key)}"' for _strength, key in _list_net_keys(sought_value))
         if sought_value.kind == "name":
             names = list_name_words(describe_suspect(sought_value.value))
             terms += map(make_sound_term, _with_other_words(names, sought_value.value))
-        else:
+        elif sought_value.kind != "runs":
             exact, parts, is_beginning = list_number_keys(sought_value)
             terms += (
                 f'"{token}"' for token in (*exact, *_list_doubles(sought_value), *_list_similar_tokens(sought_value))
@@ -442,30 +499,25 @@ def list_sought_in_texts(fields: Mapping[str, object]) -> Iterator[Sought]:
     for _field, text in texts_holding(fields, "prose"):
         with_plates_apart = set_plates_apart(text) if _MAY_HAVE_NUMBER.search(text) else text
         known_plates = find_plates(text if with_plates_apart == text else f"{text}; {with_plates_apart}")
-        yield from (Sought("plate", plate) for plate in known_plates)
-        yield from _list_second_readings(text, known_plates)
-        unknown_plates = find_unknown_plates(with_plates_apart, with_parts=True)
-        others = (
-            other for other in unknown_plates if not any(plate in other or other in plate for plate in known_plates)
-        )
-        yield from (Sought("plate", other, doubt="similar") for other in others)  # it may be a model or an article
-        yield from (Sought("number", plate) for plate in find_foreigners_plates(with_plates_apart))
+        read = [Sought("plate", plate) for plate in known_plates]
+        read += (Sought("number", plate) for plate in find_foreigners_plates(with_plates_apart))
         if _MAY_HAVE_LONG_NUMBER.search(text):
-            yield from _list_long_numbers(text)
+            read += _list_long_numbers(text)
+        yield from (*read, *_list_runs_sought(text, read, is_prose=True))
     for _field, text in texts_holding(fields, "person", "own_name"):
-        yield from (Sought(*number) for number in (find_numbers(text) if _MAY_HAVE_NUMBER.search(text) else ()))
+        if _MAY_HAVE_NUMBER.search(text):
+            read = [Sought(*number) for number in find_numbers(text)]
+            yield from (*read, *_list_runs_sought(text, read, is_prose=True))
 
 
 def _list_long_numbers(text: str) -> Iterator[Sought]:
-    """Yield the phones and numbers in a text. Where one ends is a guess, so each that may stand alone counts too."""
+    """Yield the phones and numbers in a text. Where one ends is a guess, so each that stands as one word counts too."""
     numbers = (number for number in find_numbers(text) if number.kind != "plate")
     long_numbers = [Sought(*number) for number in numbers if _MAY_HAVE_LONG_NUMBER.search(number.value)]
     yield from long_numbers
     values = "; ".join(number.value for number in long_numbers if number.kind == "phone")
-    yield from (Sought("number", number.upper()) for number in _SOLID_NUMBER.findall(text) if number not in values)
-    for written in _NATIONAL_PHONE.findall(text):
-        phone = f"+{HOME_CODE}{re.sub('[^0-9]', '', written)}"
-        yield from _with_foreign_doubles(Sought("phone", phone, doubt="" if phone in values else "similar"))
+    solid_numbers = _SOLID_NUMBER.findall(drop_common_figures(text))
+    yield from (Sought("number", number.upper()) for number in solid_numbers if number not in values)
 
 
 def _with_foreign_doubles(phone: Sought) -> list[Sought]:
@@ -488,21 +540,14 @@ def read_sought(words: str) -> list[Sought]:
     reading = read_target(words)
     sought = [Sought(kind, value) for kind, value in reading.numbers]
     if has_plate(reading.numbers):
-        sought = [
-            *map(_doubt_model, sought),
-            *_list_second_readings(words, [value for _kind, value in reading.numbers]),
-        ]
+        sought = [*map(_doubt_model, sought)]
     if reading.is_ambiguous and phone_written(words):  # the first reading is the usual one
         sought[1:] = [other._replace(doubt="country") for other in sought[1:]]
     is_only_phone = all(sought_value.kind == "phone" for sought_value in sought)
     if _BARE_DIGITS.fullmatch(words) and is_only_phone:  # a Tajik passport has nine
         sought.append(Sought("number", compact_number(words)))
-    return [*sought, *(Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part))]
-
-
-def _list_second_readings(text: str, values: Sequence[str]) -> list[Sought]:
-    """A plate's first digits may belong to the word before it, and then another plate is meant."""
-    return [Sought("plate", plate, doubt="similar") for plate in dict.fromkeys(list_overlapping_plates(text, values))]
+    names = [Sought("name", part) for part in split_people(words) if reading.persons or find_initials(part)]
+    return [*sought, *names, *_list_runs_sought(words, sought)]
 
 
 def _doubt_model(sought: Sought) -> Sought:
@@ -532,7 +577,7 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
     text = named.text
     match named.field.kind:
         case "plate":
-            return _read_plate_field(text, str(fields.get("country") or _HOME_COUNTRY))
+            return _with_runs(text, _read_plate_field(text, str(fields.get("country") or _HOME_COUNTRY)))
         case "phone":
             return (
                 _with_foreign_doubles(Sought("phone", phone)) if (phone := phone_written(text)) else read_sought(text)
@@ -540,13 +585,17 @@ def _read_field(fields: Mapping[str, object], named: FieldText) -> list[Sought]:
         case "number" if DECLARATION.search(text):
             return read_sought(text)
         case "number":
-            return _read_number_field(latinize_series(text))
+            return _with_runs(text, _read_number_field(latinize_series(text)))
         case "own_name":
             return [Sought("name", text, read_stated_birth(fields.get("date_of_birth")))]
         case "person":
             return [Sought("name", part) for part in split_people(text)]
         case _:
             return read_sought(text)
+
+
+def _with_runs(text: str, read: list[Sought]) -> list[Sought]:
+    return [*read, *_list_runs_sought(text, read)]
 
 
 def _read_number_field(text: str) -> list[Sought]:

@@ -90,6 +90,7 @@ LABELS: Final[Mapping[str, str]] = {
     "transfer": noted("handover"), "case": noted("case file"),
     "outcome": noted("outcome"), "seen_at": noted("when it was seen"), "target": noted("target"),
     "urgent": noted("urgent"), "what": noted("what has happened"), "document_no": noted("document"),
+    "details": noted("details"), "document": noted("document"), "person": noted("person"), "phone": noted("phone"),
     "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {

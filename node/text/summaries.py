@@ -27,6 +27,8 @@ def row_text(row: "AnyRecordRow") -> str:
     The row of a board begins with the units for which the text has changed since they responded.
     """
     text = masked_text(row) or message_text(row) or summary_text(row)
+    if owed := cast("Mapping[str, Any]", row).get("wanted_list"):
+        text = _("Wanted list «{name}», rows: {size}. The first: {text}").format(**owed, text=text)
     progress = cast("Mapping[str, Any]", row).get("units") or ()
     units = [unit["unit"] for unit in progress if isinstance(unit, dict) and unit.get("changed_since")]
     if units:
@@ -85,6 +87,7 @@ def describe_comparison(row: Mapping[str, object]) -> str:
         "further_name": _("a further given name"),
         "text": _("only in the alert's text"),
         "similar": _("a similar number"),
+        "characters": _("both have the characters {characters}").format(characters=row.get("characters", "")),
         "country": _("may be of another country"),
         "test": _("a test wants nothing"),
         "mention": _("not among its targets"),

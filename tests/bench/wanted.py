@@ -1,4 +1,4 @@
-"""What it costs to compare every row of an import with the wanted list, against the last release that did not."""
+"""What it costs to compare every row of an import with the wanted list, against the last release."""
 
 import json
 import os
@@ -13,7 +13,7 @@ from tests.support.paths import ROOT
 from tests.support.released import released_program
 from tests.support.wanted_names import make_people
 
-_RELEASE = "77da6ddc"
+_RELEASE = "9ccbe448"
 _TARGETS = 1000
 _ROWS = 10_000
 # It runs under either program, and prints the seconds of the import.
@@ -42,7 +42,7 @@ def wanted(bench: Bench) -> None:
     )
     today, release = seconds["today"], seconds["release"]
     title = f"import {_ROWS:,} rows beside {_TARGETS:,} targets"
-    bench.table.add(Row("wanted", title, today, "s", release, "0.7.0", goal="within 1.2 x", met=today <= 1.2 * release))
+    bench.table.add(Row("wanted", title, today, "s", release, "0.8.0", goal="within 1.1 x", met=today <= 1.1 * release))
 
 
 def _write_files(folder: Path) -> None:

@@ -41,8 +41,13 @@ _WORD_LIKE_SERIES: Final = re.compile(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -
 _SERIES: Final = re.compile(r"[A-Z]{2}\d+")
 _PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
 _SOFTWARE_VERSION: Final = re.compile(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
-_CHARGE_OR_BUILD: Final = re.compile(  # «ст. 273 УК» and «вес 100 кг» look like plates, and many people share them
-    r"\b(?:ст\.? ?|С[тТ]\. ?|[aA]rt\. ?)(?:\d{3}, ?){0,5}\d{2,3}(?:[.-]\d)? (?:УК|CC)\b"
+_COMMON_FIGURES: Final = re.compile(
+    # «1500000 сум». A sum has five digits, unlike the plate 01 777 SUM.
+    r"(?i:(?<![\w+])(?:\d{5,}|(?<!\d[ -])\d{1,3}(?:[ .,]\d{3}){2,}|(?<!\d[ -])\d{2,3}[ .,]000)"
+    r" ?(?:с[уўо]м(?:ов|а|они)?|so['‘’ʻ`]?m|sum|uzs|usd|eur|долл\w*|dollar\w*|евро|руб(?:л\w+)?|тенге|\$)(?!\w))"
+    r"|\$ ?\d+(?:[ .,]\d{3})*\b"
+    # «ст. 273 УК» and «вес 100 кг» look like plates.
+    r"|\b(?:ст\.? ?|С[тТ]\. ?|[aA]rt\. ?)(?:\d{3}, ?){0,5}\d{2,3}(?:[.-]\d)? (?:УК|CC)\b"
     r"|\b[Рр]ост [12]\d\d ?см\b|\b[Вв]ес \d{2,3} ?кг\b"
 )
 _CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
@@ -219,8 +224,13 @@ def list_dropped_targets(old_text: str, new_text: str) -> list[str]:
     return [*dict.fromkeys(dropped)]
 
 
+def drop_common_figures(text: str) -> str:
+    """Return a text without its sums of money, articles of the law and a person's build, which many texts share."""
+    return _COMMON_FIGURES.sub(",", text)
+
+
 def _tidy(text: str) -> str:
-    return set_plates_apart(latinize_series(_CHARGE_OR_BUILD.sub(",", _SOFTWARE_VERSION.sub("", text))))
+    return set_plates_apart(latinize_series(drop_common_figures(_SOFTWARE_VERSION.sub("", text))))
 
 
 def _spell_out_phones(text: str) -> str:

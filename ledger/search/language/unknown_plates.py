@@ -28,10 +28,8 @@ _DIGITS_MIN, _DIGITS_MAX = 3, 6
 _CHARS_MIN, _CHARS_MAX = 5, 10
 
 
-def find_unknown_plates(text: str, *, with_parts: bool = False) -> list[str]:
+def find_unknown_plates(text: str) -> list[str]:
     """Return each run of short groups of letters and digits. Plates of a known shape are among them.
-
-    `with_parts` adds what a long run is without its first or last group, as "AG 1234 BH TM" is without its country.
 
     >>> find_unknown_plates("Karimov Ali 1985, BMW klm 482, 180 sm")
     ['KLM482']
@@ -40,8 +38,6 @@ def find_unknown_plates(text: str, *, with_parts: bool = False) -> list[str]:
         return []
     runs = ([*run] for is_group, run in groupby(_PIECE.findall(text), _is_group) if is_group)
     groups = [*map(_drop_lower_case_words, runs)]
-    for run in [run for run in groups if with_parts and len(run) > 1]:
-        groups += (part for part in (run[1:], run[:-1]) if len(re.findall(r"\d+|[^\W\d]+", " ".join(part))) > 2)
     candidates = ("".join(run).translate(LOOKALIKES).upper() for run in groups)
     return [*filter(_is_plausible, candidates)]
 

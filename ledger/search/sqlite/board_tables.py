@@ -75,6 +75,7 @@ SELECT unit FROM names WHERE EXISTS (SELECT 1 FROM work_units u WHERE u.unit = n
 """
 _URGENT_FIRST: Final = "w.stage, w.due_ms, w.doc DESC"
 _NEWEST_FIRST: Final = "w.doc DESC"
+_IS_LIST_ROW: Final = f"(w.list_name != '' AND NOT {IS_SUPERSEDED})"
 
 
 class BoardTables(SignalTables):
@@ -137,15 +138,31 @@ class BoardTables(SignalTables):
                 )
         return urgent, [record.id for record in others]
 
-    def owed(self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False) -> Shortlist:
+    def owed(
+        self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False, with_lists: bool = True
+    ) -> Shortlist:
         waits = f"{_OF_UNIT} AND u.waits = 1"
         with self.connection() as db:
             selector = _Selector(
                 db, {"type": type_name, "unit": unit, **self._bind_time(db, now_ms), "purpose": has_purpose}
             )
             if type_name == "alert":
-                return selector.select_alerts(f"{_WITH_UNITS} WHERE {waits} AND u.until_ms > :now", _NEWEST_FIRST, most)
+                source = f"{_WITH_UNITS} WHERE {waits} AND u.until_ms > :now"
+                return selector.select_alerts(
+                    source if with_lists else f"{source} AND NOT {_IS_LIST_ROW}", _NEWEST_FIRST, most
+                )
             return selector.select_of_unit(waits, most)
+
+    def owed_lists(self, unit: str, now_ms: int) -> list[tuple[str, list[EntryId]]]:
+        sql = (
+            f"SELECT w.author, w.list_name, w.record FROM {_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1"  # noqa: S608
+            f" AND u.until_ms > :now AND {_IS_LIST_ROW} AND NOT {_HAS_LAPSED} ORDER BY w.doc"
+        )
+        lists: dict[tuple[int, str], list[EntryId]] = {}
+        with self.connection() as db:
+            for author, name, record in db.execute(sql, {"type": "alert", "unit": unit, **self._bind_time(db, now_ms)}):
+                lists.setdefault((author, name), []).append(record)
+        return [(name, records) for (_author, name), records in lists.items()]
 
     def owed_by_name(
         self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False
@@ -185,7 +202,7 @@ class BoardTables(SignalTables):
             sent = f"{_UNENDED[type_name]} AND w.stage = {WAITING} AND {is_own}"
             is_not_owed = "NOT " + _CONCERNS_UNIT.format("AND u.waits")
             if type_name == "alert":
-                return selector.select_alerts(f"{sent} AND {is_not_owed}", _NEWEST_FIRST, most)
+                return selector.select_alerts(f"{sent} AND {is_not_owed}", f"w.list_name != '', {_NEWEST_FIRST}", most)
             records = selector.rows(f"{sent} AND {is_not_owed}", _URGENT_FIRST, most)
             if len(records) < most:
                 return Shortlist(records)
@@ -208,7 +225,7 @@ class BoardTables(SignalTables):
     def recent_alerts(self, unit: str, now_ms: int, most: int) -> list[tuple[EntryId, bool]]:
         sql = (
             "SELECT w.record, EXISTS (SELECT 1 FROM steps WHERE record = w.record AND type IN ('amend', 'accept'))"  # noqa: S608
-            f" FROM {_UNENDED['alert']} AND NOT {IS_SUPERSEDED}"
+            f" FROM {_UNENDED['alert']} AND NOT {IS_SUPERSEDED} AND w.list_name = ''"
             f" AND ({_CONCERNS_UNIT.format('')} OR w.author IN (SELECT number FROM authors WHERE unit = :unit))"
             f" ORDER BY {_NEWEST_FIRST} LIMIT :most"
         )

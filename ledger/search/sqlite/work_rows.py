@@ -2,7 +2,7 @@
 
 | table            | a row for each                       | holds                                                     |
 |------------------|--------------------------------------|-----------------------------------------------------------|
-| `work`           | alert, request, exhibit or operation | its stage, its earliest deadline, and when it ends        |
+| `work`           | alert, request, exhibit or operation | its stage, earliest deadline, end, and its wanted list    |
 | `work_units`     | unit that one of these concerns      | whether the record waits for that unit, and until when    |
 | `successors`     | alert that ends another, or itself   | the id of the one that ends, and the agency that says so  |
 | `erasure_refs`   | id that an erasure refers to         | the erasure; a tag says who holds an erased exhibit       |
@@ -11,8 +11,8 @@
 | `arrival_counts` | author, span of arrivals and type    | how many records count; author 0 has all, without a type  |
 
 The rows of a marked record hold only what a masked row shows too, so it never expires here and has no handovers. The
-exceptions are to whom and for whom an exhibit was given, and the officer whom a request names. Triggers follow the
-changed and deleted rows of `docs`.
+exceptions are to whom and for whom an exhibit was given, the officer whom a request names, and an alert's wanted list.
+Triggers follow the changed and deleted rows of `docs`.
 """
 
 import sqlite3
@@ -26,6 +26,7 @@ from ledger.records.document import ENDED, Document, Operation
 from ledger.records.exhibits import Receivers, is_listed
 from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
+from ledger.records.wanted_rows import find_list_name
 from ledger.records.workflow import area, compute_alert_progress, compute_request_progress
 from ledger.search.alert_outline import AlertOutline
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
@@ -55,7 +56,8 @@ IS_SUPERSEDED: Final = (  # for a row `w` of `work`: its own agency has updated 
 SCHEMA: Final = f"""
 CREATE TABLE work (
   doc INTEGER PRIMARY KEY, record BLOB NOT NULL, type TEXT NOT NULL, author INTEGER NOT NULL,
-  is_marked INTEGER NOT NULL, stage INTEGER NOT NULL, due_ms INTEGER NOT NULL, end_ms INTEGER NOT NULL
+  is_marked INTEGER NOT NULL, stage INTEGER NOT NULL, due_ms INTEGER NOT NULL, end_ms INTEGER NOT NULL,
+  list_name TEXT NOT NULL
 ) STRICT;
 CREATE INDEX work_stage ON work (type, stage, due_ms, doc DESC, author) WHERE type = 'rfi' OR type = 'evidence';
 CREATE INDEX work_end ON work (type, end_ms) WHERE type = 'alert' OR type = 'operation';
@@ -158,7 +160,10 @@ class WorkRows:
             stage, due_ms, end_ms = RETRACTED, NEVER_MS, -NEVER_MS
             addressees = [concern for concern in concerns if concern.type == record.type != "evidence"]
             concerns = [_Concern(record.type, addressee.unit, waits=False, until_ms=end_ms) for addressee in addressees]
-        self.work.append((record.arrival, record.id, record.type, author, record.is_marked, stage, due_ms, end_ms))
+        list_name = find_list_name(record.fields)
+        self.work.append(
+            (record.arrival, record.id, record.type, author, record.is_marked, stage, due_ms, end_ms, list_name)
+        )
         self.units += [(record.arrival, *concern) for concern in concerns]
 
     def add_successor(self, arrival: int, alert: Document) -> None:
@@ -173,7 +178,7 @@ class WorkRows:
     def insert(self, db: sqlite3.Connection) -> None:
         """Write the rows, and add the new records to the counts."""
         if self.work:
-            db.executemany("INSERT INTO work VALUES (?, ?, ?, ?, ?, ?, ?, ?)", self.work)
+            db.executemany("INSERT INTO work VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", self.work)
             db.executemany("INSERT OR IGNORE INTO work_units VALUES (?, ?, ?, ?, ?)", self.units)
             db.executemany("INSERT OR IGNORE INTO successors VALUES (?, ?, ?)", self.successors)
             write_members(db, self.chain_members)

@@ -49,6 +49,7 @@ class ChangedRecord(TypedDict):
     # Only for an alert in force that a look-up has found: see `SearchMatch`.
     wanted: NotRequired[str]
     comparison: NotRequired[str]
+    characters: NotRequired[str]
 
 
 class _FeedAnswer(TypedDict):

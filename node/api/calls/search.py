@@ -31,6 +31,7 @@ class SearchMatch(EntryView):
     # If the query is one person: "same" if the record words that person otherwise, or a `Doubt` about who it is.
     # Beside "wanted": a `WantedDoubt`, or "mention" if the alert does not want what its words were found for.
     comparison: NotRequired[str]
+    characters: NotRequired[str]  # beside the comparison "characters": those that both texts have
     wanted: NotRequired[str]  # of an alert in force, set by a look-up: "wanted", "possibly_wanted" or "known"
     # The words are not in its present fields, but in an "earlier" value, a "proposal", or a side of a "conflict".
     only_in: NotRequired[str]

@@ -106,8 +106,17 @@ class AlertUnit(TypedDict):
     others: list[UnauthorisedStep]
 
 
+class OwedList(TypedDict):
+    """An imported wanted list, for which one of its rows stands."""
+
+    name: str
+    size: int  # how many of its rows the unit has yet to acknowledge
+    ids: NotRequired[list[str]]  # those rows, the oldest first, if `WaitingRequest.also` has one of them
+
+
 @final
 class AlertRow(BoardRow):
+    wanted_list: NotRequired[OwedList]
     units: list[AlertUnit]
     amendments: list[str]  # that an acknowledgement of this text must name
     message: str  # its whole text

@@ -147,7 +147,7 @@ def load_dossier(session: Session, node: Node, words: str, *, with_all_updates: 
     Unless `with_all_updates`, the latest of an alert's many updates stands for those before it.
     """
     subject = read_subject(words)
-    if subject is None or (subject.kind == "Person" and len(read_sought(words)) > 1):
+    if subject is None or (subject.kind == "Person" and sum(value.kind != "runs" for value in read_sought(words)) > 1):
         return None
     updates_max = None if with_all_updates else list_limits.LATER_UPDATES
     lookup = look_up(session, node, words, partial(_list_matches, subject, updates_max))

@@ -27,8 +27,7 @@ _Listing = TypeVar("_Listing")
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
 _FILTER: Final = re.compile(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
 _MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
-_MAY_BE_PLATE: Final = re.compile(r"\d[ -]?[^\W\d]+[ -]?\d|[^\W\d][ -]?\d+[ -]?[^\W\d]")  # three groups or more
-_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}")
+_NUMBER_DIGITS_MIN: Final = 3  # of any plate, phone or number that the wanted list compares
 _TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")
 
 
@@ -128,7 +127,7 @@ def _may_be_wanted(query: str, found: Sequence[SearchMatch | StateRow]) -> bool:
     """
     words = _FILTER.sub("", query)
     has_alerts = any(row["type"] == "alert" for row in found)
-    may_need_list = has_alerts or '"' in words or any(shape.search(words) for shape in (_MAY_BE_PLATE, _LONG_NUMBER))
+    may_need_list = has_alerts or '"' in words or sum(map(str.isdigit, words)) >= _NUMBER_DIGITS_MIN
     may_be_name = _MAY_BE_NAME.search(words) or (has_alerts and " " in words.strip())  # as "Tursunov B." is
     return bool(may_be_name) or (may_need_list and any(map(str.isdigit, words)))
 

@@ -16,7 +16,7 @@ from ledger.search.language.selectors import numbers, plates
 from ledger.search.language.targets import read_target
 from ledger.search.language.unknown_plates import find_unknown_plates
 from ledger.search.query import split_query
-from ledger.search.wanted_list import Sought, WantedMatch, read_sought
+from ledger.search.wanted_list import Sought, WantedMatch, list_telling_runs, read_sought
 from node.api.calls.search import SearchMatch
 from node.api.row_state import is_in_force
 from node.api.wanted_alerts import list_alert_targets
@@ -61,7 +61,7 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
         if match.sought is not None
     ]
     spellings = {_spell_as_wanted(alert.match) for alert in alerts}
-    is_one_name = [value.kind for value in sought] == ["name"] and len(spellings) == 1
+    is_one_name = [value.kind for value in sought if value.kind != "runs"] == ["name"] and len(spellings) == 1
     return WantedAnswer(alerts, own_alerts, spellings.pop() if is_one_name else "")
 
 
@@ -100,6 +100,8 @@ def _has_part_of_target(alert: SearchMatch, sought: Iterable[Sought]) -> bool:
     target_words = words_of(fold(" ".join(targets)))
     given_names = _list_given_names(targets)
     for sought_value in sought:
+        if sought_value.kind == "runs":
+            continue
         if sought_value.kind != "name":
             if not plates(sought_value.value) and any(
                 sought_value.value in compact_number(target) for target in targets
@@ -124,15 +126,18 @@ def _list_given_names(targets: Iterable[str]) -> set[str]:
 def _read_selector(selector: str) -> list[Sought]:
     """After "plate:", a number of any shape is a plate."""
     kind, _colon, value = selector.partition(":")
-    return [
-        sought_value._replace(kind="plate") if kind == "plate" else sought_value for sought_value in read_sought(value)
-    ]
+    sought = read_sought(value)
+    if kind != "plate":
+        return sought
+    return [part if part.kind == "runs" else part._replace(kind="plate") for part in sought]
 
 
 def _is_surely_meant(sought: Sought) -> bool:
     """Return False for what may be ordinary words, an amount or an id. Any two words can be read as a name."""
     if sought.kind == "name":
         return read_subject(sought.value) is not None and not is_unlikely_name(sought.value)
+    if sought.kind == "runs":
+        return any(key.isdigit() or key.strip(hexdigits) for key in list_telling_runs(sought))
     if sought.kind != "number" or numbers(sought.value) or NUMBER_LIKE_PLATE.fullmatch(sought.value):
         return True
     may_be_id = not sought.value.strip(hexdigits)

@@ -46,7 +46,8 @@ def find_on_record(session: Session, selectors: Sequence[Selector]) -> OnRecord:
 
 def _search_selectors(node: Node, selectors: Sequence[Selector]) -> OnRecord:
     sought = [sought_value for text in list_texts(selectors) for sought_value in read_sought(text)]
-    compared = load_unmarked_wanted(node, sought).compare(sought)
+    sought = [sought_value for sought_value in sought if sought_value.kind != "runs"]  # a hit is for an exact value
+    compared = [alert for alert in load_unmarked_wanted(node, sought).compare(sought) if not alert.match.characters]
     matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}
     verdicts = {row["id"]: row for row, _match in compared}
     near_alerts = dict(verdicts)

@@ -11,12 +11,12 @@ from keys.errors import UsageError
 from node.app.core.session import Session
 from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import Map, position_of
-from node.app.tables.headers.header_names import names_by_field
 from node.app.tables.import_file import import_records, preview_import
-from node.app.tables.importing.change_map import JOINABLE_FIELDS, with_column
+from node.app.tables.importing.change_map import JOINABLE_FIELDS, list_fields, with_column
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.preview import FieldPreview, ImportPreview
 from node.app.tables.importing.preview_text import guess_notice, warning_notices
+from node.app.tables.importing.wanted_import import complete_address, list_missing_address
 from node.app.tables.propose_map import Guess
 from node.app.tables.sheet import in_memory
 
@@ -55,8 +55,13 @@ class TableReview:
     @property
     def field_names(self) -> list[str]:
         """The fields that a column can be read as."""
-        type_fields = names_by_field(self.preview.type) if self.columns else {}
+        type_fields = list_fields(self.preview.type, self.preview.map or Map(())) if self.columns else []
         return [*dict.fromkeys([*type_fields, *filter(None, (column.field for column in self.columns))])]
+
+    @property
+    def missing_address(self) -> list[str]:
+        """Which of "to" and "instruction" must be given to sign a wanted list."""
+        return list_missing_address(self.preview.map or Map(()))
 
 
 def review_table(session: Session, table: DroppedTable) -> TableReview:
@@ -111,12 +116,21 @@ def sign_table(
     review: TableReview,
     confirmed: Collection[str],
     readers: Sequence[str] | None,
+    *,
+    to: str = "",
+    instruction: str = "",
 ) -> ImportResult:
-    """Import the table as `review` shows it. Raises UsageError unless all its doubts are among `confirmed`."""
+    """Import the table as `review` shows it. Raises UsageError unless all its doubts are among `confirmed`.
+
+    `to` and `instruction` are for a wanted list.
+    """
     if unconfirmed := [doubt for doubt in review.doubts if doubt not in confirmed]:
         raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
+    options = replace(_settled_options(table, review), readers=readers)
+    if isinstance(options.map, Map) and review.missing_address:
+        options = replace(options, map=complete_address(session, options.map, to=to, instruction=instruction))
     with in_memory(table.content) as path:
-        return import_records(session, path, table.name, replace(_settled_options(table, review), readers=readers))
+        return import_records(session, path, table.name, options)
 
 
 def save_refused(session: Session, table: DroppedTable, review: TableReview, target: Path) -> None:

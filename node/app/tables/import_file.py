@@ -57,6 +57,12 @@ from node.app.tables.importing.preview_text import guess_notice, set_aside_notic
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.signing import retract_records
 from node.app.tables.importing.updated_alerts import warn_before_undo
+from node.app.tables.importing.wanted_import import (
+    complete_address,
+    list_missing_address,
+    with_sample_address,
+    without_address,
+)
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.app.tables.propose_map import Guess, likeliest
 from node.app.tables.read_workbook import SheetChoiceError, forget_workbook
@@ -91,7 +97,9 @@ def preview_import(session: Session, path: Path, file_name: str, options: Import
     with _opened(session, path, file_name, options, may_ask=False) as (source, choice):
         preview = plan_rows(session, source, options, may_ask=False)[1]
         telling_columns = describe_telling_columns(source.table) if source.table else ()
-    return replace(preview, guesses=choice.guesses if choice else (), telling_columns=telling_columns)
+    if choice is None:
+        return preview
+    return replace(preview, map=choice.map, guesses=choice.guesses, telling_columns=telling_columns)
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -115,7 +123,7 @@ def import_with_map(session: Session, path: Path, file_name: str, options: Impor
     try:
         with _scripts_turn(session, options):
             sheet = open_sheet(path, file_name, column_map, options.sheet, may_ask=False)
-            table = Table(sheet, column_map, options.type, by_0_1=has_rows_of_0_1(session))
+            table = Table(sheet, complete_address(session, column_map), options.type, by_0_1=has_rows_of_0_1(session))
             table = table.with_map(decide_unread_columns(table, is_users_map=True))
             return import_source(session, _rows_of(table), options)
     finally:
@@ -183,13 +191,24 @@ def _opened(
             yield RowSource(_exported_rows(sheet, users_map), row_count, file_name, sources=sources), None
             return
         choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
-        table = Table(sheet, choice.map, choice.type, by_0_1=has_rows_of_0_1(session))
+        choice = _with_address(session, choice, options, may_ask=may_ask)
+        column_map = with_sample_address(session, choice.map)
+        table = Table(sheet, column_map, choice.type, by_0_1=has_rows_of_0_1(session))
         if choice.is_remembered and not (users_map and users_map.options.get("ignore")):
             table = reconsider_ignored_columns(table)
-            choice = replace(choice, map=table.map)
+            choice = replace(choice, map=replace(table.map, sources=choice.map.sources))
         yield _rows_of(table), replace(choice, header=header.cells)
     finally:
         forget_workbook()
+
+
+def _with_address(session: Session, choice: MapChoice, options: ImportOptions, *, may_ask: bool) -> MapChoice:
+    """Give a wanted list its addressees and instruction. Only a register that is kept current has the last ones."""
+    column_map = without_address(choice.map) if choice.is_remembered and not options.source else choice.map
+    is_confirmed = choice.is_confirmed and not list_missing_address(column_map)
+    return replace(
+        choice, map=complete_address(session, column_map) if may_ask else column_map, is_confirmed=is_confirmed
+    )
 
 
 def _checked_map(options: ImportOptions) -> Map | None:
@@ -258,6 +277,7 @@ def _show_plan(
 
 def _import_table(session: Session, table: Table, choice: MapChoice, options: ImportOptions) -> ImportResult:
     if choice.is_users_map and not can_ask():
+        refuse_doubtful_guesses(choice.guesses)
         return import_source(session, _rows_of(complete_map(session, table, is_users_map=True)), options)
     if choice.is_remembered:
         notify(Notice(_("read in the same way as the last table with these columns")))

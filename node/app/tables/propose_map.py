@@ -29,6 +29,7 @@ from node.app.tables.headers.header_names import (
     unit_named,
 )
 from node.app.tables.rows.row_fields import is_clock_time
+from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_DOCUMENT, WANTED_FIELDS, WANTED_PERSON
 from protocol.schema import type_schema
 
 PLACE: Final = "place"
@@ -36,6 +37,11 @@ REGION: Final = "region"
 _FORM: Final = "items[0].form"
 _FULL_NAME_FIELDS: Final = {
     "person": "names[0].name", "seizure": "suspects", "vehicle": "owner", "phone": "owner", "roster": "officer",
+}  # fmt: skip
+_MARKINGS: Final = ("handling.tlp", "handling.codes")
+_AS_WANTED: Final = {
+    "names[0].name": WANTED_PERSON, "plate": "wanted.plate", "vehicles": "wanted.plate", "vin": "wanted.vin",
+    "phones": "wanted.phone", "narrative": WANTED_DETAILS, **{field: field for field in _MARKINGS},
 }  # fmt: skip
 _LIST_FIELDS: Final = ("suspects", "vehicles", "phones")
 # For other fields, the commoner of two exact names wins. For these, reading the wrong column falsifies the record.
@@ -89,12 +95,35 @@ def proposed(
 ) -> Proposal:
     """Propose a map for one type. The `hidden` columns are left out."""
     names = ["" if index in hidden else name.strip() for index, name in enumerate(header)]
+    if type_name == "alert" and not {"targets", "kind"} & {*map(normalize, names)}:
+        return _propose_wanted_list(header, samples, hidden)
     proposer = _Proposer(type_name, header, names, samples or {})
     sources = proposer.sources()
     heads = {re.split(r"[.\[]", source.field)[0] for source in sources if source.columns}
     unknown = tuple(name for index, name in enumerate(names) if name and index not in proposer.used)
     needed = len(heads & _required_fields(type_name))
     return Proposal(type_name, Map(tuple(sources), proposer.options), unknown, needed, tuple(proposer.guesses))
+
+
+def _propose_wanted_list(header: Sequence[str], samples: Samples | None, hidden: Collection[int]) -> Proposal:
+    """Propose as targets the columns that a table of persons or of vehicles would have."""
+    column = partial(name_in_map, header)
+    columns: dict[str, tuple[str, ...]] = {}
+    guesses: dict[str, Guess] = {}
+    for proposal in (proposed(name, header, samples, hidden) for name in ("vehicle", "person")):
+        columns |= {_AS_WANTED[s.field]: s.columns for s in proposal.map.sources if s.field in _AS_WANTED}
+        guesses |= {_AS_WANTED[guess.field]: guess for guess in proposal.guesses if guess.field in _AS_WANTED}
+    visible = [index for index, name in enumerate(header) if name.strip() and index not in hidden]
+    births = [column(index) for index in visible if is_birth_column(header[index])]
+    if WANTED_PERSON in columns and len(births) == 1:
+        columns[WANTED_PERSON] += (births[0],)
+    parts = {part_named(header[index]): column(index) for index in reversed(visible)}
+    if "document" in parts:
+        columns[WANTED_DOCUMENT] = tuple(parts[part] for part in ("series", "document") if part in parts)
+    sources = tuple(FieldSource(field, columns[field]) for field in (*WANTED_FIELDS, *_MARKINGS) if field in columns)
+    used = {name for source in sources for name in source.columns}
+    unknown = tuple(header[index].strip() for index in visible if column(index) not in used)
+    return Proposal("alert", Map(sources), unknown, 0, tuple(replace(g, field=field) for field, g in guesses.items()))
 
 
 def _required_fields(type_name: str) -> set[str]:

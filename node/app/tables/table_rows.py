@@ -27,6 +27,7 @@ from node.app.tables.rows.row_units import UnitChecker, doubt_pieces, with_forma
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
 from node.app.tables.rows.stamps import Stamp, find_stamps, stamped_mark
 from node.app.tables.sheet import Row, Sheet
+from node.app.tables.wanted_columns import as_alert, is_wanted_list
 from node.text.i18n import _, translate
 from node.text.labels import label
 from protocol.codec import Value
@@ -72,6 +73,7 @@ class Table:
         """
         self.sheet, self.map, self.type = sheet, found, type_name
         self.layout = sheet.layout()
+        self._is_wanted_list = type_name == "alert" and is_wanted_list(found.sources)
         self.header, self.names = (header.line, header.cells) if header else self._find_header()
         self.columns = HeaderColumns(sheet.name, self.names, found, type_name)
         self.plans = self.columns.plans
@@ -331,6 +333,11 @@ class Table:
         """Return a record with its region settled, and with the mark that is stamped on the table."""
         if self.stamped_mark and not imported.problem:
             imported.fields["handling"] = with_mark(imported.fields.get("handling"), self.stamped_mark)
+        if self._is_wanted_list and not imported.problem:
+            try:
+                imported.fields = as_alert(imported.fields)
+            except UsageError as error:
+                imported.problem = translate(error.told)
         if self.regions is not None and not imported.problem and not imported.is_hidden:
             country = "" if columns.country is None else cell_at(imported.cells, columns.country)
             try:

@@ -168,7 +168,9 @@ def _hear_pair(
     if match is None:
         return None
     first_id = _list_chain_ids(listener, alert["id"])[-1]
-    doubt = describe_comparison({"comparison": match.doubt}) if match.doubt else describe_likeness(grade_match(match))
+    doubt = describe_likeness(grade_match(match))
+    if match.doubt:
+        doubt = describe_comparison({"comparison": match.doubt, "characters": match.characters})
     places = {seizure["id"][:16]: 0}
     return HeardSignal("seizure", latest, first_id, seizure, places, target=match.target, doubt=doubt)
 

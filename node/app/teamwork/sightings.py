@@ -102,7 +102,8 @@ def _list_sought(words: str) -> list[Sought]:
     """Return what the words name. Any others may be a nickname, unless they can only be an id."""
     if _ID.fullmatch(words) and len(words) > _NUMBER_CHARS_MAX:
         return []
-    return read_sought(words) or [Sought("name", words)]
+    sought = read_sought(words)
+    return sought if any(value.kind != "runs" for value in sought) else [Sought("name", words), *sought]
 
 
 def _choose_targets(loaded: LoadedAlerts, sought: Sequence[Sought]) -> dict[str, str]:

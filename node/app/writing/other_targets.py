@@ -1,6 +1,6 @@
 """Offers a wanted person's other names as further targets of a new alert. Only what somebody names is wanted."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from shlex import quote
 from typing import Final
@@ -28,7 +28,7 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
     wanted = [mention.subject for mention in mentions_in({"targets": targets}, ("Person",))]
     if not wanted:
         return alert
-    accepted: list[Value] = []
+    accepted: list[str] = []
     for subject, name in _list_offers(session, alert, wanted):
         text = _("{name} is also known as {other}").format(name=subject.text, other=name.label)
         if name.member.likeness < Likeness.SAME:
@@ -42,9 +42,13 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
         question = _("Add «{name}» to the targets?").format(name=name.subject.text)
         if agreed(YesOrNo(question, _("Add this name"), _("Go on without it")), default=False):
             accepted.append(name.subject.text)
-    if not accepted:
+    return with_targets(alert, accepted)
+
+
+def with_targets(alert: RecordChange, further: Sequence[str]) -> RecordChange:
+    if not further:
         return alert
-    fields = {**alert.fields, "targets": [*targets, *accepted]}
+    fields: dict[str, Value] = {**alert.fields, "targets": [*names(alert.fields.get("targets")), *further]}
     return replace(alert, fields=fields, after=fields, draft=("record", encode_record("alert", fields), alert.draft[2]))
 
 

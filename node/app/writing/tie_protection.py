@@ -107,11 +107,9 @@ def note_earlier_ties(change: RecordChange) -> Iterator[Notice]:
     case = change.target
     if change.type != "case" or case is None or case.is_secret or not handling_level(change.after.get("handling")):
         return
-    text = _(
-        "The mark does not hide which records were put into the case until now, nor a case that continues it. To see "
-        "what stays public, search without a purpose: {command}"
-    )
-    yield Notice(text.format(command=f"hamkor find {case.short}"))
+    text = _("The mark does not hide which records were put into the case until now, nor a case that continues it.")
+    advice = _("To see what stays public, search without a purpose: {command}")
+    yield Notice(text, advice.format(command=f"hamkor find {case.short}"))
 
 
 def _list_links_to_cases(protector: ProtectionFacts, change: RecordChange) -> Iterator[CaseTie]:

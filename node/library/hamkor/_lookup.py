@@ -61,6 +61,8 @@ def _to_linked_alert(state: StateRow, alert: LinkedRecord[SearchMatch]) -> Recor
 def _add_verdict(record: Record, match: SearchMatch) -> Record:
     if "wanted" in match:
         record["wanted"], record["comparison"] = match["wanted"], match.get("comparison", "same")
+    if "characters" in match:
+        record["characters"] = match["characters"]
     return record
 
 

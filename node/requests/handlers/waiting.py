@@ -3,6 +3,7 @@
 The index knows which records are open, so the oldest of them is found behind any number of newer ones.
 """
 
+from collections.abc import Iterator
 from functools import partial
 
 from keys.signing import PublicKey
@@ -10,6 +11,8 @@ from ledger.records.called import is_called
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.api.calls.teamwork import (
+    AlertRow,
+    OwedList,
     ProgressAnswer,
     ProgressRequest,
     UnlistedWork,
@@ -24,6 +27,7 @@ from node.requests.views.erased_exhibits import list_erased_exhibits
 from node.requests.views.rows import writer_row
 from node.requests.views.sources import Sources
 from node.requests.views.stand_ins import list_stand_ins
+from protocol import list_limits
 from protocol.ids import EntryId
 from protocol.limits import SEQ_MAX
 
@@ -66,7 +70,10 @@ def _add_messages(
     now_ms, has_purpose = sources.clock(), bool(request.why)
     own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
-    to_answer = index.owed(type_name, unit, now_ms, owed_max, has_purpose=has_purpose)
+    # A screen gets one row for all the rows of a wanted list.
+    joins_lists = type_name == "alert" and request.owed_max is not None
+    select_owed = partial(index.owed, type_name, unit, now_ms, has_purpose=has_purpose, with_lists=not joins_lists)
+    to_answer = select_owed(owed_max)
     awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
     build_rows = boards.alert_rows if type_name == "alert" else boards.request_rows
     ids = [record.id for record in sorted({*to_answer.records, *awaited.records})]
@@ -82,11 +89,24 @@ def _add_messages(
         wanted_ids.update(_list_meant_for_caller(sources, request, owed_max))
     wanted_ids -= {record.id for record in to_answer.records}
     if unlisted_count and wanted_ids:
-        all_owed = index.owed(type_name, unit, now_ms, SEQ_MAX, has_purpose=has_purpose).records
+        all_owed = select_owed(SEQ_MAX).records
         for row in build_rows(boards.documents([record.id for record in all_owed if record.id in wanted_ids]), now_ms):
             incoming.append(row)
             unlisted_count -= 1
+    if joins_lists:
+        incoming += _list_wanted_lists(sources, request)
     return unlisted_count, awaited.unlisted
+
+
+def _list_wanted_lists(sources: Sources, request: WaitingRequest) -> Iterator[AlertRow]:
+    """Yield the oldest row of each list that waits. It stays the same while further rows arrive, so it rings once."""
+    now_ms, asked_ids = sources.clock(), set(request.also)
+    for name, ids in sources.index.owed_lists(request.unit, now_ms):
+        owed = OwedList(name=name, size=len(ids))
+        if not asked_ids.isdisjoint(ids):
+            owed["ids"] = [id_.hex() for id_ in ids[: list_limits.LIST_ROWS_ACKNOWLEDGED]]
+        for row in sources.boards.alert_rows(sources.boards.documents(ids[:1]), now_ms):
+            yield {**row, "wanted_list": owed}
 
 
 def _list_meant_for_caller(sources: Sources, request: WaitingRequest, most: int) -> list[EntryId]:

@@ -8,6 +8,7 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from ledger.records.document import FIELD
+from ledger.records.field_values import decimal
 from node.api.calls.records import ShowAnswer
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
@@ -34,6 +35,7 @@ from node.app.teamwork.rfi import delay, refuse, reply_to
 from node.app.teamwork.sending import Audience, check_unchanged, stated_fields
 from node.app.teamwork.steps import acknowledge
 from node.app.teamwork.tasks import report_done
+from node.app.teamwork.wanted_lists import acknowledge_list
 from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.exhibit_protection import share_records
 from node.app.writing.path import write_step
@@ -190,6 +192,12 @@ def _write_other_step(call: PageCall, id_: str) -> WriteResult:
     return write_step(call.session, target, step, _read_fields(call, target.type, step))
 
 
+def _acknowledge(call: PageCall, id_: str) -> WriteResult:
+    if size := decimal(call.field("list-size")):
+        return acknowledge_list(call.session, id_, size=max(1, int(size)))
+    return acknowledge(call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call))
+
+
 def _reply(call: PageCall, id_: str) -> WriteResult:
     is_sealed = call.part("step") == "reply-sealed" or call.is_chosen("sealed")
     fields = _read_fields(call, "rfi", "reply")
@@ -268,9 +276,7 @@ _ACTIONS: Final[Mapping[str, Callable[[PageCall, str], WriteResult]]] = {
     "same": answer_same,
     "sighting": sign_sighting,
     "tell": lambda call, id_: share_records(call.session, ids=[id_], to=[call.required("recipients")]),
-    "ack": lambda call, id_: acknowledge(
-        call.session, id_, fields=stated_fields(text=call.field("text")), seen=_seen(call)
-    ),
+    "ack": _acknowledge,
     "reply": _reply,
     "reply-sealed": _reply,
     "delay": _delay,

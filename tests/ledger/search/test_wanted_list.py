@@ -78,7 +78,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Каримов Олим, Нексия с А 778 ВС", {"plate": "01A778BC"}, "similar"),
         ("931002030", {"narrative": "phones: 93 100 20 30 (жена)"}, "wanted"),
         ("AA1234567", {"narrative": "Showed the passport AA 1234567"}, "wanted"),
-        ("KLM 482", {"transport": "Volvo KLM 482"}, "similar"),
+        ("KLM 482", {"transport": "Volvo KLM 482"}, "characters"),
         ("Karimov Olim, BMW 520, 180 sm", {"suspects": ["Nurov Ali, BMW 520, 180 sm"]}, None),
         ("тел. 234-44-56", {"phones": ["+998712344456"]}, "similar"),
         ("Каримов Олим, тел. 234-44-56", {"phones": ["+998712344456"]}, "similar"),
@@ -104,7 +104,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("паспорт AF9312347 01A114BC", {"plate": "01A114BC"}, "wanted"),
         ("паспорт AF9312347 01A114BC", {"number": "AF9312347"}, "wanted"),
         ("Karimov Olim AA1234567 01A777BC", {"number": "AA1234567"}, "wanted"),
-        ("AA 7654321 01 А 794 ВС", {"phones": ["+998765432101"]}, None),
+        ("AA 7654321 01 А 794 ВС", {"phones": ["+998765432101"]}, "characters"),
         ("AD 9012346 90 111 22 34", {"phones": ["+998901112234"]}, "wanted"),
         ("AA1234567 AB7654321", {"number": "AB7654321"}, "wanted"),
         ("352099001761481 01A777BC", {"imei": "352099001761481"}, "wanted"),
@@ -124,7 +124,7 @@ def test_year_is_one_of_birth_only_beside_the_name_or_a_word_for_born(target, bo
         ("Каримов Олим, паспорт aa 1234567", {"number": "AA1234567"}, "wanted"),
         ("VIN XWB3L32EDCA012345", {"vin": "XWB3L32EDCA012345"}, "wanted"),
         ("IMEI 35-209900-176148", {"imei": "352099001761481"}, "wanted"),
-        ("ИНН 901234567", {"msisdn": "+998901234567"}, None),
+        ("ИНН 901234567", {"msisdn": "+998901234567"}, "characters"),
         ("90 123 45 67", {"phones": ["+998901234567"]}, "wanted"),
         ("Ergashev Bobur, Nexia 2015", {"owner": "Ergashev Bobur 1980"}, "wanted"),
         ("Ergashev Bobur 1980", {"owner": "Ergashev Bobur, Nexia 2005"}, "date_of_birth"),
@@ -196,11 +196,11 @@ def test_surname_with_initials_in_a_text_is_possibly_wanted(owner, expected):
         ("IMEI 352099001761481", "Samsung A51 352099001761481", "wanted"),
         ("IMEI 352099001761481", "IMEI:352099001761481 SIM 901112233", "wanted"),
         ("VIN XWB3L32EDCA123456", "кузов xwb3l32edca123456", "wanted"),
-        ("90 123 45 68", "тел 90 123 45 68 2 раза звонил", "similar"),
-        ("90 123 45 68", "тел 90.123.45.68", "similar"),
+        ("90 123 45 68", "тел 90 123 45 68 2 раза звонил", "characters"),
+        ("90 123 45 68", "тел 90.123.45.68", "characters"),
         ("90 123 45 68", "тел 90–123–45–68", "wanted"),
-        ("AG 1234 BH", "тягач AG 1234 BH TM", "similar"),
-        ("+992 93 500 11 22", "tel 93 500 11 22", "country"),
+        ("AG 1234 BH", "тягач AG 1234 BH TM", "characters"),
+        ("+992 93 500 11 22", "tel 93 500 11 22", "characters"),
     ],
 )
 def test_number_in_a_description_is_found_beside_any_neighbour(target, text, expected):
@@ -209,7 +209,7 @@ def test_number_in_a_description_is_found_beside_any_neighbour(target, text, exp
 
 def test_phone_that_was_signed_as_uzbek_may_be_the_wanted_foreign_one():
     assert verdict(WantedAlert("a", ["+992 93 500 11 22"]), phones=["+998935001122"]) == ["country"]
-    assert verdict(WantedAlert("a", ["+998 93 500 11 22"]), narrative="tel +992 93 500 11 22") == []
+    assert verdict(WantedAlert("a", ["+998 93 500 11 22"]), narrative="tel +992 93 500 11 22") == ["characters"]
 
 
 def test_surname_with_an_initial_is_possibly_wanted_in_a_look_up():

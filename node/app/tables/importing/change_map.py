@@ -11,9 +11,21 @@ from node.app.tables.headers.header_names import names_by_field, split_unit
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.propose_map import PLACE, REGION
 from node.app.tables.table_rows import Table
+from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_DOCUMENT, WANTED_FIELDS, WANTED_PERSON, is_wanted_list
 from node.text.i18n import _
 
-JOINABLE_FIELDS: Final = ("names[0].name", "suspects", "owner", "officer", "seized_at", "place", "narrative")
+JOINABLE_FIELDS: Final = (
+    "names[0].name",
+    "suspects",
+    "owner",
+    "officer",
+    "seized_at",
+    "place",
+    "narrative",
+    WANTED_PERSON,
+    WANTED_DOCUMENT,
+    WANTED_DETAILS,
+)
 
 
 def ask_for_change(table: Table) -> Map | None:
@@ -24,11 +36,19 @@ def ask_for_change(table: Table) -> Map | None:
     column_choice = choose(_("Which column should be read differently?"), Unranked([*names, *others, _("none: stop")]))
     if column_choice >= len(names):
         return table.map.with_options(hidden=True) if column_choice < len(names) + len(others) else None
-    name, fields = names[column_choice], list(names_by_field(table.type))
+    name, fields = names[column_choice], list_fields(table.type, table.map)
     options = Unranked([*map(field_label, fields), _("leave it out")])
     field_choice = choose(_("What is in {column}?").format(column=name), options)
     index, field = indexes[column_choice], "".join(fields[field_choice:][:1])
     return with_column(table.map, table.type, table.names, index, field, _ask_about_joining(table, field, index))
+
+
+def list_fields(type_name: str, column_map: Map) -> list[str]:
+    """Return the fields that a person can choose for a column."""
+    fields = [*names_by_field(type_name)]
+    if is_wanted_list(column_map.sources):
+        return [*WANTED_FIELDS, "valid_until", *(field for field in fields if field.startswith("handling"))]
+    return fields
 
 
 def with_column(

@@ -17,6 +17,7 @@ from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.importing.record_facts import RecordFacts
+from node.app.tables.wanted_columns import is_wanted_list
 from node.app.writing.read import step_draft
 from node.app.writing.target import Target
 from node.text.field_lines import lines_of
@@ -171,6 +172,8 @@ def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[Fi
 def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
     given_fields = {source.field for source in sources if source.columns or source.value != "unspecified"}
     heads = {re.split(r"[.\[]", name)[0] for name in given_fields}
+    if is_wanted_list(sources):
+        heads.add("targets")
     if "place" in heads and row.fields.get("place") != facts.imported.get("place"):
         heads.add("region")  # it is found from the place if no column gives it
     fields = dict(row.fields)

@@ -22,6 +22,7 @@ from node.app.tables.rows.header_columns import FROM
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.sheet import Row, Sheet
 from node.app.tables.table_rows import Table
+from node.app.tables.wanted_columns import is_wanted_list
 from node.text.i18n import _
 from node.text.labels import type_label
 
@@ -65,7 +66,8 @@ def choose_map(
 
     If several types fit, the person is asked which; without `may_ask`, TypeChoiceError is raised.
     """
-    if users_map is not None and users_map.sources and type_name:
+    gives_only_address = type_name == "alert" and not any(s.columns for s in (users_map.sources if users_map else ()))
+    if users_map is not None and users_map.sources and type_name and not gives_only_address:
         return MapChoice(type_name, users_map, is_users_map=True, is_confirmed=True)
     samples, options = sample_columns(sheet.rows(), header), users_map.options if users_map else {}
     hidden = sheet.layout().hidden_columns | Map((), options).ignored(header.cells)
@@ -75,6 +77,9 @@ def choose_map(
     if users_map is not None and users_map.sources:
         if proposal is None:
             raise unknown_type_error()
+        if gives_only_address and is_wanted_list(proposal.map.sources):
+            sources = (*proposal.map.sources, *users_map.sources)
+            return MapChoice(proposal.type, replace(users_map, sources=sources), proposal.guesses, is_users_map=True)
         return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
     if proposal is None:
         if not samples:  # no map would find a record in it

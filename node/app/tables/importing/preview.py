@@ -27,6 +27,7 @@ from node.app.tables.importing.item_remarks import (
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
+from node.app.tables.importing.wanted_import import warn_of_wanted_list
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.app.tables.rows.row_fields import cell_at, has_lost_letter
@@ -101,6 +102,7 @@ class ImportPreview:
     doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
     telling_columns: tuple[str, ...] = ()  # from `preview_import`: a sentence for each that a person must decide
     stop: Notice | None = None  # why the import would stop
+    list_warnings: tuple[Notice, ...] = ()  # about a wanted list
     lowered: int = 0  # records whose rows now name a weaker mark
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
     sheet: str = ""
@@ -142,6 +144,7 @@ class PreviewBuilder:
             for source in sources
             if source.columns and with_values
         }
+        self._list_warnings = tuple(warn_of_wanted_list(session, table)) if table else ()
         self._samples: list[tuple[int, Mapping[str, Value]]] = []
         self._lost_count, self._lost_examples = 0, list[str]()
         self._value_doubts, self._doubts = ValueDoubts(session), list[tuple[int, str]]()
@@ -221,6 +224,7 @@ class PreviewBuilder:
         return replace(
             preview,
             stamped_mark=table.stamped_mark,
+            list_warnings=self._list_warnings,
             sheet=table.sheet.sheet,
             encoding=table.sheet.encoding,
             map=table.map,

@@ -20,6 +20,7 @@ from node.app.tables.headers.header_names import (
     with_unit_last,
 )
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
+from node.app.tables.wanted_columns import WANTED_PERSON
 from protocol.schema import type_schema
 
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
@@ -61,7 +62,7 @@ class HeaderColumns:
                 plan.factor = factor_in(cell_at(names, plan.indexes[0]))
             if plan.indexes and plan.source.field.endswith("_g"):
                 plan.factor *= _find_grams_in_unit(cell_at(names, plan.indexes[0]))
-            if plan.source.field == "suspects" and len(plan.indexes) > 1:
+            if plan.source.field in ("suspects", WANTED_PERSON) and len(plan.indexes) > 1:
                 plan.ends_with_birth = is_birth_column(cell_at(names, plan.indexes[-1]))
         self._whole_items = [plan for plan in self.plans if WHOLE_ITEMS.fullmatch(plan.source.field)]
         for name in (cell_at(names, index) for plan in self._whole_items for index in plan.indexes):

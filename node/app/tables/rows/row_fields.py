@@ -24,6 +24,7 @@ from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_tim
 from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.wrapped_lines import several_names_error, unwrap, unwrap_own_name
+from node.app.tables.wanted_columns import WANTED_PERSON
 from node.app.tables.workbooks.layout import SCALED, cell_name
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
@@ -178,7 +179,7 @@ def _special_kind(field_name: str, schema: Schema, reference: str) -> str:
         return QUALIFIERS
     if schema.get("words") == "substance":
         return "substance"
-    if field_name.partition("[")[0] in _NAME_FIELDS:
+    if field_name.partition("[")[0] in _NAME_FIELDS or field_name == WANTED_PERSON:
         return "name"
     return "coordinate" if field_name.endswith(_COORDINATES) else ""
 
@@ -277,9 +278,12 @@ def _cached_cell_value(plan: FieldPlan, cells: Sequence[str], line: int) -> str:
 def _pair_with_births(plan: FieldPlan, cells: Sequence[str], line: int) -> tuple[Value, str]:
     """Return a row's persons with their dates of birth, and that cell's text if it is not clear whose they are."""
     *name_texts, birth_text = (_cell_value(plan, cells, index, line) for index in plan.indexes)
-    persons = cast("list[Value]", _split(plan, _join_cells(plan, name_texts)))
     if year := _YEAR_AS_NUMBER.fullmatch(birth_text):
         birth_text = year[1] + year[2]
+    if not plan.is_list:  # a target, which keeps the date as it is written
+        name = _join_cells(plan, name_texts)
+        return f"{name}, {_MIDNIGHT.sub('', birth_text)}" if name and birth_text else name, ""
+    persons = cast("list[Value]", _split(plan, _join_cells(plan, name_texts)))
     births = [_MIDNIGHT.sub("", part.strip()) for part in _splitter(",;").split(birth_text) if part.strip()]
     if len(births) != len(persons) or not all(_BIRTH.fullmatch(birth) or is_empty(birth) for birth in births):
         return persons, str(birth_text)
@@ -427,7 +431,7 @@ def _unwrap_cell(plan: FieldPlan, text: str, index: int, line: int) -> str:
             cell=cell_name(line, index),
             text=text[:60],
         )
-    if plan.source.field == "names[0].name" and not plan.has_name_parts:
+    if plan.source.field in ("names[0].name", WANTED_PERSON) and not plan.has_name_parts:
         return unwrap_own_name(text)
     if "\n" in text and not (plan.ends_with_birth and index == plan.indexes[-1]):
         return text if plan.has_name_parts else unwrap(plan.source.field, text)

@@ -86,8 +86,9 @@ class AlertRules(AddressedRules):
                 yield from _warn_of_first_targets(change.fields)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
-        """Fill in a sighting, and offer the other names of the people whom a new alert wants."""
-        changes = [self._with_other_names(self._fill_in(change)) for change in super().complete(changes)]
+        """Fill in a sighting, and offer a new alert what its text names and the other names of its people."""
+        changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
+        changes = [*map(self._with_other_names, changes)]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
             from node.app.writing.rules.sighting import name_untold_alerts  # imported late: see `_check_signal`
 
@@ -101,6 +102,14 @@ class AlertRules(AddressedRules):
         from node.app.writing.rules.sighting import complete_sighting  # imported late: see `_check_signal`
 
         return complete_sighting(self.session, change, change.target, self.now_ms)
+
+    def _with_named_targets(self, change: RecordChange) -> RecordChange:
+        is_typed = not (change.step or change.is_imported or change.position)
+        if not (is_typed and change.fields.get("kind") == "alert" and self.session.is_answering):
+            return change
+        from node.app.writing.text_targets import offer_named_targets  # imported late: see `explain_targets`
+
+        return offer_named_targets(change)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)

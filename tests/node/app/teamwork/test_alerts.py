@@ -29,7 +29,7 @@ PLATE = "01A444AA"
 READER = KARIMOV.with_options(why="check", command="show")
 CONFIRMING = KARIMOV.with_options(yes=True)  # he has confirmed the readers beforehand
 ENDS_FOR_OTHERS = "The update is sealed. For all others the alert ends, and its targets are no longer wanted."
-INVALID = {"precedence": 7}  # fields that are refused after the text was typed
+INVALID = {"targets": None, "precedence": 7}  # fields that are refused after the text was typed
 
 
 class Typist(Listener):

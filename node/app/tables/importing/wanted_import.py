@@ -1,0 +1,92 @@
+"""Asks for whom a wanted list is, and warns of one that would make nobody wanted or would ring too often."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import takewhile
+from shlex import quote
+from typing import Final
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.search.language.folding import fold
+from node.app.core.interaction import ask_text, can_ask
+from node.app.core.session import Session
+from node.app.tables.column_maps import FieldSource, Map
+from node.app.tables.table_rows import Table
+from node.app.tables.wanted_columns import is_wanted_list
+from node.app.teamwork.sending import check_addressees, resolve_units
+from node.app.writing.older_nodes import WANTED_LISTS, warn_of_older_nodes
+from node.text.i18n import _
+from node.text.notices import Notice
+
+ADDRESS_FIELDS: Final = ("to", "instruction")
+_WANTED_WORDS: Final = tuple(map(fold, ("розыск", "разыскива", "qidiruv", "қидирув", "wanted")))
+
+
+def list_missing_address(column_map: Map) -> list[str]:
+    """Return those of the addressees and the instruction that the map of a wanted list has yet to get."""
+    given = {source.field for source in column_map.sources}
+    return [field for field in ADDRESS_FIELDS if field not in given] if is_wanted_list(column_map.sources) else []
+
+
+def without_address(column_map: Map) -> Map:
+    """Return a remembered map without the answers that held for one list only."""
+    if not is_wanted_list(column_map.sources):
+        return column_map
+    kept = (source for source in column_map.sources if source.columns or source.field not in ADDRESS_FIELDS)
+    return replace(column_map, sources=tuple(kept))
+
+
+def complete_address(session: Session, column_map: Map, *, to: str = "", instruction: str = "") -> Map:
+    """Return the map of a wanted list with addressees and an instruction, which are asked for unless they are given.
+
+    Raises UsageError if nobody can be asked.
+    """
+    missing, values = list_missing_address(column_map), dict[str, str]()
+    if not can_ask() and any(not {"to": to, "instruction": instruction}[field] for field in missing):
+        example = '[fields] to = { value = "UNIT, UNIT" }, instruction = { value = "TEXT" }'
+        hint = translatable("give them in a column map with --map: {example}", example=example)
+        raise UsageError("a wanted list needs addressees and an instruction", hint=hint)
+    if "to" in missing:
+        units = resolve_units(session, [to] if to else [])
+        check_addressees(session, units)
+        values["to"] = ", ".join(units)
+    if "instruction" in missing:
+        values["instruction"] = instruction or ask_text(_("What should they do?"))
+        if not values["instruction"].strip():
+            raise UsageError("the alert has no text")
+    return _with_values(session, column_map, values)
+
+
+def with_sample_address(session: Session, column_map: Map) -> Map:
+    """Return a map by which the rows of a wanted list can be previewed before anybody is asked. Never sign by it."""
+    samples = {"to": session.officer.unit, "instruction": "…"}
+    return _with_values(session, column_map, {field: samples[field] for field in list_missing_address(column_map)})
+
+
+def _with_values(session: Session, column_map: Map, values: dict[str, str]) -> Map:
+    has_status = any(source.field == "status" for source in column_map.sources)
+    if session.home.exercise and is_wanted_list(column_map.sources) and not has_status:
+        values = {**values, "status": "exercise"}
+    added = (FieldSource(field, value=value) for field, value in values.items())
+    return replace(column_map, sources=(*column_map.sources, *added))
+
+
+def warn_of_wanted_list(session: Session, table: Table) -> Iterator[Notice]:
+    if is_wanted_list(table.map.sources):
+        addressees = "".join(source.value for source in table.map.sources if source.field == "to")
+        yield from warn_of_older_nodes(session, addressees.replace(",", " ").split(), WANTED_LISTS)
+    elif table.type in ("person", "vehicle", "phone") and _speaks_of_wanted(_list_titles(table)):
+        text = _("This looks like a wanted list. It makes nobody wanted unless you import it as alerts.")
+        command = f"hamkor import {quote(table.sheet.name)} --type alert"
+        yield Notice(text, _("To do so: {command}").format(command=command), is_alarm=True, kind="target")
+
+
+def _list_titles(table: Table) -> list[str]:
+    rows_above = takewhile(lambda row: row.line < table.header, table.sheet.rows())
+    return [table.sheet.name, table.sheet.sheet, *table.names, *(cell for row in rows_above for cell in row.cells)]
+
+
+def _speaks_of_wanted(titles: Sequence[str]) -> bool:
+    folded = fold(" ".join(titles))
+    return any(word in folded for word in _WANTED_WORDS)
