@@ -63,6 +63,9 @@ def _sign_what_follows(session: Session, change: RecordChange, entry_id: EntryId
 
             try:
                 sign_changes(session, [*read_pending_ties(session, entry_id.hex(), change.ties)])
+                case_ids = [tie.other_id for tie in change.ties if tie.relation == "part_of" and can_ask()]
+                text = _("{id} is now in the case {case}.")
+                notices += (Notice(text.format(id=entry_id.hex()[:7], case=case_id[:7])) for case_id in case_ids)
             except HamkorError as error:
                 text = _("{id} is written, but its link between case and record is not: {why}")
                 text = text.format(id=entry_id.hex()[:7], why=notice_of(error).text)

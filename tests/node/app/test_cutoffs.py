@@ -151,7 +151,9 @@ def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_repl
     assert "never synced" in town.refused("revoke mia-hq --reason dead --yes", "mia", "new")
     town.ok("add case title=Offline", "Yusupov", "new")
     assert "never synced" in town.refused("revoke mia-hq --reason dead --yes", "mia", "new")
-    town.carry("mia-hq", "new")
+    town.carry("mia-hq", "new")  # a bundle may be old
+    assert "never synced" in town.refused("revoke mia-hq --reason dead --yes", "mia", "new")
+    Path("new/unsure").unlink()  # as after a sync
     assert town.json("revoke mia-hq --reason dead --yes", "mia", "new")["last"] is not None
 
 

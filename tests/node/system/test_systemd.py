@@ -138,7 +138,7 @@ def test_group_reads_settings_and_charter_whenever_they_are_written(machine: Pat
     assert with_secret("init", "--charter", "charter", "--name", "hq", "--agency", "mia") == 0
     assert open_home(machine).settings.group == grp.getgrgid(machine.stat().st_gid).gr_name
     shared = {path.name for path in machine.iterdir() if stat.S_IMODE(path.stat().st_mode) & 0o077}
-    assert shared == {"hamkor.toml", "charter"}
+    assert shared == {"hamkor.toml", "charter", "unsure"}
 
 
 @pytest.mark.slow

@@ -102,7 +102,7 @@ def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, wind
     for case in (plain, marked):
         units.write("tosheva", "link", person, case, "--relation=part_of")
     units.write("karimov", "amend", marked, "handling.tlp=AMBER")
-    window.send(f"/r/{person}/case", {"leave": plain})
+    window.send(f"/r/{person}/case", {"leave": plain}, press=[AGREE])
     screen = window.get(f"/r/{person}")
     for html in (part(screen, 'id="outcome"', "</div>"), part(screen, 'id="history"', "</section>")):
         assert "«<b>Burgut</b>»" in text_of(html)
@@ -144,7 +144,7 @@ def test_form_begins_with_what_and_ends_with_its_readers(window: Window, type_na
 def test_question_from_a_sealed_case_gives_one_banner(window: Window) -> None:
     case = window.send("/new/case", {"title": "Omega", ":readers": "imt-4, oct"}, press=[AGREE])
     form = form_inputs(window.follow(f"{case}/new/rfi")) | {"to": "oct", "question": "Is it known?"}
-    screen = window.get(window.send("/new/rfi", form, press=[AGREE]))
+    screen = window.get(window.send("/new/rfi", form, press=[AGREE, "Go on without sharing"]))
     assert part(screen, "<main", 'id="screen"').count('class="notice') == 1
     shown, _summary, folded = part(screen, 'id="outcome"', "</div>").partition("<summary>")
     assert "is now in the case «Omega»" in text_of(shown).replace(f"{case[3:10]} ", "")

@@ -11,7 +11,7 @@ from keys.errors import LocalError
 from node.api.calls.search import FindRequest
 from node.api.calls.status import StatusRequest
 from node.api.request import send
-from node.app.cases.membership import add_to_case
+from node.app.cases.membership import add_to_case, remove_from_case
 from node.app.reading.all_matches import find_all
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.reader import open_reading
@@ -283,7 +283,7 @@ def test_continuing_case_says_what_was_taken_back_in_the_first(town: Town, prote
     first = offer(town, protection)
     wrong = put_report(town, first, "wrong-man", protection)
     second = take(first)
-    add_to_case(KARIMOV.with_options(command="link").start_session(), wrong, first, remove=True)
+    remove_from_case(KARIMOV.with_options(command="link").start_session(), wrong, first)
     town.ok(f"retract {first} unfounded", "Karimov")
     shown = read(town, f"show {second}", "Tosheva")
     assert f"{wrong[:7]} was removed from the earlier case" in shown

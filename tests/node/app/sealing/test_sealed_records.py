@@ -416,7 +416,7 @@ def test_who_reads_a_marked_one_is_told_to_its_readers_alone(office: Office) -> 
         rows = json.loads(office.run(at, "consultations", "--json")[1])["rows"]
         return [row["why"] for row in rows if not row["records"]]
 
-    until(lambda: looked(0) == ["Izlanish behuda"], 60, "the node's own people are told who searched in vain")
+    until(lambda: looked(0) == ["no purpose is recorded"], 60, "the node's own people are told who searched in vain")
     until(office.cluster.converged, 20, "both hold it")
     assert looked(1) == []
     assert files_with(office.folder, "Izlanish") == []

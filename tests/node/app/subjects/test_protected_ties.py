@@ -102,7 +102,12 @@ def test_a_node_hears_no_name_that_only_the_officer_reads(town, is_home_closed):
     middle = town.person(hidden, more=f"vehicles=75H00{int(is_home_closed)}HA {FOR_OFFICER}")
     alerts = [town.alert(target) for target in (hidden, last, f"75H00{int(is_home_closed)}HA")]
     closed = patch("node.app.reading.private_search.is_closed", lambda _home: True) if is_home_closed else nullcontext()
-    with running("mia-hq"), overhearing() as sent, closed, patch.dict("os.environ", HAMKOR_WHY="case 7"):
+    with (
+        running("mia-hq"),
+        overhearing() as sent,
+        closed,
+        patch.dict("os.environ", HAMKOR_WHY=f"case {is_home_closed}"),
+    ):
         town.ok(f"same {start} {middle}", "Karimov")
         town.ok(f"same {end} {middle}", "Karimov")
         with _at_terminal("Karimov", 50):
@@ -111,7 +116,7 @@ def test_a_node_hears_no_name_that_only_the_officer_reads(town, is_home_closed):
         assert ("NOT searched" in said) == is_home_closed
         fields = "seized_at=2026-03-14 region=Buxoro 'items=heroin 1 kg powder'"
         assert alerts[0][:7] in town.ok(f"add seizure {fields} 'suspects={first}' --yes", "Karimov")
-        with answering():
+        with answering("yes"):  # to the purpose
             assert hidden not in town.ok(f"alert send --to scc-hq --target '{first}' Detain", "Karimov")
     secrets = (hidden.split()[0].lower(), last.split()[0].lower(), "75h00")
     assert first.split()[0] in "".join(sent)

@@ -109,7 +109,7 @@ def test_an_erased_exhibit_stays_without_its_text_with_those_who_hold_or_await_i
         assert not find_row(rows, own)
         for command, reader in (("evidence list", ""), ("handover", "Tosheva")):
             text = town.run(command, reader, "scc-hq")[1]
-            assert f"{held[:7]}  its text is {state}" in text
+            assert f"{held[:7]}  its text is {state}" in text.replace("[sealed] ", "")
             assert (given[:7] in text, on_its_way in text) == (command != "handover",) * 2
             assert "E-9" not in text
         with serving_officer("scc-hq", "Tosheva", PASSPHRASE) as served:
@@ -163,7 +163,7 @@ def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobod
         board = town.json("evidence list")
         assert (holding_units(find_row(board["rows"], held)), find_row(board["rows"], returned)) == (["scc-hq"], {})
         assert board["total"] == len(board["rows"])
-        assert f"{held[:7]}  its text is {state}" in town.run("handover", "Tosheva")[1]
+        assert f"{held[:7]}  [sealed] its text is {state}" in town.run("handover", "Tosheva")[1]
 
 
 @pytest.mark.slow

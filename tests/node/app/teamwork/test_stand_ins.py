@@ -203,6 +203,7 @@ def test_page_offers_to_reverse_both(town, exhibit, tmp_path):
 @pytest.mark.ci
 def test_exhibit_changes_lists_when_the_departure_arrives_after_the_handover(town, exhibit):
     town.carry("mia-hq", "scc-hq")
+    Path("scc-hq/unsure").unlink()  # as after a sync
     town.ok("revoke Last --reason left --yes", "mia", "scc-hq")
     give = sign_step("Karimov", exhibit, "give", to="scc-hq", for_unit="imt-7", seal_no="A1", net_mass_g="10")
     sign_step("Tosheva", exhibit, "take", give=give, seal_no="A1", net_mass_g="10")

@@ -46,7 +46,7 @@ def test_a_person_may_share_or_decline_and_the_step_is_written_either_way(town):
         town.ok(f"asset move {asset} --unit scc-hq", "Karimov")
     with answering("yes") as questions:
         case = town.run("add case title=Omega lead_unit=scc-hq --to mia-hq", "Karimov")[1].strip()
-    assert questions == ["Share the record that you are writing with scc-hq?"]
+    assert questions == ["Share the record that you are writing with scc/scc-hq?"]
     assert reads(town, asset)
     assert reads(town, case)
 

@@ -10,7 +10,7 @@ from tests.support.paths import ROOT
 
 OTHER_KINDS = {"act", "erasure", "keys", "readers"}  # of entries that are no record and no step
 ALLOWED = {  # each function that can sign a record or a step, and who may call it
-    "sign_changes": {"writing/path.py"},
+    "sign_changes": {"writing/path.py", "writing/signing.py"},  # for the ties that were checked with their record
     "session.write": {"writing/signing.py"},
     "write_sealed": {"writing/signing.py"},
     "seal": {"writing/signing.py", "sealing/seal.py"},

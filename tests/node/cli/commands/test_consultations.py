@@ -123,9 +123,9 @@ def test_a_search_by_hidden_words_is_one_reading_whatever_it_finds(office: Offic
     assert SECRET_PLACE in office.ok(0, "find", "hidden", "--why", "case 8", by=2)
     for by in (2, None):
         assert office.run(0, "find", "forbidden", "--why", "case 9", by=by)[:2] == (1, "")
-    rows = readings(office, 0)
+    rows, fixed = readings(office, 0), "no purpose is recorded"
     told = [(row["why"], row["signed"], [one["id"] for one in row["records"]]) for row in rows[: len(rows) - before]]
-    assert told == [("case 9", False, []), ("case 9", True, []), ("case 8", True, [marked])]
+    assert told == [(fixed, False, []), (fixed, True, []), ("case 8", True, [marked])]
     assert "searched, and found nothing" in office.ok(0, "consultations")
 
 

@@ -241,6 +241,7 @@ def test_advice_of_status_restore_and_stolen_works(town: Town) -> None:
     town.ok("copy backup")
     printed = town.ok("restore backup --yes --no-passphrase", at="second")
     steps = (line for line in printed.splitlines() if re.match(r"  hamkor .* (certify|revoke) ", line))  # it is alone
+    Path("second/unsure").unlink()  # as after a sync
     assert len(follow_advice(town, "\n".join(steps), at="second")) == 2
     assert town.json("status", at="second")["certified"]
     for name in ("Saidov", "Yusupov"):  # nothing by Yusupov is here, which is no reason to void all of it

@@ -68,6 +68,7 @@ def test_restored_node_has_the_ledger_files_and_settings_and_a_new_key(network: 
     record = json.loads(shell.ok("--home", "new", "find", "boysun", "--json"))["hits"][0]["id"]
     shell.ok("--home", "new", "fetch", record, "-o", ".")
     assert (shell.folder / "photo.bin").read_bytes() == PHOTO
+    new.unsure_path.unlink()  # as after a sync
     for step, more in (("certify", ()), ("revoke", ("--yes",))):
         words = shlex.split(result[step])[1:-1]
         shell.ok("--home", "new", *words, network.folder / "scc.key", *more, secret=SECRET)

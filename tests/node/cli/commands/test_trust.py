@@ -173,6 +173,8 @@ def test_council_removes_an_agency_and_keeps_what_it_wrote_before(network: Netwo
     network.run("--home", "sss", "certify", "umarov.card", "--key", "sss.key")
     kept = network.write("umarov", "add", "case", "title=before", home="sss")
     network.pass_on("sss", "scc")
+    for name in ("scc", "mia"):
+        (network.folder / name / "unsure").unlink(missing_ok=True)  # as after a sync
     proposed = network.run("--home", "scc", "council", "propose", "remove", "sss", "--key", "scc.key")
     assert (proposed["more"], {row["agency"] for row in proposed["would_change"]}) == (1, {"sss"})
     (row,) = network.run("--home", "scc", "council", "list", secret=None)["proposals"]
