@@ -9,9 +9,9 @@ from itertools import pairwise
 from typing import Final
 
 from ledger.proof.signers import ProofSigners
-from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement
+from ledger.records.conditions import CONDITION_FIELDS, Statement, read_statement, to_compared_fields
 from ledger.records.document import Operation
-from ledger.records.exhibit_accounts import ACCOUNT, RESULT
+from ledger.records.exhibit_accounts import ACCOUNT, CLAIM_FIELDS, RESULT, is_claimed_return, sum_claimed
 from ledger.records.exhibits import ExhibitHandover, compare_exhibit_handover, compare_with_last
 from ledger.records.holder_statements import BEFORE, LATER, HolderStatement
 from ledger.records.view import plain
@@ -20,7 +20,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 
 Row = dict[str, Value]
-_STATED_FIELDS: Final = (*CONDITION_FIELDS, "to", "for_unit", "reason", "remark")
+_STATED_FIELDS: Final = (*CONDITION_FIELDS, *CLAIM_FIELDS, "to", "for_unit", "reason", "remark")
 _OWN_FIELDS: Final = {
     RESULT: ("substance", "substance_as_written", "used_g", "report_no", "purity_pct"),
     ACCOUNT: ("what", "used_g", "document_no", "text"),
@@ -28,7 +28,7 @@ _OWN_FIELDS: Final = {
 _FINDINGS: Final = (  # other steps decide them
     "differences", "alternatives", "may_differ", "doubt", "is_order_open", "has_no_effect",
     "lacks_receipt", "is_withdrawn", "timing", "accounted_g", "contradicts_handover", "is_return",
-    "differs_from_handover", "precedes_receipt",
+    "differs_from_handover", "precedes_receipt", "alarm", "is_copy",
 )  # fmt: skip
 _MINUTE_MS: Final = 60_000  # the precision of shown times
 
@@ -105,7 +105,8 @@ class _Chain:
         rows = {row["id"]: row for row in self._describe_steps()}
         yield self._make_row(self._creation) | {"gap": self._signers.find_gap(self._creation, self._creation)}
         yield from (rows[step.id.hex()] for step in self._state.list_steps())
-        yield from (self._make_row(step) | {"lacks_give": True} for step in self._state.stray_answers)
+        for step in self._state.stray_answers:
+            yield self._make_row(step) | {"lacks_give": True} | self._describe_comparison(step)
 
     def _describe_steps(self) -> Iterator[Row]:
         for correction in self._state.corrections:
@@ -129,6 +130,7 @@ class _Chain:
             "accounted_g": f"{statement.used_g:f}" if statement.is_in_sequence and statement.used_g else None,
             "contradicts_handover": statement.contradicts_handover,
             "differs_from_handover": statement.differs_from_handover and self._is_sure(statement),
+            "is_copy": statement.repeats_claim,
             "precedes_receipt": statement.has_held and statement.receipt is None,
         }
         return self._make_row(step) | stated | findings | self._describe_comparison(step)
@@ -187,8 +189,14 @@ class _Chain:
         if not any(answer is take for take in (handover.take, *handover.repeated_takes)):
             return row
         grams, seal_differs = compare_exhibit_handover(give.fields, answer.fields)
+        is_return = is_claimed_return(give.fields, answer.fields)
+        taken = (
+            to_compared_fields("take", answer.fields, sum_claimed("take", answer.fields))
+            if is_return
+            else answer.fields
+        )
         differences: list[Value] = [
-            self._describe_difference(name, [read_statement(give, name)], answer.fields)
+            self._describe_difference(name, [read_statement(give, name)], taken)
             for name, differs in (("seal_no", seal_differs), ("net_mass_g", grams))
             if differs
         ]
@@ -226,4 +234,4 @@ class _Chain:
     def _make_row(self, op: Operation) -> Row:
         stated = {name: plain(op.fields.get(name)) for name in _STATED_FIELDS}
         findings: Row = {"give": None, "is_last": op.id in self._last_ids, "is_dated_early": op.id in self._early_ids}
-        return self._describe_signature(op) | stated | findings
+        return self._describe_signature(op) | stated | findings | {"alarm": self._state.alarms.get(op.id, "")}

@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from ledger.records.document import FIELD, Document, Operation, fold
-from ledger.records.exhibit_accounts import may_reseal
+from ledger.records.exhibit_accounts import has_claim, may_reseal, sum_claimed
 from ledger.records.exhibits import compare_with_last
 from ledger.records.field_values import decimal
 from ledger.records.holder_statements import HolderStatement
@@ -20,10 +20,11 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 
 CONDITION_FIELDS: Final = ("seal_no", "net_mass_g")
+_IDENTIFYING_FIELDS: Final = ("exhibit_no", "object", *CONDITION_FIELDS)
 
 
 class CorrectedCondition(NamedTuple):
-    """A step that has changed the seal or the mass in an exhibit's record."""
+    """A step that has changed the number, the object, the seal or the mass in an exhibit's record."""
 
     step: Operation
     before: dict[str, list[Value]]  # by field, the values that it replaced
@@ -67,7 +68,7 @@ class ConditionHistory:
 
         `steps` are in the order of the chain, and `sources` has the receipts that each `give` may follow.
         """
-        placed = {statement.step.id: statement for statement in statements if statement.receipt is not None}
+        placed = {statement.step.id: statement for statement in statements if statement.is_compared}
         latest: dict[EntryId, dict[str, Statement]] = defaultdict(dict)  # by receipt, what its holder has stated since
         changes: dict[tuple[EntryId, ...], dict[str, Statement]] = {}  # by receipts, what the last `give` changed
         first_given: dict[tuple[EntryId, ...], dict[str, Statement]] = defaultdict(dict)  # by receipts
@@ -78,7 +79,9 @@ class ConditionHistory:
             if not receipts:
                 continue
             receipt_ids = tuple(receipt.id for receipt in receipts)
-            stated = to_compared_fields(step.step, step.fields, statement.used_g if statement else Decimal(0))
+            masses = self._list_statements(step, "net_mass_g", receipts, latest)
+            used_g = statement.used_g if statement else find_new_claim(step.fields, [text for text, _step in masses])
+            stated = to_compared_fields(step.step, step.fields, used_g)
             earlier = {name: self._list_statements(step, name, receipts, latest) for name in stated}
             if statement is None or not statement.is_late:
                 earlier = _fill_unstated(earlier, first_given[receipt_ids])
@@ -93,6 +96,8 @@ class ConditionHistory:
             if statement is None:
                 changes[receipt_ids] = {name: read_statement(step, name) for name in changed}
                 first_given[receipt_ids] = _read_stated(step) | first_given[receipt_ids]
+                if has_claim(step.fields):  # those grams stay gone if the handover is called off
+                    latest[receipts[0].id] |= _read_stated(step)
             elif statement.is_in_sequence:
                 latest[receipts[0].id] |= _read_stated(step)
                 changes.get(receipt_ids, {}).pop("net_mass_g", None)
@@ -126,8 +131,8 @@ class ConditionHistory:
         values = {name: [*known_values] for name, known_values in self._values_by_seen[seen_ids].items()}
         if give.saw is None:  # an earlier release wrote it, and did not say what it saw
             for correction in self._list_unordered(give, set(seen_ids)):
-                for name, value in correction.after.items():
-                    values[name].append(Statement(str(value or ""), correction.step))
+                for name in correction.after.keys() & values.keys():
+                    values[name].append(Statement(str(correction.after[name] or ""), correction.step))
         return values
 
     def _read_record(self, corrections: Mapping[EntryId, Operation]) -> dict[str, list[Statement]]:
@@ -163,6 +168,12 @@ def to_compared_fields(step: str, fields: Mapping[str, object], used_g: Decimal)
     if may_reseal(step, fields):
         del compared["seal_no"]
     return compared
+
+
+def find_new_claim(give: Mapping[str, object], last_masses: Iterable[str]) -> Decimal:
+    """Return the grams that a `give` accounts for. Those are none if its mass was stated last already."""
+    left_g = decimal(str(give.get("net_mass_g")))
+    return Decimal(0) if left_g in map(decimal, last_masses) else sum_claimed("give", give)
 
 
 def _compare(
@@ -218,7 +229,7 @@ def _list_corrections(creation: Operation, steps: Sequence[Operation]) -> list[C
     for step, changes in replacing(creation, correcting) if correcting else ():
         correction = CorrectedCondition(step, {}, {})
         for slot, value, old_values in changes:
-            if (name := slot.removeprefix(FIELD)) in CONDITION_FIELDS:
+            if (name := slot.removeprefix(FIELD)) in _IDENTIFYING_FIELDS:
                 correction.before[name] = [statement.value for statement in old_values]
                 correction.after[name] = value
         corrections.append(correction)
@@ -227,4 +238,4 @@ def _list_corrections(creation: Operation, steps: Sequence[Operation]) -> list[C
 
 def _sets_condition(fields: Mapping[str, Value]) -> bool:
     changed = fields.get("set")
-    return isinstance(changed, dict) and any(name in changed for name in CONDITION_FIELDS)
+    return isinstance(changed, dict) and any(name in changed for name in _IDENTIFYING_FIELDS)

@@ -1,14 +1,16 @@
 """Computes all that follows from the steps on one exhibit, for the lists, the history, the index and the proofs."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from ledger.records.conditions import ConditionComparison, ConditionHistory, CorrectedCondition, came_before
+from ledger.records.custody_alarms import CHANGED, find_alarms, is_alarming
 from ledger.records.custody_order import order_exhibit_handovers
 from ledger.records.document import Operation
-from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, RESULT, sum_claimed
 from ledger.records.exhibits import (
+    NOT_HELD,
     RECALL,
     ExhibitHandover,
     ExhibitHandoverRights,
@@ -37,6 +39,7 @@ class ExhibitState:
     statements: list[HolderStatement] = field(default_factory=list)
     missing_ids: list[EntryId] = field(default_factory=list)  # of the steps that are named, and are not here
     stray_answers: list[Operation] = field(default_factory=list)  # whose `give` is not here
+    alarms: dict[EntryId, str] = field(default_factory=dict)  # see `ledger/records/custody_alarms.py`
 
     @property
     def end(self) -> HolderStatement | None:
@@ -115,14 +118,43 @@ def trace_custody(creation: Operation, steps: Sequence[Operation], rights: Exhib
     order = order_exhibit_handovers(creation, handovers, place_of, possession.reclaimed)
     history = ConditionHistory(creation, steps)
     chain = CustodyChain(creation, order.handovers, place_of, possession.past_holders, possession.reclaimed)
+    has_gap = NOT_HELD in possession.doubts.values()  # then the holder is not who has signed last
     state = ExhibitState(
         order.handovers,
         possession,
         history.corrections,
         open_ids=order.open_ids,
-        last_receipts=[receipt for receipt in order.last_receipts if place_of(receipt) in possession.holders],
+        last_receipts=[
+            receipt for receipt in order.last_receipts if has_gap or place_of(receipt) in possession.holders
+        ],
         statements=place_statements(steps, chain),
         missing_ids=list_missing_ids(creation.id, steps),
         stray_answers=list_stray_answers(steps),
     )
-    return replace(state, comparisons=history.compare(state.list_steps(), order.sources, state.statements))
+    strays = [take for take in state.stray_answers if take.step == "take" and not _is_followed(take, handovers)]
+    chained = [*state.list_steps(), *strays]
+    sources = _bridge_gaps(creation, chained, order.sources, strays) if state.missing_ids else order.sources
+    alarms = {step.id: reason for step, reason in find_alarms(creation, chained)}
+    alarms |= {change.step.id: CHANGED for change in state.corrections if is_alarming(change, handovers)}
+    comparisons = history.compare(chained, sources, state.statements)
+    return replace(state, comparisons=comparisons, alarms=alarms, last_receipts=[*state.last_receipts, *strays])
+
+
+def _is_followed(take: Operation, handovers: Sequence[ExhibitHandover]) -> bool:
+    return any(came_before(take, handover.give) for handover in handovers)
+
+
+def _bridge_gaps(
+    creation: Operation,
+    steps: Sequence[Operation],
+    sources: Mapping[EntryId, list[Operation]],
+    strays: Sequence[Operation],
+) -> dict[EntryId, list[Operation]]:
+    """Return `sources`, with the last earlier side of a handover for each step whose own source is missing."""
+    bridged, last = dict(sources), creation
+    for step in steps:
+        if (step.step == "give" and not sources.get(step.id)) or step in strays:
+            bridged[step.id] = [last]
+        if step.step in ("give", "take") or (step.step in (RESULT, ACCOUNT) and sum_claimed(step.step, step.fields)):
+            last = step
+    return bridged

@@ -3,27 +3,30 @@
 No text that an officer has signed can begin a line of its own here, where it could pass for a finding.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from itertools import islice
-from typing import Any, Final
+from operator import attrgetter, itemgetter
+from typing import Any, Final, NamedTuple
 
 from ledger.proof import signers
-from ledger.records.exhibit_accounts import CAME_BACK, GONE, may_reseal
+from ledger.records.custody_alarms import CHANGED
+from ledger.records.exhibit_accounts import CAME_BACK, GONE
 from ledger.records.exhibits import GIVEN_TWICE, NOT_HELD, RECLAIMED, compare_with_last
 from ledger.records.field_values import decimal
-from ledger.records.holder_statements import LATER, UNKNOWN
 from node.reports.html import when_of
+from node.reports.proof_steps import step_name, step_text
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.changes import caveat_text, describe_condition_correction, describe_uncertain_condition
 from node.text.holder_statements import (
     DIFFERS_FROM_HANDOVER,
+    IS_COPY,
     PRECEDES_RECEIPT,
     describe_difference,
     describe_timing,
     only_names_return,
 )
-from node.text.i18n import noted
+from node.text.i18n import _, noted
 from node.text.labels import (
     code_label,
     describe_account,
@@ -34,6 +37,8 @@ from node.text.labels import (
     or_not_stated,
     value_text,
 )
+from node.text.uncounted import reason_text
+from protocol.limits import TIME_MS_MAX
 
 _Row = Mapping[str, Any]
 CUSTODY_TITLE: Final = noted("Chain of custody")
@@ -77,20 +82,70 @@ _GAPS: Final = {  # each completes the sentence in `summarise_limits`
     signers.STAND_IN: noted("whether it could be handed over on behalf of a dissolved unit"),
     _ORDER: noted("in which order some handovers came, and so whether seal and mass changed between them"),
 }
-_QUOTED: Final = {  # by step: the field that page 1 quotes, and the sentence
-    "take": ("remark", noted("On signing for it, {who} remarked: «{text}»")),
-    "reclaim": ("remark", noted("On reclaiming it, {who} remarked: «{text}»")),
-    "reject": ("reason", noted("{who} declined it: «{text}»")),
-    "recall": ("reason", noted("{who} withdrew a handover: «{text}»")),
+_NOTES: Final = {  # by the finding that a row has
+    "is_withdrawn": noted("WITHDRAWN by its signer's agency"),
+    "is_copy": IS_COPY,
+    "precedes_receipt": PRECEDES_RECEIPT,
+    "may_differ": noted(
+        "this differs from an earlier statement, and the proof cannot tell whether both are by a holder"
+    ),
+    "lacks_steps": noted("the signer refers to a change of the record that is not in this chain"),
+    "depends_on_unattested": noted(
+        "the attested steps alone cannot tell what this step means; see those that are not attested"
+    ),
+    "is_dated_early": noted("this is dated before the step that it follows, so one of the clocks was wrong"),
 }
-_DEPENDS: Final = noted("the attested steps alone cannot tell what this step means; see those that are not attested")
+_PLAIN_STEPS: Final = ("", "give", "take")
 
 
-# -- for a reader who stops at the first page -----------------------------------------------------
+class Sentence(NamedTuple):
+    text: str
+    is_alarm: bool = False
 
 
-def summarise_last_signers(view: _Row, _: Translate) -> list[str]:
-    """Say who signed for the exhibit last, and which handovers have no receiver's signature in the proof."""
+class ChainRow(NamedTuple):
+    """One step of the chain, or a gap in it."""
+
+    when: str  # this and the next are "" for a step that is only named
+    who: str
+    lines: list[str]  # what was done and stated
+    alarms: list[str]  # each can be read without the row
+    is_apart: bool = False  # it is not attested, or it repeats a row with what depends on steps that are not
+
+
+def list_chain(view: _Row, _: Translate) -> list[ChainRow]:
+    """Return a row for every step in the proof of an exhibit and for each gap, the attested ones first.
+
+    The steps of custody are in their true order. Any other step, and a gap, is placed by its time.
+    """
+    rows = [(row["time_ms"], _describe_row(view, position, _)) for position, row in enumerate(view["custody"])]
+    listed_ids = {row["id"] for row in (*view["custody"], *view["missing"])}
+    others = [(step["time_ms"], _describe_other(step, _)) for step in view["steps"] if step["id"] not in listed_ids]
+    for time_ms, row in sorted([*others, *_list_gaps(view, _)], key=itemgetter(0)):
+        earlier = (
+            index for index, (other_ms, other) in enumerate(rows, 1) if other_ms <= time_ms and not other.is_apart
+        )
+        rows.insert(len(rows) if row.is_apart else max(earlier, default=1), (time_ms, row))
+    return sorted((row for _time_ms, row in rows), key=attrgetter("is_apart"))
+
+
+def describe_outcome(view: _Row, chain: Sequence[ChainRow], _: Translate) -> list[Sentence]:
+    """Return every alarm of a chain. Only a chain of plain handovers is said to have no difference."""
+    if alarms := [alarm for row in chain for alarm in row.alarms]:
+        return [Sentence(alarm, is_alarm=True) for alarm in alarms]
+    if len(chain) == len(view["custody"]) and all(map(_is_plain, view["custody"])):
+        return [Sentence(_("None. No difference was found between the seals and masses in the chain."))]
+    return [Sentence(_("None. But the chain has statements that no program can judge, so read them below."))]
+
+
+def _is_plain(row: _Row) -> bool:
+    has_words = row["remark"] or describe_use(row) or row.get("alternatives") or row.get("may_differ")
+    return row["step"] in _PLAIN_STEPS and not has_words
+
+
+def describe_last_signers(view: _Row, _: Translate) -> list[str]:
+    """Say who signed for the exhibit last, and what has become of it since."""
+    rows = [*{row["id"]: row for row in view["custody"]}.values()]
     last_rows = [*{row["id"]: row for row in view["custody"] if row["is_last"]}.values()]
     lines = []
     for row in last_rows:
@@ -99,173 +154,151 @@ def summarise_last_signers(view: _Row, _: Translate) -> list[str]:
         lines.append(_label_unattested("; ".join(filter(None, parts)) + ".", row, _))
     if sum(not row["is_apart"] for row in last_rows) > 1 or sum(row["is_apart"] for row in last_rows) > 1:
         lines.append(_("This proof cannot tell which of them was the last."))
-    text = _("Handed over to {to} by {who} on {time}, with no signature of the receiver in this proof.")
-    for row in {row["id"]: row for row in view["custody"] if _is_unanswered(row)}.values():
-        line = text.format(to=value_text(row["to"] or "?"), who=who(row, _), time=when_of(row["time_ms"]))
-        lines.append(_label_unattested(line, row, _))
-    lines += _describe_later_returns(view, _)
-    for row in _list_statement_rows(view, "account"):
-        if row["what"] in GONE and not any(map(row.get, ("is_withdrawn", "lacks_receipt", "contradicts_handover"))):
-            line = _("It is gone for good: {what}, as {who} states.").format(
-                what=code_label("what", row["what"]), who=who(row, _)
-            )
-            lines.append(_label_unattested(line, row, _))
+    for row in rows:
+        facts = {"to": value_text(row["to"] or "?"), "who": who(row, _), "time": when_of(row["time_ms"])}
+        if text := _find_sequel(row):
+            what = code_label("what", row.get("what") or "?")
+            lines.append(_label_unattested(_(text).format(what=what, **facts), row, _))
     return _flatten(lines)
 
 
-def _describe_later_returns(view: _Row, _: Translate) -> Iterator[str]:
-    """Yield a sentence for each return from outside the network since the last receipt."""
-    text = _("After that, {who} signed for its return on {time}")
-    for row in _list_statement_rows(view, "account"):
-        if row["what"] == CAME_BACK and not any(
-            map(row.get, ("is_withdrawn", "lacks_receipt", "precedes_receipt", "timing"))
-        ):
-            line = f"{text.format(who=who(row, _), time=when_of(row['time_ms']))}; {_describe_condition(row)}."
-            yield _label_unattested(line, row, _)
+def _find_sequel(row: _Row) -> str:
+    """Return the sentence for a step that says where the exhibit is after its last receipt, or ""."""
+    if _is_unanswered(row):
+        return noted("Handed over to {to} by {who} on {time}, with no signature of the receiver in this proof.")
+    if any(map(row.get, ("is_withdrawn", "lacks_receipt", "precedes_receipt", "timing", "contradicts_handover"))):
+        return ""
+    if row.get("what") == CAME_BACK:
+        return noted("After that, {who} signed for its return on {time}.")
+    return noted("It is gone for good: {what}, as {who} states.") if row.get("what") in GONE else ""
 
 
-def summarise_missing(view: _Row, _: Translate) -> list[str]:
-    """Return sentences on the steps that may belong to the chain, and whose texts the proof does not have."""
-    lines = []
-    for step in view["missing"]:
-        if "key" in step:
-            text = _("The text of the step {id} of {time}, signed by {who}, is not in this proof.")
-            lines.append(text.format(id=step["id"][:SHORT_ID_CHARS], time=when_of(step["time_ms"]), who=who(step, _)))
-        else:
-            lines.append(
-                _("A step names the step {id}, which is not in this proof.").format(id=step["id"][:SHORT_ID_CHARS])
-            )
-    if lines or any(step["may_be_custody"] for step in view.get("omitted", ())):
-        lines.insert(0, _("THE CHAIN MAY LACK STEPS, so other holders and differences are possible."))
-    return lines
-
-
-def summarise_differences(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each change of the seal or the mass, with its amount and both people who signed."""
-    lines = []
-    for position, row in enumerate(view["custody"]):
-        difference_lines = [_describe_difference(row, difference, _) for difference in row.get("differences", ())]
-        if difference_lines and _was_taken_back(row, islice(view["custody"], position + 1, None)):
-            difference_lines = [
-                f"{line} {_('That handover was then withdrawn or declined.')}" for line in difference_lines
-            ]
-        if row.get("is_withdrawn"):
-            difference_lines = [f"{line} {_('That statement was then withdrawn.')}" for line in difference_lines]
-        if row.get("differs_from_handover"):
-            difference_lines.append(_name_step(row, _(DIFFERS_FROM_HANDOVER), _))
-        if "corrected" in row:
-            changes = "; ".join(describe_condition_correction(row["replaced"], row["corrected"]))
-            text = _("CORRECTED by {who} on {time}: {changes}")
-            difference_lines.append(text.format(who=who(row, _), time=when_of(row["time_ms"]), changes=changes))
-        lines += [_label_unattested(line, row, _) for line in difference_lines]
-    return _flatten(lines)
-
-
-def summarise_remarks(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each remark on a receipt, each reason for ending a handover, and each holder's account."""
-    lines = []
-    for row in _merge_rows(view):
-        name, text = _QUOTED.get(row["step"], ("", ""))
-        if row["step"] == "account":
-            lines.append(_quote_statement(row, describe_account(row), _))
-        elif row["step"] == "give" and row.get("is_return"):
-            trip = _("Handed over to {to}, outside the network, by {who} on {time}.")
-            trip = trip.format(to=value_text(row["to"] or "?"), who=who(row, _), time=when_of(row["time_ms"]))
-            lines.append(_label_unattested(trip, row, _))
-        elif row.get(name) and not _only_ends_trip(row):
-            lines.append(_label_unattested(_(text).format(who=who(row, _), text=value_text(row[name])), row, _))
-    return _flatten(lines)
-
-
-def summarise_new_seals(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each result or account that puts another seal on the exhibit, which is no alarm."""
-    lines, last_seal = [], None
-    text = _("The seal {old} was replaced by {new}, as {who} states.")
-    for row in _merge_rows(view):
-        seal = row.get("corrected", row).get("seal_no")
-        is_late = (row.get("timing") or {}).get("signed") in (LATER, UNKNOWN)
-        if not seal or is_late or any(map(row.get, ("is_withdrawn", "lacks_receipt", "has_no_effect"))):
-            continue
-        if may_reseal(row["step"], row) and compare_with_last({"seal_no": last_seal}, row)[1]:
-            line = text.format(old=value_text(last_seal), new=value_text(seal), who=who(row, _))
-            lines.append(_label_unattested(line, row, _))
-        last_seal = seal
-    return _flatten(lines)
-
-
-def summarise_uses(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence with the total of the losses that their own statements account for, if there are any."""
-    rows = [*{row["id"]: row for row in view["custody"] if row.get("accounted_g")}.values()]
-    if not rows:
-        return []
-    total = format_amount_for_reader(f"{sum(Decimal(row['accounted_g']) for row in rows):f}", "g")
-    parts = "; ".join(f"{format_amount_for_reader(row['accounted_g'], 'g')}, {who(row, _)}" for row in rows)
-    line = _("Declared as sampled or used up: {total} in all ({parts}).").format(total=total, parts=parts)
-    return _flatten([_label_unattested(line, max(rows, key=lambda row: row["is_apart"]), _)])
-
-
-def summarise_uncertain(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each seal or mass that may have changed, depending on what the proof does not know."""
-    rows = view["custody"]
-    lines = [_name_step(row, line, _) for row in rows for line in _describe_alternatives(row)]
-    lines += (_name_step(row, _(PRECEDES_RECEIPT), _) for row in rows if row.get("precedes_receipt"))
-    text = _("this differs from an earlier statement, and the proof cannot tell whether both are by a holder")
-    return _flatten([*lines, *(_name_step(row, text, _) for row in rows if row.get("may_differ"))])
-
-
-def summarise_results(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each result of a laboratory, with what it declares as used up and when that was signed."""
-    return _flatten(_quote_statement(row, describe_finding(row), _) for row in _list_statement_rows(view, "result"))
-
-
-def summarise_doubts(view: _Row, _: Translate) -> list[str]:
-    """Return a sentence for each break in the chain."""
-    rows = view["custody"]
-    lines = [_label_unattested(_name_step(row, doubt, _), row, _) for row in rows for doubt in _list_doubts(row, _)]
-    return _flatten(dict.fromkeys(lines))
-
-
-def summarise_limits(view: _Row, _: Translate) -> list[str]:
+def describe_limits(view: _Row, _: Translate) -> list[str]:
     """Return the one note on all that the proof cannot establish, if there is anything."""
     gaps = {row.get("gap") for row in view["custody"]}
     gaps.update(_ORDER for row in view["custody"] if row.get("is_order_open"))
     points = [_(text) for gap, text in _GAPS.items() if gap in gaps]
     text = _("This proof cannot show {points}. There it takes the signers at their word.")
-    ledger = _("The whole ledger decides: hamkor evidence list")
-    if points:
-        return [f"{text.format(points='; '.join(points))} {ledger}"]
-    return [ledger] if any(row.get("doubt") for row in view["custody"]) else []
+    return [text.format(points="; ".join(points))] if points else []
 
 
-def _merge_rows(view: _Row) -> list[_Row]:
-    """Return one row for each step. One that is repeated apart has the findings of both."""
-    rows: dict[str, _Row] = {}
-    for row in view["custody"]:
-        rows[row["id"]] = {**rows.get(row["id"], {}), **row}
-    return [*rows.values()]
+def describe_omission(step: _Row, _: Translate) -> str:
+    """Say why the maker of a proof has left a step out, and on whose order."""
+    names = ", ".join(who(remover, _) for remover in step["removed_by"])
+    return reason_text(step["reason"]) + (f"; {_('by order of {who}').format(who=names)}" if names else "")
 
 
-def _list_statement_rows(view: _Row, step: str) -> list[_Row]:
-    return [row for row in _merge_rows(view) if row["step"] == step]
+# -- the rows -------------------------------------------------------------------------------------
 
 
-def _quote_statement(row: _Row, finding: str, _: Translate) -> str:
-    parts = [_("{who} states: {finding}").format(who=who(row, _), finding=finding)]
-    parts += [*_list_use(row), *_list_timing(row, _), *_list_withdrawal(row, _)]
-    return _label_unattested("; ".join(parts) + ".", row, _)
+def _list_gaps(view: _Row, _: Translate) -> Iterator[tuple[int, ChainRow]]:
+    """Yield the time and the row of each step that may be one of custody, and whose text the proof lacks."""
+    omitted = {step["id"]: step for step in view.get("omitted", ()) if step["may_be_custody"]}
+    for step_id, step in ({step["id"]: step for step in view["missing"]} | omitted).items():
+        if step_id in omitted:
+            text = _("The step {id} of {time}, signed by {who}, is {reason}, as the maker of this page states.")
+        elif "key" in step:
+            text = _("The text of the step {id} of {time}, signed by {who}, is not in this proof.")
+        else:
+            text = _("A step names the step {id}, which is not in this proof.")
+        time, signer = (when_of(step["time_ms"]), who(step, _)) if "time_ms" in step else ("", "")
+        reason = describe_omission(step, _) if step_id in omitted else ""
+        line = text.format(id=step_id[:SHORT_ID_CHARS], time=time, who=signer, reason=reason)
+        alarm = f"{_('THE CHAIN MAY LACK STEPS, so other holders and differences are possible.')} {line}"
+        yield step.get("time_ms", TIME_MS_MAX), ChainRow(time, signer, [_("a gap in the chain")], _flatten([alarm]))
+
+
+def _describe_other(step: _Row, _: Translate) -> ChainRow:
+    """Describe a step that does not move or weigh the exhibit, such as a comment, as the history does."""
+    name = step_name(step, _) + (f" [{_(step['state'])}]" if step["state"] else "")
+    text = "; ".join(filter(None, step_text(step, _).split("\n")))
+    lines = [f"{name}: «{text}»" if text else name, *([] if step["is_attested"] else [_(NOT_ATTESTED)])]
+    return ChainRow(when_of(step["time_ms"]), who(step, _), _flatten(lines), [], is_apart=not step["is_attested"])
+
+
+def _describe_row(view: _Row, position: int, _: Translate) -> ChainRow:
+    row = view["custody"][position]
+    alarms = _list_differences(row, islice(view["custody"], position + 1, None), _)
+    alarms += (_name_step(row, doubt, _) for doubt in _list_doubts(row, _))
+    alarms = _flatten(_label_unattested(alarm, row, _) for alarm in alarms)
+    lines = _flatten([*_list_statements(row, _), *_list_notes(row, _)])
+    return ChainRow(when_of(row["time_ms"]), who(row, _), lines, alarms, row["is_apart"])
+
+
+def _list_statements(row: _Row, _: Translate) -> list[str]:
+    """Return lines on what the signer of one row did and stated."""
+    if _only_ends_trip(row):
+        return [_("ended the handover to somebody outside the network")]
+    action = _(_ACTIONS[row["step"]]).format(to=value_text(row["to"] or "?"))
+    if row["step"] == "give":
+        details = [_("outside the network")] if row.get("is_return") else []
+        action += f" ({', '.join([*details, _('handover {id}').format(id=row['id'][:7])])})"
+    lines = [action, *([] if row["is_attested"] else [_(NOT_ATTESTED)])]
+    if row["give"] and row["is_apart"]:
+        lines.append(_("in answer to the handover {id}").format(id=row["give"][:7]))
+    if row["step"] == "give" and row["for_unit"]:
+        lines.append(_("on behalf of {unit}, as the signer states").format(unit=value_text(row["for_unit"])))
+    if "corrected" in row:
+        return lines + describe_condition_correction(row["replaced"], row["corrected"])
+    describe = {"result": describe_finding, "account": describe_account}.get(row["step"], _describe_condition)
+    remarks = [f"{label(name)}: «{value_text(row[name])}»" for name in ("reason", "remark") if row[name] is not None]
+    return [*lines, describe(row), describe_use(row), *remarks]
+
+
+def _list_notes(row: _Row, _: Translate) -> Iterator[str]:
+    """Yield the findings on one row that are no alarm."""
+    yield from describe_uncertain_condition(row.get("alternatives"), {**row})
+    timing = row.get("timing")
+    if timing and not row.get("is_copy") and (row["step"] == "result" or timing["signed"] != "before"):
+        yield describe_timing(timing["signed"], timing["give"])
+    if _is_unanswered(row):
+        yield _("for its receiver, there is no signature in this proof")
+    if row.get("has_any_take") and not row.get("is_taken"):
+        yield _("NO ATTESTED STEP shows that somebody else signed for it")
+    yield from (_(text) for finding, text in _NOTES.items() if row.get(finding))
+
+
+def _list_differences(row: _Row, later_rows: Iterable[_Row], _: Translate) -> list[str]:
+    """Return a sentence for each change at one step, with the old value and both people who signed."""
+    lines = [_describe_difference(row, difference, _) for difference in row.get("differences", ())]
+    if lines and _was_taken_back(row, later_rows):
+        lines = [f"{line} {_('That handover was then withdrawn or declined.')}" for line in lines]
+    if row.get("alarm") == CHANGED:
+        changes = "; ".join(describe_condition_correction(row["replaced"], row["corrected"]))
+        text = _("CORRECTED by {who} on {time}: {changes}")
+        lines.append(text.format(who=who(row, _), time=when_of(row["time_ms"]), changes=changes))
+    elif row.get("alarm"):
+        lines.append(_name_step(row, caveat_text(row["alarm"]), _))
+    if row.get("is_withdrawn"):
+        lines = [f"{line} {_('That statement was then withdrawn.')}" for line in lines]
+    return lines
+
+
+def _list_doubts(row: _Row, _: Translate) -> Iterator[str]:
+    if row.get("doubt"):
+        yield _(_DOUBTS[row["doubt"]])
+    if row.get("lacks_receipt"):
+        yield _("NO RECEIPT: this proof does not show that the unit which states this has held the exhibit")
+    if row.get("contradicts_handover"):
+        yield _("RECORDED AS GONE, BUT ALSO HANDED ON")
+    if row.get("differs_from_handover"):
+        yield _(DIFFERS_FROM_HANDOVER)
+    if row.get("overrides"):
+        yield _("signed for, although the handover was withdrawn or declined; it counts all the same")
+    if row.get("has_no_effect"):
+        yield caveat_text("completes_nothing" if row["step"] == "take" else "no_effect")
+    if row.get("lacks_give"):
+        yield _("the handover that it answers is not in this chain")
 
 
 def _describe_difference(row: _Row, difference: _Row, _: Translate) -> str:
     name, value = difference["field"], _format_value(difference["field"], row[difference["field"]])
     if name == "net_mass_g" and decimal(difference["compared"]) != decimal(row[name]):
-        value = _("{left} left and {used} used up").format(left=value, used=_format_value(name, row["used_g"]))
+        used_g = Decimal(difference["compared"]) - Decimal(row[name])
+        value = _("{left} left and {used} accounted for").format(left=value, used=_format_value(name, f"{used_g:f}"))
     finding, earlier = describe_difference(name, difference["grams"]), _describe_earlier(difference, _)
     later = _(_OCCASIONS[row["step"]]).format(value=value, who=who(row, _))
     return _("{finding}: first {earlier}; then {later}.").format(finding=finding, earlier=earlier, later=later)
-
-
-def _describe_alternatives(row: _Row) -> list[str]:
-    return describe_uncertain_condition(row.get("alternatives"), {**row})
 
 
 def _describe_earlier(difference: _Row, _: Translate) -> str:
@@ -296,7 +329,7 @@ def _is_unanswered(row: _Row) -> bool:
 
 
 def _name_step(row: _Row, finding: str, _: Translate) -> str:
-    return f"{when_of(row['time_ms'])}, {who(row, _)}: {finding}."
+    return f"{finding} ({when_of(row['time_ms'])}, {who(row, _)})."
 
 
 def _label_unattested(line: str, row: _Row, _: Translate) -> str:
@@ -312,115 +345,5 @@ def _format_value(name: str, value: Any) -> str:
 
 
 def _describe_condition(row: _Row) -> str:
-    stated = (name for name in ("seal_no", "net_mass_g") if row[name] is not None)
-    return "; ".join(f"{label(name)}: {value_text(row[name])}" for name in stated)
-
-
-# -- one row of the chain -------------------------------------------------------------------------
-
-
-def describe_custody_step(row: _Row, _: Translate) -> list[str]:
-    """Return lines on what the signer of one row did, the seal and mass that they stated, and what is found."""
-    return [*list_statements(row, _), *list_findings(row, _), *list_notes(row, _)]
-
-
-def list_statements(row: _Row, _: Translate) -> list[str]:
-    """Return lines on what the signer of one row did and stated."""
-    lines = [_(_ACTIONS[row["step"]]).format(to=value_text(row["to"] or "?"))]
-    if row["step"] == "give" and row.get("is_return"):
-        lines.append(_("outside the network"))
-    if not row["is_attested"]:
-        lines.append(_(NOT_ATTESTED))
-    if row["step"] == "give":
-        lines.append(_("handover {id}").format(id=row["id"][:SHORT_ID_CHARS]))
-    elif row["give"] and row["is_apart"]:
-        lines.append(_("in answer to the handover {id}").format(id=row["give"][:SHORT_ID_CHARS]))
-    if row["step"] == "give" and row["for_unit"]:
-        lines.append(_("on behalf of {unit}, as the signer states").format(unit=value_text(row["for_unit"])))
-    if "corrected" in row:
-        return _flatten(lines + describe_condition_correction(row["replaced"], row["corrected"]))
-    if row["step"] == "result":
-        return _flatten([*lines, describe_finding(row), describe_use(row)])
-    if row["step"] == "account":
-        return _flatten([*lines, describe_account(row), *_list_use(row)])
-    lines.append(_describe_condition(row))
-    lines += [f"{label(name)}: {value_text(row[name])}" for name in ("reason", "remark") if row[name] is not None]
-    return _flatten(lines)
-
-
-def list_chain(view: _Row, *, is_apart: bool) -> list[_Row]:
-    """Return the rows of the attested steps, or the others. A return stands for the `recall` that goes with it."""
-    rows = (row for row in view["custody"] if row["is_apart"] == is_apart)
-    return [row for row in rows if not _only_ends_trip(row)]
-
-
-def list_findings(row: _Row, _: Translate) -> list[str]:
-    """Return lines on what differs at one row, or is wrong there."""
-    lines = [_describe_difference_in_row(row, difference, _) for difference in row.get("differences", ())]
-    if row.get("lacks_steps"):
-        lines.append(_("the signer refers to a change of the record that is not in this chain"))
-    lines += [*_list_withdrawal(row, _), *_list_doubts(row, _)]
-    if row.get("has_any_take") and not row.get("is_taken"):
-        lines.append(_("NO ATTESTED STEP shows that somebody else signed for it"))
-    return _flatten(lines)
-
-
-def list_notes(row: _Row, _: Translate) -> list[str]:
-    """Return the lines of one row that are no alarm."""
-    lines = [*_describe_alternatives(row), *_list_timing(row, _)]
-    if row.get("depends_on_unattested"):
-        lines.append(_(_DEPENDS))
-    if _is_unanswered(row):
-        lines.append(_("for its receiver, there is no signature in this proof"))
-    if row["is_dated_early"]:
-        lines.append(_("this is dated before the step that it follows, so one of the clocks was wrong"))
-    return _flatten(lines)
-
-
-def _list_use(row: _Row) -> list[str]:
-    return [describe_use(row)] if row["step"] == "result" or row["used_g"] is not None else []
-
-
-def _list_timing(row: _Row, _: Translate) -> Iterator[str]:
-    """A row lacks the findings that the attested steps do not settle. Of an account, only a late signature is said."""
-    timing, is_result = row.get("timing"), row["step"] == "result"
-    if timing and (is_result or timing["signed"] != "before"):
-        yield describe_timing(timing["signed"], timing["give"])
-    elif "timing" in row and is_result:
-        yield _("this proof has no later handover by the laboratory")
-
-
-def _list_withdrawal(row: _Row, _: Translate) -> list[str]:
-    return [_("WITHDRAWN by its signer's agency")] if row.get("is_withdrawn") else []
-
-
-def _list_doubts(row: _Row, _: Translate) -> Iterator[str]:
-    if row.get("doubt"):
-        yield _(_DOUBTS[row["doubt"]])
-    if row.get("lacks_receipt"):
-        yield _("NO RECEIPT: this proof does not show that the unit which states this has held the exhibit")
-    if row.get("contradicts_handover"):
-        yield _("RECORDED AS GONE, BUT ALSO HANDED ON")
-    if row.get("overrides"):
-        yield _("signed for, although the handover was withdrawn or declined; it counts all the same")
-    if row.get("has_no_effect"):
-        yield caveat_text("completes_nothing" if row["step"] == "take" else "no_effect")
-    if row.get("lacks_give"):
-        yield _("the handover that it answers is not in this chain")
-
-
-def _describe_difference_in_row(row: _Row, difference: _Row, _: Translate) -> str:
-    """Say how a `take` differs from its `give`, or a `give` from the last statement before it."""
-    is_seal, grams = difference["field"] == "seal_no", difference["grams"]
-    if grams is not None:
-        grams = ("-" if grams.startswith("-") else "+") + format_amount_for_reader(grams.lstrip("-"))
-    if row["step"] == "take" and is_seal:
-        return _("THE SEAL DIFFERS from the giver's")
-    if row["step"] == "take":
-        return _("THE MASS DIFFERS from the giver's by {grams} g").format(grams=grams)
-    earlier = _describe_earlier(difference, _)
-    if is_seal:
-        return _("THE SEAL DIFFERS: it was {earlier}").format(earlier=earlier)
-    if grams is None:
-        return _("THE MASS DIFFERS: it was {earlier}").format(earlier=earlier)
-    return _("THE MASS DIFFERS by {grams} g: it was {earlier}").format(grams=grams, earlier=earlier)
+    seal = row["seal_no"] and _("seal {seal}").format(seal=value_text(row["seal_no"]))
+    return ", ".join(filter(None, (seal, row["net_mass_g"] and _format_value("net_mass_g", row["net_mass_g"]))))

@@ -12,16 +12,8 @@ from typing import Any, Final
 from ledger.records.handling import handling_level
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from ledger.records.qualifiers import qualify_like, with_qualifiers
-from node.reports.custody import (
-    CUSTODY_APART_TITLE,
-    CUSTODY_LIMIT,
-    CUSTODY_TITLE,
-    NOT_ATTESTED,
-    list_chain,
-    list_findings,
-    list_notes,
-    list_statements,
-)
+from node.reports.custody import NOT_ATTESTED, Sentence
+from node.reports.exhibit_page import EXHIBIT_STYLE, name_exhibit, render_exhibit
 from node.reports.html import escaped, marked_words, section, table, when_of, whole_page
 from node.reports.proof_answers import (
     ANSWERS_STYLE,
@@ -30,33 +22,21 @@ from node.reports.proof_answers import (
     BY_NEITHER,
     NOT_CERTIFIED,
     ProofAnswer,
-    Sentence,
     answer_case_handover,
-    answer_custody,
+    answer_limits,
     answer_omissions,
     answer_origin,
     answer_standing,
     answer_times,
     answer_units,
+    list_ends,
     render_answers,
+    render_sentence,
 )
+from node.reports.proof_steps import step_name, step_text
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
-from node.text.changes import change_lines, join_replaced
 from node.text.i18n import noted
-from node.text.labels import (
-    describe_finding,
-    describe_tag_or_link,
-    describe_use,
-    gist,
-    label,
-    or_not_stated,
-    page_lines,
-    relation_label,
-    step_label,
-    step_sentence,
-    type_label,
-    value_text,
-)
+from node.text.labels import gist, label, page_lines, relation_label, type_label, value_text
 from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 from protocol.proof import BEGIN, END
@@ -85,13 +65,6 @@ APART_MEANING: Final = noted(
 )
 _EXHIBIT_FIELDS: Final = ("exhibit_no", "object", "seal_no", "net_mass_g")
 _DIRECT_CHAIN_LENGTH: Final = 2  # a certificate and the root key that gave it
-_STEPS: Final = {  # in other words than elsewhere
-    "amend": noted("correction"),
-    "transfer": noted("case handed over"),
-    "takeover": noted("case taken over"),
-    "recall": noted("handover withdrawn"),
-    "reject": noted("handover declined"),
-}
 _RANKS: Final = {
     "agency": noted("root key of {agency}"),
     "admin": noted("admin {name} of {agency}"),
@@ -108,8 +81,11 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
     _ = translate
     kind = _("erased text") if view["erased"] else type_label(view["type"])
     title = _("Proof: {type} {id}").format(type=kind, id=view["record"][:SHORT_ID_CHARS])
+    if view["custody"]:
+        title = _("Proof of the exhibit {exhibit}").format(exhibit=name_exhibit(view))
     parts = [
-        _head(view, title, _),
+        f"<h1>{escaped(title)}</h1>",
+        *(_head_of_exhibit(view, _) if view["custody"] else [_answers(view, _)]),
         *(f'<p class="note">{escaped(line)}</p>' for line in sealed_lines(view, _)),
         section(
             _("How to check this"),
@@ -118,7 +94,6 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("Why the text is missing"), _erasures_table(view, _))
         if view["erased"]
         else section(_("What the record says"), _fields_table(view, _)),
-        *_custody_sections(view, _),
         *_history_sections(view, _),
         section(_("Who signed, and under what authority"), _signers_table(view, _)),
         section(_("Who attests the record"), _attestations(view, _)),
@@ -126,7 +101,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         section(_("What was signed"), _ids_table(view, _)),
         (BEGIN + END).decode(),
     ]
-    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"], ANSWERS_STYLE, _)
+    return whole_page(title, lang, parts, _handling_mark(view, _), view["network"], ANSWERS_STYLE + EXHIBIT_STYLE, _)
 
 
 def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
@@ -134,8 +109,20 @@ def _handling_mark(view: Mapping[str, Any], _: Translate) -> str:
     return marked_words(handling_level(*view["handlings"]), sealed=bool(view.get("sealed")), translate=_)
 
 
-def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
-    """Return the title, and the answers for a reader who stops at the first page."""
+def _head_of_exhibit(view: Mapping[str, Any], _: Translate) -> list[str]:
+    """Return the line on whether the proof holds, the exhibit with its chain, and then how all that is checked."""
+    is_proven, ends = view["verdict"] == "proven", list_ends(view, _)
+    verdict = attested_by(view, _) if is_proven else shortfall(view, _)
+    line = " ".join([verdict, *(ends or [_("The record is in force, as far as this proof shows.")])])
+    return [
+        render_sentence(Sentence(line, is_alarm=bool(ends) or not is_proven)),
+        render_exhibit(view, _),
+        section(_("How this proof is checked, and its limits"), _answers(view, _)),
+    ]
+
+
+def _answers(view: Mapping[str, Any], _: Translate) -> str:
+    """Return the answers for a reader who does not run the checking programs."""
     is_proven = view["verdict"] == "proven"
     proven = [Sentence(attested_by(view, _) if is_proven else shortfall(view, _), is_alarm=not is_proven)]
     proven += [Sentence(line, is_alarm=True) for line in unattested_lines(view, _)]
@@ -146,13 +133,11 @@ def _head(view: Mapping[str, Any], title: str, _: Translate) -> str:
     ]
     if not view["erased"]:
         confirmed.append(answer_standing(view, _))
-    custody = answer_custody(view, _)
-    (custody or confirmed).append(answer_times(view, _))
+    limits = answer_limits(view, _)
+    (limits or confirmed).append(answer_times(view, _))
     stated = [*answer_omissions(view, _), *answer_origin(view, _), *answer_units(view, _)]
-    groups = {BY_BOTH: [*confirmed, *answer_case_handover(view, _)], BY_HAMKOR: custody, BY_NEITHER: stated}
-    if custody and any(step["may_be_custody"] for step in view.get("omitted", ())):
-        groups = {BY_NEITHER: stated} | groups  # what is left out of a chain of custody comes first
-    return f"<h1>{escaped(title)}</h1>\n{render_answers(groups, _)}"
+    groups = {BY_BOTH: [*confirmed, *answer_case_handover(view, _)], BY_HAMKOR: limits, BY_NEITHER: stated}
+    return render_answers(groups, _)
 
 
 def _introduce(view: Mapping[str, Any], _: Translate) -> str:
@@ -359,27 +344,6 @@ def _field_order(type_name: str) -> Callable[[Mapping[str, Any]], tuple[int, str
     return lambda field: (order.index(field["field"]) if field["field"] in order else len(order), field["field"])
 
 
-def _custody_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
-    """Return the chain of custody of an exhibit, and then its steps that are not attested."""
-    if not view.get("custody"):
-        return []
-    chain = _custody_table(list_chain(view, is_apart=False), _)
-    sections = [section(_(CUSTODY_TITLE), f'{chain}<p class="note">{escaped(_(CUSTODY_LIMIT))}</p>')]
-    if apart := list_chain(view, is_apart=True):
-        sections.append(section(_(CUSTODY_APART_TITLE), _custody_table(apart, _)))
-    return sections
-
-
-def _custody_table(chain: Sequence[Mapping[str, Any]], _: Translate) -> str:
-    rows = []
-    for row in chain:
-        lines = [*map(escaped, list_statements(row, _))]
-        lines += [f"<strong>{escaped(finding)}</strong>" for finding in list_findings(row, _)]
-        lines += map(escaped, list_notes(row, _))
-        rows.append((when_of(row["time_ms"]), escaped(who(row, _)), "\n".join(lines)))
-    return table((_("when"), _("who"), _("what")), rows, ("s", "", "w"))
-
-
 def _history_sections(view: Mapping[str, Any], _: Translate) -> list[str]:
     """Return the record's creation with its attested steps, and then the other steps."""
     history = _steps_table(list_steps(view, attested=True), _, view["created"])
@@ -407,59 +371,6 @@ def _steps_table(steps: Sequence[Mapping[str, Any]], _: Translate, created: Mapp
         )
     head = (_("when"), _("who"), _("step"), _("what"), _("attested by"))
     return table(head, rows, ("s", "", "", "w", ""))
-
-
-def step_name(step: Mapping[str, Any], _: Translate) -> str:
-    """Return a step's translated name."""
-    name = step.get("step")
-    if name in _STEPS:
-        return _(_STEPS[name])
-    return step_label(name) if name else ""
-
-
-def step_text(step: Mapping[str, Any], _: Translate) -> str:
-    """Return a step's content, with a line for each field. If it was taken back, that comes first."""
-    warnings = [_describe_taking_back(later, _) for later in step.get("taken_back_by", ())]
-    return "\n".join([*warnings, _describe_content(step, _)])
-
-
-def _describe_taking_back(later: Mapping[str, Any], _: Translate) -> str:
-    """A proof cannot establish whose unit an answer is, so it says only who has called it replaced."""
-    text = _("DECLARED REPLACED by {agency} on {time}: {reason}")
-    if later["step"] == "withdraw":
-        text = _("WITHDRAWN by {agency} on {time}: {reason}")
-    reason = " ".join(or_not_stated(later["reason"]).split())
-    line = text.format(agency=later["agency"], time=when_of(later["time_ms"]), reason=reason)
-    return line if later["is_attested"] else f"{line} ({_('SIGNED, BUT NOT ATTESTED')})"
-
-
-def _describe_content(step: Mapping[str, Any], _: Translate) -> str:
-    if "withdrawal" in step:
-        return step_sentence("withdraw", step["withdrawal"])
-    if step["state"] == "withheld":
-        return _("its content is withheld, but its signature is proven")
-    if step["state"] == "erased":
-        return _("its text was erased together with the record's text")
-    if [*step["fields"]] == ["text"]:  # a comment needs no label
-        return page_lines("text", step["fields"]["text"])
-    if step["step"] == "account":
-        return step_sentence("account", step["fields"])
-    if step["step"] == "result":
-        return f"{describe_finding(step['fields'])}\n{describe_use(step['fields'])}"
-    lines: list[str] = []
-    for change in step["changes"]:
-        name, value, old_values = change["field"], change.get("value"), change["replaces"]
-        kind, _blank, tie = name.partition(" ")
-        if tie and kind in ("tag", "link"):
-            lines.append(describe_tag_or_link(kind, tie, gone=value is None))
-        elif old_values:  # show the old value, too
-            lines += change_lines({name: join_replaced(old_values)}, {name: value})
-        else:
-            lines.append(f"{label(name)}: {page_lines(name, value)}")
-    lines += [
-        f"{label(name)}: {page_lines(name, value)}" for name, value in step["fields"].items() if name != "instead_of"
-    ]
-    return "\n".join(lines)
 
 
 def _attesting_agencies(entry: Mapping[str, Any]) -> str:

@@ -1,4 +1,4 @@
-"""Words what a judge asks first of a proof: what it is, whether it stands, and what happened to an exhibit.
+"""Words what a judge asks first of a proof: what it is, whether it stands, and what it cannot show.
 
 Each answer says which program confirms it. `hamkor verify` prints the same sentences.
 """
@@ -6,21 +6,11 @@ Each answer says which program confirms it. `hamkor verify` prints the same sent
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from node.reports.custody import (
-    summarise_differences,
-    summarise_doubts,
-    summarise_last_signers,
-    summarise_limits,
-    summarise_missing,
-    summarise_new_seals,
-    summarise_remarks,
-    summarise_results,
-    summarise_uncertain,
-    summarise_uses,
-)
+from node.reports.custody import CUSTODY_LIMIT, Sentence, describe_limits, describe_omission
 from node.reports.html import escaped, when_of, zone_of
 from node.reports.signers import SHORT_ID_CHARS, Translate, who
 from node.text.cut_list import cut_list
+from node.text.formatting import last_heard
 from node.text.i18n import noted
 from node.text.labels import step_label, value_text
 from node.text.uncounted import reason_text
@@ -44,13 +34,8 @@ table.answers { font-size: 1em; margin-top: .7rem; } table.answers td { white-sp
 table.answers th[scope=row] { width: 22%; border-bottom: 1px solid #ccc; }
 table.answers th[colspan] { background: #eee; font-size: .86em; font-weight: 400; font-style: italic; }
 table.answers p { margin: 0 0 .25rem; }
-table.answers p.alarm { font-weight: 700; border-left: 5px solid #a33; padding-left: .45rem; }
+p.alarm { font-weight: 700; border-left: 5px solid #a33; padding-left: .45rem; }
 """
-
-
-class Sentence(NamedTuple):
-    text: str
-    is_alarm: bool = False
 
 
 class ProofAnswer(NamedTuple):
@@ -86,32 +71,10 @@ def answer_standing(view: _View, _: Translate) -> ProofAnswer:
     return ProofAnswer(_("Does it still stand?"), _alarms(list_ends(view, _)) or [stands])
 
 
-def answer_custody(view: _View, _: Translate) -> list[ProofAnswer]:
-    """Return the answers about an exhibit's chain of custody; none for another record."""
-    if not view["custody"]:
-        return []
-    missing = _alarms(summarise_missing(view, _))
-    answers = [
-        ProofAnswer(_("Is the chain complete?"), missing),
-        ProofAnswer(_("Who signed for it last in this proof?"), [*map(Sentence, summarise_last_signers(view, _))]),
-        ProofAnswer(_("Did its seal or mass change?"), _answer_changes(view, _, is_complete=not missing)),
-        ProofAnswer(_("What has a laboratory reported?"), [*map(Sentence, summarise_results(view, _))]),
-        ProofAnswer(_("What is in doubt?"), _alarms(summarise_doubts(view, _))),
-        ProofAnswer(_("What are its limits?"), [*map(Sentence, summarise_limits(view, _))]),
-    ]
-    return [answer for answer in answers if answer.sentences]
-
-
-def _answer_changes(view: _View, _: Translate, *, is_complete: bool) -> list[Sentence]:
-    alarms, uncertain = _alarms(summarise_differences(view, _)), summarise_uncertain(view, _)
-    lines = [*uncertain, *summarise_remarks(view, _), *summarise_new_seals(view, _), *summarise_uses(view, _)]
-    if not is_complete:
-        lines.append(_("This proof cannot tell what the missing steps say."))
-    elif not (alarms or lines):
-        lines.append(_("No difference was found between the statements that this proof can compare."))
-    elif not (alarms or uncertain):
-        lines.append(_("Apart from this, the seal numbers and masses that this proof can compare agree."))
-    return [*alarms, *map(Sentence, lines)]
+def answer_limits(view: _View, _: Translate) -> list[ProofAnswer]:
+    """Return what an exhibit's chain of custody cannot show; nothing for another record."""
+    lines = [*describe_limits(view, _), _(CUSTODY_LIMIT)]
+    return [ProofAnswer(_("What are the limits of the chain?"), [*map(Sentence, lines)])] if view["custody"] else []
 
 
 def answer_case_handover(view: _View, _: Translate) -> list[ProofAnswer]:
@@ -141,8 +104,15 @@ def answer_origin(view: _View, _: Translate) -> list[ProofAnswer]:
         text = _("On {time}, at the node {node}. Later entries are not in it.")
         text = text if "key" in maker else _("On {time}, from a bundle or a copy. Entries that it lacks are not in it.")
         line = text.format(time=when_of(maker["time_ms"]), node=who(maker, _) if "key" in maker else "")
-        answers.append(ProofAnswer(_("When and where was it made?"), [Sentence(line)]))
+        silent = _alarms(describe_silence(view, _))
+        answers.append(ProofAnswer(_("When and where was it made?"), [Sentence(line), *silent]))
     return answers
+
+
+def describe_silence(view: _View, _: Translate) -> list[str]:
+    """Return a sentence on the nodes that the maker's node could not reach; [] if it reached all."""
+    nodes = "; ".join(map(last_heard, view.get("not_heard", ())))
+    return [_("What these nodes have signed since may be missing: {nodes}.").format(nodes=nodes)] if nodes else []
 
 
 def answer_times(view: _View, _: Translate) -> ProofAnswer:
@@ -168,7 +138,7 @@ def answer_omissions(view: _View, _: Translate) -> list[ProofAnswer]:
             step=_name_step(step, _),
             time=when_of(step["time_ms"]),
             who=who(step, _),
-            reason=reason_text(step["reason"]) + _name_removers(step, _),
+            reason=describe_omission(step, _),
         )
         for step in listing.rows
     )
@@ -189,11 +159,6 @@ def answer_units(view: _View, _: Translate) -> list[ProofAnswer]:
     return [ProofAnswer(_("Who served where?"), [Sentence(text)])]
 
 
-def _name_removers(step: _View, _: Translate) -> str:
-    names = ", ".join(who(remover, _) for remover in step["removed_by"])
-    return f"; {_('by order of {who}').format(who=names)}" if names else ""
-
-
 def _name_step(step: _View, _: Translate) -> str:
     return step_label(step["step"]) if step["step"] else _("step")
 
@@ -205,11 +170,11 @@ def render_answers(groups: Mapping[str, Sequence[ProofAnswer]], _: Translate) ->
         if answers:
             rows.append(f'<tr><th colspan="2">{escaped(_(heading))}</th></tr>')
         for question, sentences in answers:
-            paragraphs = "".join(map(_render_sentence, sentences))
+            paragraphs = "".join(map(render_sentence, sentences))
             rows.append(f'<tr><th scope="row">{escaped(question)}</th><td>{paragraphs}</td></tr>')
     return '<table class="answers">\n' + "\n".join(rows) + "\n</table>"
 
 
-def _render_sentence(sentence: Sentence) -> str:
+def render_sentence(sentence: Sentence) -> str:
     start_tag = '<p class="alarm">' if sentence.is_alarm else "<p>"
     return f"{start_tag}<bdi>{escaped(sentence.text)}</bdi></p>"

@@ -5,7 +5,7 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Final
 
 from ledger.records.exhibit_accounts import CAME_BACK, GONE
-from node.text.changes import describe_uncertain_condition
+from node.text.changes import caveat_text, describe_uncertain_condition
 from node.text.formatting import who_of
 from node.text.i18n import _, noted, speaking
 from node.text.labels import (
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
 DIFFERS_FROM_HANDOVER: Final = noted("THE MASS THAT IT LEAVES DIFFERS from the one that its unit has handed on")
 PRECEDES_RECEIPT: Final = noted("signed before its unit had signed for the exhibit, so its mass is NOT COMPARED")
+IS_COPY: Final = noted("an earlier step has these figures, so they count once")
 _TIMINGS: Final = {
     "before": noted("signed before its unit's handover {id}"),
     "later": noted("SIGNED LATER than its unit's handover {id}"),
@@ -51,8 +52,10 @@ def quote_statement(statement: "StatementRow") -> str:
 def describe_use_and_timing(statement: "StatementRow") -> str:
     """Say what a statement declares as used up, and when it was signed. That may be nothing for an account."""
     is_result = "what" not in statement
-    parts = [describe_use(statement)] if is_result or statement["used_g"] is not None else []
-    if statement["timing"] and (is_result or statement["timing"] != "before"):
+    parts = [*filter(None, [describe_use(statement)])]
+    if statement.get("is_copy"):
+        parts.append(_(IS_COPY))
+    elif statement["timing"] and (is_result or statement["timing"] != "before"):
         parts.append(describe_timing(statement["timing"], statement["give"]))
     elif statement["has_held"] and statement.get("receipt") == "":
         parts.append(_(PRECEDES_RECEIPT))
@@ -122,9 +125,14 @@ def only_names_return(reason: object) -> bool:
     return False
 
 
+def list_own_alarm(step: Mapping[str, Any]) -> list[str]:
+    """Say why a step of custody is an alarm by itself, if it is one."""
+    return [caveat_text(step["alarm"])] if step.get("alarm") else []
+
+
 def list_statement_alarms(statement: "StatementRow") -> list[str]:
     """Say all that is wrong with a result or an account. A withdrawn one keeps its differences."""
-    alarms = []
+    alarms = list_own_alarm(statement)
     for name, line in describe_differences(statement.get("last_recorded", {}), statement.get("compared", {})).items():
         alarms += [line, name_signers(statement["recorded_by"][name], statement["author"])]
     alarms += describe_uncertain_condition(statement.get("maybe_recorded"), statement.get("compared", {}))

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final
 
+from ledger.records.exhibit_accounts import MISSING
 from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
 from ledger.search.language.findings import read_finding
@@ -22,6 +23,7 @@ from ledger.search.language.gazetteer import (
     substance_of,
     unit_of,
 )
+from node.text.custody_claims import list_claims
 from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
 from node.text.prompter import shows_codes
@@ -78,6 +80,8 @@ LABELS: Final[Mapping[str, str]] = {
     "seized_at_as_written": noted("seized on, as written"), "serial": noted("serial number"),
     "source_grade": noted("reliability of the source"), "status": noted("status"), "substance": noted("substance"),
     "substance_as_written": noted("substance, as written"), "used_g": noted("used up, g"),
+    "analysed_g": noted("used in analysis, g"), "kept_g": noted("kept as a sample, g"),
+    "dried_g": noted("lost by drying, g"), "outside": noted("outside the network"),
     "suspects": noted("suspects"), "synopsis": noted("synopsis"), "tags": noted("tags"), "targets": noted("targets"),
     "title": noted("title"), "tlp": noted("TLP"), "to": noted("to"), "transport": noted("carried by"),
     "unit": noted("unit"), "urgency": noted("urgency"), "valid_until": noted("valid until"),
@@ -197,7 +201,7 @@ _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entr
     "came_back": noted("came back"), "resealed": noted("resealed"), "sampled": noted("sampled"),
     "weighed": noted("weighed again"), "destroyed": noted("destroyed"), "used_up": noted("used up"),
     "returned_to_owner": noted("returned to its owner"), "given_to_court": noted("given to a court"),
-    "account": noted("holder's record"),
+    "account": noted("holder's record"), "dried": noted("dried"), "stolen": noted("stolen"),
 }  # fmt: skip
 _DONE_WORDS: Final = ("Done", "Bajarildi", "Выполнено")  # as they have been signed, so they never change
 _ID_DIGITS: Final = 7  # shown of a linked record's id
@@ -339,7 +343,7 @@ def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     if step == "result" and fields:
         return f"{step_label(step)}: {describe_finding(fields)}; {describe_use(fields)}"
     if step == "account" and fields:
-        return "; ".join([describe_account(fields), *([describe_use(fields)] if "used_g" in fields else [])])
+        return "; ".join(filter(None, (describe_account(fields), describe_use(fields))))
     if step == "sighting":
         return ": ".join(filter(None, (sighting_title(fields), sighting_text(fields))))
     if step == "comment" and fields.get("urgent") is True and fields.keys() == {"text", "urgent"}:
@@ -400,7 +404,9 @@ def describe_finding(result: Mapping[str, Any]) -> str:
 def describe_account(account: Mapping[str, Any]) -> str:
     """Return what the holder of an exhibit says has happened to it, with its seal, mass, document and text."""
     seal = _("seal {seal}").format(seal=or_not_stated(account.get("seal_no")))
-    parts = [code_label("what", account.get("what") or "?"), seal, _describe_mass(account.get("net_mass_g"))]
+    parts = [code_label("what", account.get("what") or "?")]
+    if account.get("what") not in MISSING:  # its mass of 0 is only there for older nodes
+        parts += [seal] if account.get("net_mass_g") is None else [seal, _describe_mass(account["net_mass_g"])]
     if account.get("document_no"):
         parts.append(f"{label('document_no')} {value_text(account['document_no'])}")
     if account.get("text"):
@@ -413,8 +419,13 @@ def _on_one_line(text: str) -> str:
     return " ".join(text.split())
 
 
-def describe_use(result: Mapping[str, Any]) -> str:
-    return _on_one_line(_("declared as used up: {mass}").format(mass=_describe_mass(result.get("used_g"))))
+def describe_use(step: Mapping[str, Any]) -> str:
+    """Return where a step of custody says that some grams have gone, and their share; "" if it says nothing."""
+    return "; ".join(
+        text.format(mass=_describe_mass(f"{grams:f}"))
+        + (f" ({percent:.{1 if percent >= 1 else 2}f}%)" if grams else "")
+        for text, grams, percent in list_claims(step)
+    )
 
 
 def _describe_substance(result: Mapping[str, Any]) -> str:
@@ -549,6 +560,14 @@ def describe_item(item: Value) -> str:
     is_unknown = item.get("form") == "unspecified" and not shows_codes()
     shown_item = item | {"form": ""} if is_unknown or item.get("unit") == item.get("form") else item
     return item_text(shown_item, keeps_own_code=shows_codes())
+
+
+def name_item(item: Value) -> str:
+    """Format a seized drug without its amount, as the object of an exhibit. That has a mass of its own."""
+    if not isinstance(item, dict):
+        return str(item)
+    qualifiers: list[Value] = [word for word in listed_qualifiers(item) if word == "suspected"]
+    return describe_item(item | {"amount": "", "unit": "", QUALIFIERS: qualifiers})
 
 
 def stated_mass_text(drug: Mapping[str, Value]) -> str:

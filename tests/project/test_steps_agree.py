@@ -125,6 +125,7 @@ GIVE, TAKE = "evidence give {id} --to", "evidence take {give}"
 REPORT = "evidence result {id} --substance heroin --used 5 --report X-17"
 SAMPLE = {"what": "sampled", "seal_no": "B2", "net_mass_g": "95", "used_g": "5", "document_no": "7", "text": "x"}
 SAMPLING = "evidence record {id} --what sampled --seal B2 --mass 95 --used 5 --document 7 --text x"
+CLAIMS, CLAIMING = {"analysed_g": "1", "kept_g": "1", "dried_g": "1"}, "--analysed 1 --kept 1 --dried 1"
 ENDED = {"says": "RETRACTED", "kinds": {"not_in_force"}}
 
 # fmt: off
@@ -132,6 +133,13 @@ CASES = {
     "give with another seal and less": Case(
         "evidence give", EXHIBIT, {"to": "scc-hq", **LIGHTER, "reason": "tests"},
         f"{GIVE} scc-hq --seal B7 --mass 30 --reason tests", says="the mass differs", kinds={"differs"}),
+    "give and say where grams have gone": Case(
+        "evidence give", EXHIBIT, {"to": "scc-hq", "seal_no": "B2", "net_mass_g": "97", "reason": "tests", **CLAIMS},
+        f"{GIVE} scc-hq --seal B2 --mass 97 --reason tests {CLAIMING}"),
+    "take from outside and say where grams have gone": Case(
+        "evidence take", then(EXHIBIT, KARIMOV, "give", to="Zzz", outside=True, **SAME),
+        {"give": "{give}", "seal_no": "B2", "net_mass_g": "97", "remark": "dry", **CLAIMS},
+        f"{TAKE} --seal B2 --mass 97 --remark dry {CLAIMING}", "Tosheva"),
     "give twice": Case(
         "evidence give", GIVEN, {"to": "sss-hq", **SAME}, f"{GIVE} sss-hq --seal A1 --mass 100",
         says="already given to scc-hq", kinds={"custody"}),
@@ -188,8 +196,11 @@ CASES = {
         "evidence result", then(TAKEN, TOSHEVA, "result", **RESULT), RESULT, f"{REPORT} --left 95", "Tosheva",
         says="already", signs=False),
     "report a result with a purity and a new seal": Case(
-        "evidence result", TAKEN, {**RESULT, "purity_pct": "40", "seal_no": "B2"},
-        f"{REPORT} --left 95 --purity 40 --seal B2", "Tosheva"),
+        "evidence result", TAKEN, {**RESULT, "purity_pct": "40", "seal_no": "B2", "kept_g": "0", "dried_g": "0"},
+        f"{REPORT} --left 95 --purity 40 --seal B2 --kept 0 --dried 0", "Tosheva"),
+    "record all that has left it": Case(
+        "evidence account", TAKEN, {**SAMPLE, **CLAIMS, "net_mass_g": "92"},
+        f"{SAMPLING.replace('95', '92')} {CLAIMING}", "Tosheva"),
     "record a sample": Case("evidence account", TAKEN, SAMPLE, SAMPLING, "Tosheva"),
     "record a sample of what one does not hold": Case(
         "evidence account", TAKEN, SAMPLE, SAMPLING, refusal="only its holder"),

@@ -50,10 +50,10 @@ class Bag:
             self.listed()
         return alarms
 
-    def prove(self, options="", record=""):
+    def prove(self, options="", record="", *, is_whole=False):
         """Return the first page of a proof as (is it an alarm, sentence), without what it says of attestations."""
         self.town.ok(f"prove {record or self.id} --partial --force -o proof.html {options}")
-        page = Path("proof.html").read_text().split("<h2")[0]
+        page = Path("proof.html").read_text().split("How to check this" if is_whole else "<h2")[0]
         found = re.findall(r'<p( class="alarm")?><bdi>(.*?)</bdi>', page)
         sentences = [(bool(alarm), html.unescape(text).split(" [rests on")[0]) for alarm, text in found]
         return [
@@ -64,7 +64,7 @@ class Bag:
         return [text for is_alarm, text in self.prove(options) if is_alarm]
 
     def first_page(self, options="", record=""):
-        return "\n".join(text for _is_alarm, text in self.prove(options, record))
+        return "\n".join(text for _is_alarm, text in self.prove(options, record, is_whole=True))
 
     def verified(self):
         return self.town.run("verify proof.html --charter charter")[1]

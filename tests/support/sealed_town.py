@@ -122,7 +122,7 @@ class Person(TerminalPrompter):
 
 
 class _Person(Person):
-    def __init__(self, answers: Sequence[bool]) -> None:
+    def __init__(self, answers: Sequence[bool | None]) -> None:
         self.answers, self.questions = list(answers), list[str]()
 
     def choose(self, question: str, options: Sequence[str]) -> int:
@@ -130,7 +130,8 @@ class _Person(Person):
 
     def agree(self, question: str, *, default: bool) -> bool:
         self.questions.append(question)
-        return self.answers.pop(0)
+        answer = self.answers.pop(0)
+        return default if answer is None else answer
 
 
 @contextmanager
@@ -142,8 +143,8 @@ def prompted(person: Any) -> Iterator[list[str]]:
 
 
 def answering(*answers: str) -> AbstractContextManager[list[str]]:
-    """Somebody answers "yes" or "no" to exactly so many questions; gives the questions."""
-    return prompted(_Person([answer == "yes" for answer in answers]))
+    """Somebody answers "yes", "no" or "enter" to exactly so many questions; gives the questions."""
+    return prompted(_Person([None if answer == "enter" else answer == "yes" for answer in answers]))
 
 
 def first_screen(town, monkeypatch, name, at="mia-hq"):

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from ledger.records.causes import alert_is_in_force
-from ledger.records.document import ENDED, Document, Operation
+from ledger.records.document import ENDED, TAG, Document, Operation
 from ledger.records.exhibits import Receivers, is_listed
 from ledger.records.field_values import expiry_ms, named_officer
 from ledger.records.handling import document_mark
@@ -226,7 +226,7 @@ def rewrite_work_rows(
             type_name,
             document.author,
             document.agency,
-            fields,
+            {**fields, "tags": [*document.members(TAG)]} if type_name == "alert" else fields,
             is_marked,
             is_retracted,
             steps,
@@ -303,7 +303,7 @@ def _has_gone_wrong(state: ExhibitState) -> bool:
             return True
     if any(statement.contradicts_handover or not statement.has_held for statement in state.statements):
         return True
-    return any((state.possession.doubts, state.comparisons, state.open_ids, state.corrections, state.missing_ids))
+    return any((state.possession.doubts, state.comparisons, state.open_ids, state.alarms, state.missing_ids))
 
 
 def _outline_operation(operation: WorkRecord, _receivers: Receivers) -> _Outline:

@@ -177,13 +177,20 @@ class CustodyStep(TypedDict):
     to: NotRequired[FieldValue]
     reason: NotRequired[FieldValue]
     give: NotRequired[FieldValue]
+    analysed_g: NotRequired[FieldValue]
+    kept_g: NotRequired[FieldValue]
+    dried_g: NotRequired[FieldValue]
+    outside: NotRequired[FieldValue]  # of a `give`: its receiver is outside the network
+    alarm: NotRequired[str]  # see `ledger/records/custody_alarms.py`
+    last_recorded: NotRequired[Fields]  # in "stray_answers": as in `CustodyMove`
+    text: NotRequired[FieldValue]  # in "comments"
     after: NotRequired[FieldValue]  # of a `give`: the receipt that it follows
     remark: NotRequired[FieldValue]
     step: NotRequired[str]  # in "called_off", "recall" by the giver or "reject" by the receiver; in "stray_answers"
 
 
 class ConditionCorrection(TypedDict):
-    """A step that has changed the seal or the mass in an exhibit's record."""
+    """A step that has changed the number, the object, the seal or the mass in an exhibit's record."""
 
     id: str
     short: str
@@ -192,6 +199,7 @@ class ConditionCorrection(TypedDict):
     before: Fields  # for each field that it changes, a list of the values that it replaced
     after: Fields
     precedes: NotRequired[str]  # the id of the first `give` that it came before, if there is one
+    is_harmless: NotRequired[bool]  # nobody else had signed for what it changes
 
 
 class CustodyMove(TypedDict):
@@ -238,6 +246,11 @@ class StatementRow(TypedDict):
     timing: str  # with that: the statement was signed "before" that step or "later", or it is "unknown"
     # A node of an older release leaves out the following keys.
     seal_no: NotRequired[FieldValue]
+    analysed_g: NotRequired[FieldValue]
+    kept_g: NotRequired[FieldValue]
+    dried_g: NotRequired[FieldValue]
+    alarm: NotRequired[str]  # as in `CustodyStep`
+    is_copy: NotRequired[bool]  # an earlier step has stated its figures
     position: NotRequired[int]  # among the exhibit's results and accounts
     receipt: NotRequired[str]  # the id of the unit's `take` or registration that it follows, or ""
     precedes: NotRequired[str]  # the id of the first `give` that follows it, or ""
@@ -293,6 +306,7 @@ class ExhibitRow(BoardRow):
     results: NotRequired[list[ResultRow]]  # each after those that it is known to follow
     accounts: NotRequired[list[AccountRow]]  # likewise
     gone: NotRequired[AccountRow]  # the one of them by which it is gone for good, if there is one
+    comments: NotRequired[list[CustodyStep]]  # by the units that have held it; only if there are any
     missing_steps: NotRequired[list[MissingStep]]
     stray_answers: NotRequired[list[CustodyStep]]  # the steps that answer a `give` which is missing
     past_holders: NotRequired[list[str]]  # the units that have held it at some time, the present holder too

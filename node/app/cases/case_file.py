@@ -17,6 +17,7 @@ from node.api.row_duties import has_uncounted_take, holder, units_owing
 from node.api.row_state import cause_in, is_withdrawn
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.contents import CaseContents, load_case_contents
+from node.app.case_contents.exhibit_condition import last_condition
 from node.app.case_contents.open_items import CaseTask, list_open_items
 from node.app.case_contents.pursuit import Pursuit, load_pursuit
 from node.app.cases.removed_members import find_removed_ids
@@ -26,7 +27,6 @@ from node.app.records.show import displayed_fields
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.exhibits import describe_holder, move_doubts
-from node.app.writing.exhibit_condition import last_condition
 from node.client import Node
 from node.text.case_handovers import CaseHandoverFact, list_case_handover_facts
 from node.text.changes import describe_exhibit_handover_differences, with_caveat

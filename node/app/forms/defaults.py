@@ -18,7 +18,7 @@ from node.app.forms.regions import find_regions, place_text
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
 from node.text.i18n import _
-from node.text.labels import describe_item, summary_text
+from node.text.labels import describe_item, name_item, summary_text
 from node.text.record_state import event_and_writing_days
 from protocol import list_limits
 from protocol.codec import Value
@@ -79,7 +79,7 @@ def answer_menu(session: Session, question: Question, answers: Answers) -> list[
         if view is None or view.get("masked") or view.get("sealed"):
             return []
         drugs = cast("list[Value]", with_qualifiers(view["fields"]).get("items") or [])
-        return [(describe_item(drug), describe_item(drug)) for drug in drugs]
+        return [(name_item(drug), describe_item(drug)) for drug in drugs]
     if question.name in ("to", "participants") and question.many:
         return other_units(session)
     return []

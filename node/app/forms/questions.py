@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from keys.errors import UsageError
+from ledger.records.exhibit_accounts import CLAIM_FIELDS
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIED_TIMES, split_tag, store_qualifiers, tagged
@@ -57,7 +58,7 @@ _ABOUT_KINDS: Final[Mapping[FieldKind | None, str]] = {
     "person": "name",
     "own_name": "name",
 }
-_MASS_FIELDS: Final = ("net_mass_g", "used_g")
+MASS_FIELDS: Final = ("net_mass_g", "used_g", *CLAIM_FIELDS)
 DAY_ONLY_FIELDS: Final = ("seized_at", "activity_at", "at")  # fields that take a day alone; `fill_record` adds the hour
 
 
@@ -86,7 +87,7 @@ class Question:
 
     def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
-        if self.name in _MASS_FIELDS:
+        if self.name in MASS_FIELDS:
             return amount_text(str(value), "g")
         if self.name in fields_holding("country"):
             return country_name(str(value), language())
@@ -245,7 +246,7 @@ def _derive_question(
     codes: Sequence[str] = resolve(answer_schema).get("enum", ())
 
     def read(text: str, earlier: str = "") -> Value:
-        if name in _MASS_FIELDS:
+        if name in MASS_FIELDS:
             return parse_grams(text)
         if name in ("latitude", "longitude") and text.count(".") > 1 and (point := read_coordinates(text)):
             return point[name == "longitude"]  # a whole position was pasted

@@ -18,6 +18,8 @@ from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_p
 from ledger.records.view import author_view, plain_map, short_id
 from ledger.search.marked_records import record_marks
 from node.api.calls.rows import UncountedStep
+from node.api.calls.teamwork import CustodyRequest
+from node.api.request import send
 from node.app.core.files import check_own, check_target
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
@@ -112,6 +114,9 @@ def write_proof_file(
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
     contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []
+    no_exhibit = CustodyRequest(only=[bytes(32)])  # its answer names the silent nodes, as `evidence list` does
+    not_heard = send(session, no_exhibit)["not_heard"] if home.key_path.exists() else []
+    result = replace(result, view=result.view | {"not_heard": not_heard})
     with open_reader(home) as ledger:
         node_key = read_owner(home.key_path).public if home.key_path.exists() else None  # a bundle or a copy has none
         maker = (plain_map(author_view(ledger.authority, node_key)) if node_key else {}) | {"time_ms": wall_ms()}

@@ -9,8 +9,7 @@ from typing import Final
 
 from ledger.records.field_values import names
 from ledger.records.handling import strictest, with_mark
-from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
-from ledger.records.seized_items import has_stale_mass
+from ledger.records.qualifiers import with_qualifiers
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
 from node.api.row_state import is_standing
@@ -22,7 +21,7 @@ from node.app.reading.reader import open_reading
 from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
-from node.text.labels import amount_text, describe_item
+from node.text.labels import name_item
 from node.text.record_state import is_alert_in_force, sender_name
 from protocol.codec import Value
 
@@ -133,17 +132,10 @@ def _handling_texts(fields: Fields) -> dict[str, Sequence[str]]:
     return {f"handling.{part}": names(handling[part]) for part in ("tlp", "codes", "recipients") if part in handling}
 
 
-def _has_net_mass(drug: dict[str, Value]) -> bool:
-    """Return whether a seized drug's mass can be offered as that of its exhibit."""
-    return not has_stale_mass(drug) and {"gross", "approximate"}.isdisjoint(listed_qualifiers(drug))
-
-
 def _exhibit_texts(seizure: Fields) -> dict[str, Sequence[str]]:
-    """Return the object and mass of the exhibit if one drug was seized. Among several, the officer must choose."""
+    """Return the object of the exhibit if one drug was seized. Its mass is never copied, since it must be weighed."""
     match with_qualifiers(seizure).get("items"):
-        case [{"mass_g": str() as mass_g} as drug] if isinstance(drug, dict) and _has_net_mass(drug):
-            return {"object": [describe_item(drug)], "net_mass_g": [amount_text(mass_g, "g")]}
         case [dict() as drug]:
-            return {"object": [describe_item(drug)]}
+            return {"object": [name_item(drug)]}
         case _:
             return {}

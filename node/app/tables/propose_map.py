@@ -123,7 +123,12 @@ def _propose_wanted_list(header: Sequence[str], samples: Samples | None, hidden:
     sources = tuple(FieldSource(field, columns[field]) for field in (*WANTED_FIELDS, *_MARKINGS) if field in columns)
     used = {name for source in sources for name in source.columns}
     unknown = tuple(header[index].strip() for index in visible if column(index) not in used)
-    return Proposal("alert", Map(sources), unknown, 0, tuple(replace(g, field=field) for field, g in guesses.items()))
+    # «Телефон инициатора» must make nobody wanted, so a person decides even on a name that matches in part.
+    doubts = (
+        Guess(field, guess.columns, "competing" if len(guess.columns) > 1 else "other_meaning")
+        for field, guess in guesses.items()
+    )
+    return Proposal("alert", Map(sources), unknown, 0, tuple(doubts))
 
 
 def _required_fields(type_name: str) -> set[str]:

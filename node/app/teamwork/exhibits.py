@@ -12,6 +12,7 @@ from keys.translatable import translatable
 from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
 from node.api.request import send
 from node.api.row_duties import has_uncounted_take, holder, holders, is_pending
+from node.app.case_contents.exhibit_condition import ExhibitCondition, condition_in, last_condition
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
@@ -34,7 +35,6 @@ from node.app.writing.custody import (
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.exhibit_condition import ExhibitCondition, condition_in, last_condition
 from node.app.writing.path import DeclinedError, preview, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.shown import notify_once
@@ -47,9 +47,9 @@ from node.text.changes import (
     describe_uncertain_condition,
 )
 from node.text.formatting import obstacle_text, when, who_of
-from node.text.holder_statements import name_signers
+from node.text.holder_statements import list_own_alarm, name_signers
 from node.text.i18n import _
-from node.text.labels import code_label, label, step_label, value_text
+from node.text.labels import code_label, describe_use, label, step_label, value_text
 from node.text.notices import Notice
 from node.text.uncounted import describe_missing, describe_uncounted
 from protocol.codec import Value
@@ -229,7 +229,7 @@ def _list_pending_moves(exhibit: ExhibitRow) -> list[CustodyMove]:
 
 
 def describe_corrections(exhibit: ExhibitRow, precedes: str | None = None) -> list[str]:
-    """Return a line for each correction of an exhibit's seal or mass, with its author.
+    """Return a line for each correction of an exhibit that is an alarm, with its author.
 
     With `precedes`, only for those that belong before the `give` with this id; with "", after all handovers.
     """
@@ -240,7 +240,7 @@ def describe_corrections(exhibit: ExhibitRow, precedes: str | None = None) -> li
             changes="; ".join(describe_condition_correction(correction["before"], correction["after"])),
         )
         for correction in exhibit.get("corrections") or ()
-        if precedes in (None, correction.get("precedes", ""))
+        if precedes in (None, correction.get("precedes", "")) and not correction.get("is_harmless")
     ]
 
 
@@ -258,13 +258,25 @@ def opening_warnings(exhibit: ExhibitRow) -> list[str]:
         description = ", ".join(filter(None, (condition_in(step).text, *quote_remarks(step))))
         start = f"{step['short']}  {when(step['time_ms'])}  {step_label(step['step'])}  {who_of(step)}  {description}"
         lines.append(f"{start}: {_('the handover that it answers is not in this chain')}")
+        lines += describe_condition_changes(step.get("last_recorded"), step)
     return lines
 
 
+def quote_comments(exhibit: ExhibitRow) -> list[str]:
+    """Return a line for each comment by a unit that has held an exhibit."""
+    text = _("{who} has commented on {time}: «{text}»")
+    return [
+        " ".join(
+            text.format(who=who_of(step), time=when(step["time_ms"]), text=value_text(step.get("text") or "")).split()
+        )
+        for step in exhibit.get("comments", ())
+    ]
+
+
 def quote_remarks(step: CustodyStep) -> list[str]:
-    """Return a line for what the signer of one side of a handover has remarked, if anything."""
+    """Return a line for what the signer of one side of a handover has claimed or remarked, if anything."""
     texts = {name: " ".join(value_text(step.get(name) or "").split()) for name in ("reason", "remark")}  # type: ignore[arg-type]
-    return [f"{label(name)}: «{text}»" for name, text in texts.items() if text]
+    return [*filter(None, [describe_use(step)]), *(f"{label(name)}: «{text}»" for name, text in texts.items() if text)]
 
 
 def describe_holder(exhibit: ExhibitRow) -> str:
@@ -283,7 +295,7 @@ def move_warnings(move: CustodyMove) -> list[str]:
 
 def give_warnings(move: CustodyMove) -> list[str]:
     """Say why the giver's side of a handover is in doubt or unusual, and what had changed before it."""
-    give, doubts = move["give"], []
+    give, doubts = move["give"], list_own_alarm(move["give"])
     if move.get("has_uncounted_receipt"):
         doubts.append(_("GIVEN WITHOUT A RECEIPT THAT COUNTS: a signature of this unit for it is void or disputed"))
     elif doubt := move.get("doubt"):
@@ -318,7 +330,7 @@ def move_doubts(move: CustodyMove) -> list[str]:
 
 def _list_answer_doubts(move: CustodyMove) -> list[str]:
     doubts = [f"{move['give'].get('to')}: {obstacle}"] if (obstacle := obstacle_text(move)) else []
-    doubts += describe_calling_off(move)
+    doubts += [*list_own_alarm(move["take"] or {}), *describe_calling_off(move)]
     if move["take"] is not None and move.get("called_off"):
         doubts.append(caveat_text("taken_anyway"))
     repeated = {step["short"]: step for step in move.get("repeated", ())}

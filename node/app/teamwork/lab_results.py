@@ -6,11 +6,14 @@ The checks are those of `node/app/writing/rules/holder_statement.py`.
 from collections.abc import Mapping
 
 from keys.errors import UsageError
+from ledger.records.exhibit_accounts import DRIED, says_missing
+from node.app.case_contents.exhibit_condition import last_condition
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
 from node.app.merging.list_edits import assigned_names
 from node.app.teamwork.sending import declined
+from node.app.writing.custody import load_exhibit
 from node.app.writing.path import DeclinedError, write_changes, write_step
 from node.app.writing.read import read_correction
 from node.app.writing.target import shown_target, target_of
@@ -21,8 +24,14 @@ from protocol.codec import Value
 
 def write_statement(session: Session, id_: str, step: str, fields: Mapping[str, Value]) -> WriteResult:
     """Sign a step "result" or "account" on an exhibit."""
+    exhibit, stated = target_of(session, id_, "evidence"), dict(fields)
+    if says_missing(step, stated):  # nobody can read its seal now, and a mass of 0 is an alarm at older nodes too
+        seal_no = last_condition(load_exhibit(session, exhibit)).seal_no
+        stated = {"seal_no": seal_no or "-", "net_mass_g": "0", **stated}
+    if stated.get("what") == DRIED and "used_g" in stated and "dried_g" not in stated:
+        stated["dried_g"] = stated.pop("used_g")
     try:
-        return write_step(session, target_of(session, id_, "evidence"), step, fields)
+        return write_step(session, exhibit, step, stated)
     except DeclinedError:
         return declined()
 

@@ -33,11 +33,16 @@ def reach_case_readers(session: Session, protector: Protector, changes: Sequence
     ties_by_case: dict[EntryId | int, list[tuple[int, CaseTie]]] = {}  # a new case has its change's index for an id
     for index, change in enumerate(changes):
         for tie in list_ties(protector, change):
-            if tie.record.audiences:
+            if tie.record.audiences or tie.record.id is not None:  # a plain seizure may bring sealed exhibits
                 ties_by_case.setdefault(tie.case.id or index, []).append((index, tie))
     completed = [*changes]
     for ties in ties_by_case.values():
         last_index, case = ties[-1][0], ties[-1][1].case
+        written = {tie.record.id: tie.record for _index, tie in ties if tie.record.id is not None}
+        marks = {record_id: record.mark for record_id, record in written.items() if record.audiences}
+        marks |= _list_sealed_exhibits(session, protector, [*written])
+        if not marks and len(written) == len(ties):
+            continue
         audiences = _list_readers(session, protector, case, changes[last_index])
         if not case.audiences:
             text = _("The case is not sealed. Whoever cannot read a sealed record will see the case without it.")
@@ -45,10 +50,9 @@ def reach_case_readers(session: Session, protector: Protector, changes: Sequence
         for index, tie in ties:
             if tie.record.id is None:
                 completed[index] = _offer_new_record(session, protector, completed[index], tie, audiences)
-        if marks := {tie.record.id: tie.record.mark for _index, tie in ties if tie.record.id is not None}:
+        if marks:
             from node.app.writing.case_sharing import offer_records  # imported late: few cases have sealed records
 
-            marks |= _list_sealed_exhibits(session, protector, [*marks])
             sharings = offer_records(session, marks, audiences, shows_ids=bool(case.audiences))
             completed[last_index] = replace(
                 completed[last_index], sharings=(*completed[last_index].sharings, *sharings)
@@ -77,7 +81,8 @@ def _list_sealed_exhibits(session: Session, protector: Protector, records: Seque
     from node.app.writing.exhibit_protection import find_exhibits_for_writing
 
     sources = protector.finder.list_sources(record.hex() for record in records)
-    exhibits = find_exhibits_for_writing(session, [source.id for source in sources if source.type == "seizure"])
+    seizure_ids = [source.id for source in sources if source.type == "seizure"]
+    exhibits = find_exhibits_for_writing(session, seizure_ids) if seizure_ids else []
     return {EntryId(bytes.fromhex(row["id"])): row["marked"] for row in exhibits if row.get("sealed")}
 
 

@@ -8,6 +8,7 @@ from keys.errors import UsageError
 from keys.keyfile import KeyOwner
 from keys.translatable import translatable
 from keys.workplace import workplace_of
+from ledger.records.exhibit_accounts import MISSING
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
@@ -16,6 +17,7 @@ from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
 from node.api.row_state import workplace_in
+from node.app.case_contents.exhibit_condition import condition_in
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
@@ -24,7 +26,7 @@ from node.text.changes import caveat_text
 from node.text.formatting import when, who_of
 from node.text.holder_statements import only_names_return
 from node.text.i18n import _
-from node.text.labels import amount_text, code_label
+from node.text.labels import code_label, describe_use, label
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -74,6 +76,7 @@ def check_holder(session: Session, target: Target) -> tuple[list[CustodyMove], d
     """
     exhibit = load_exhibit(session, target)
     check_not_gone(exhibit)
+    check_not_missing(exhibit)
     moves = exhibit["moves"]
     current_holders = holders(exhibit["author"], moves)
     if is_holder(session.officer, current_holders):
@@ -104,6 +107,24 @@ def check_not_gone(exhibit: ExhibitRow) -> None:
             what=code_label("what", account["what"]),
             hint=translatable("if that is a mistake, withdraw it: {command}", command=command),
         )
+
+
+def check_not_missing(exhibit: ExhibitRow) -> None:
+    """Raise UsageError if an exhibit's holder has recorded that it is lost or stolen."""
+    for account in exhibit.get("accounts", ()):
+        if account["what"] in MISSING and account["has_held"] and not (account["is_withdrawn"] or account["give"]):
+            command = f"hamkor retract {account['short']} REASON"
+            raise UsageError(
+                "this exhibit is recorded as missing; nothing was written",
+                hint=translatable("if it has been found, withdraw that: {command}", command=command),
+            )
+
+
+def require_mass(step: Mapping[str, Value], last_mass_g: object) -> None:
+    """Raise UsageError if a step lacks a mass although an earlier one has stated it."""
+    if last_mass_g and step.get("net_mass_g") is None:
+        hint = translatable("give it with {option} GRAMS", option="--mass")
+        raise UsageError("{field}: this field is required", field=label("net_mass_g"), hint=hint)
 
 
 def dissolved_units(session: Session) -> dict[str, list[str]]:
@@ -141,8 +162,8 @@ def given_twice_notice(earlier_taker: str) -> Notice:
 
 
 def summarize_giving(give: Mapping[str, Value]) -> Notice:
-    mass = amount_text(str(give["net_mass_g"]), "g")
-    return Notice(_("To {unit}: seal {seal}, {mass}").format(unit=give["to"], seal=give["seal_no"], mass=mass))
+    text = _("To {unit}: {condition}").format(unit=give["to"], condition=condition_in(give).text)
+    return Notice("; ".join(filter(None, (text, describe_use(give)))))
 
 
 def find_move(session: Session, target: Target, give_id: str) -> CustodyMove | None:

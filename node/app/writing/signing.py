@@ -56,7 +56,7 @@ def sign_changes(
 
 def _sign_what_follows(session: Session, change: RecordChange, entry_id: EntryId) -> list[Notice]:
     """Sign a change's ties and share what was agreed to. As in `_share`, a failure is only a notice."""
-    notices = []
+    notices: list[Notice] = []
     with session.memory.signed.leaving_out():
         if change.ties:
             from node.app.writing.case_ties import read_pending_ties  # imported late: few records have such ties

@@ -90,8 +90,8 @@ def list_ties(protector: ProtectionFacts, change: RecordChange) -> list[CaseTie]
 def warn_of_shown_cases(protector: ProtectionFacts, change: RecordChange) -> Iterator[Notice]:
     """Yield a notice for each link that names a case in a record which is less protected than that case."""
     text = _(
-        "The case is better protected than the record that gets the link. Whoever reads that record will see that it "
-        "is linked to the case."
+        "The link stands in the record, where the case's protection does not reach. Whoever reads that record will "
+        "see that it is linked to the case."
     )
     for tie in _list_links_to_cases(protector, change):
         has_further_readers = bool(tie.case.audiences) and protector.planner.list_further(

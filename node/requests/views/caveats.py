@@ -100,7 +100,7 @@ def _list_custody_caveats(state: ExhibitState) -> dict[EntryId, str]:
         for statement in state.statements
         if not (statement.has_held or statement.is_withdrawn)
     }
-    return {**caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
+    return {**state.alarms, **caveats, **dict.fromkeys(state.open_ids, "order_open"), **state.possession.doubts}
 
 
 def _is_attachment(row: Mapping[str, object]) -> bool:

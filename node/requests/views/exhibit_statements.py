@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING, Final, cast
 from ledger.entries.ledger import Ledger
 from ledger.records.conditions import ConditionComparison
 from ledger.records.document import Document, Operation
-from ledger.records.exhibit_accounts import ACCOUNT, RESULT
+from ledger.records.exhibit_accounts import ACCOUNT, CLAIM_FIELDS, RESULT
 from ledger.records.exhibits import Receivers
 from ledger.records.holder_statements import CUSTODY_STEPS, HolderStatement
 from ledger.records.missing_steps import may_be_custody
 from ledger.records.view import plain, short_id
+from ledger.records.withdrawals import find_withdrawn
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.index import Index
 from ledger.search.language.folding import fold
@@ -52,7 +53,16 @@ def _list_rows(ledger: Ledger, state: ExhibitState, name: str) -> Iterator[dict[
     for position, statement in enumerate(state.statements):
         if statement.step.step == name:
             own_fields = {field: plain(statement.step.fields.get(field)) for field in _OWN_FIELDS[name]}
-            yield {**_make_row(ledger, statement, state.comparisons.get(statement.step.id), position), **own_fields}
+            own_fields |= {
+                field: plain(statement.step.fields[field]) for field in statement.step.fields.keys() & CLAIM_FIELDS
+            }
+            row = _make_row(ledger, statement, state.comparisons.get(statement.step.id), position)
+            yield {
+                **row,
+                **own_fields,
+                "alarm": state.alarms.get(statement.step.id, ""),
+                "is_copy": statement.repeats_claim,
+            }
 
 
 def _make_row(
@@ -94,6 +104,16 @@ def list_earlier_writers(ledger: Ledger, comparison: ConditionComparison | None)
         name: [writer_row(ledger, step.author, step.id) for _text, step in statements]
         for name, statements in (comparison.stated_by if comparison else {}).items()
     }
+
+
+def list_holder_comments(
+    ledger: Ledger, index: Index, exhibit: Document, state: ExhibitState, receivers: Receivers
+) -> list[Operation]:
+    """Return the standing comments by the units that have held an exhibit."""
+    comments = [step for step in step_operations(ledger, index.steps_of(exhibit.record)) if step.step == "comment"]
+    withdrawn_ids, holders = set(find_withdrawn(exhibit, comments)), state.possession.past_holders
+    standing = (step for step in comments if step.id not in withdrawn_ids)
+    return [step for step in standing if receivers.workplace(receivers.signer(step)) in holders]
 
 
 def list_missing_steps(

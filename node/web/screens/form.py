@@ -99,7 +99,17 @@ def new(call: PageCall) -> Response:
         reader_choices=reader_choices(call.session) if must_choose_readers(Answers(type_name), None) else {},
         menus={question.name: answer_menu(call.session, question, Answers(type_name)) for question in record_menu},
         files=listed_uploads(call, texts.get(":file", ())),
+        seized=_list_seized(call, questions, texts.get("record", ())),
     )
+
+
+def _list_seized(call: PageCall, questions: Sequence[Question], seizure_ids: Sequence[str]) -> list[str]:
+    """Return the drugs of an exhibit's seizure with their amounts, which stand beside the field for its own mass."""
+    answers = Answers(
+        "evidence", values={"record": [id_ for id_ in seizure_ids if re.fullmatch("[0-9a-f]{7,64}", id_)]}
+    )
+    menus = (answer_menu(call.session, question, answers) for question in questions if question.name == "object")
+    return [text for menu in menus for _answer, text in menu]
 
 
 def new_from_record(call: PageCall) -> Response:

@@ -8,13 +8,15 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from ledger.records.document import FIELD
+from ledger.records.exhibit_accounts import MISSING
 from ledger.records.field_values import decimal
 from node.api.calls.records import ShowAnswer
+from node.app.case_contents.exhibit_condition import ExhibitCondition
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import other_units
 from node.app.forms.item_lines import parse_grams
-from node.app.forms.questions import Question, step_questions
+from node.app.forms.questions import MASS_FIELDS, Question, step_questions
 from node.app.records.erase import erase_texts
 from node.app.records.proposals import accept, settle_target
 from node.app.records.steps import check_has_no_command, comment, retract
@@ -36,7 +38,6 @@ from node.app.teamwork.sending import Audience, check_unchanged, stated_fields
 from node.app.teamwork.steps import acknowledge
 from node.app.teamwork.tasks import report_done
 from node.app.teamwork.wanted_lists import acknowledge_list
-from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.exhibit_protection import share_records
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers
@@ -102,7 +103,6 @@ _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "restore": (),
     "reinstate": (),
 }
-_MASS_FIELDS: Final = ("net_mass_g", "used_g")
 _UNASKED_KINDS: Final = ("filled", "record")  # nobody types an id, or what the program knows better
 
 
@@ -154,7 +154,7 @@ def _seen(call: PageCall) -> str | None:
     return call.field(":amendments") if call.fields(":amendments") else None
 
 
-def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
+def _read_fields(call: PageCall, type_name: str, step: str, optional: Sequence[str] = ()) -> dict[str, Value]:
     """Return the form's values for the fields in a step's schema. Raises UsageError if a required one is empty.
 
     Every action of a form that follows a schema passes all of these on, so that no answer is dropped.
@@ -162,7 +162,7 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
     readers: dict[str, Callable[[], Value]] = {}
     for question in step_questions(type_name, step):
         is_required = question.needed and kind_of(type_name, question.name, step) != "filled"
-        if is_required or call.field(question.name):
+        if (is_required and question.name not in optional) or call.field(question.name):
             readers[question.name] = partial(_read_field, call, question)
     return read_every(readers)
 
@@ -170,7 +170,7 @@ def _read_fields(call: PageCall, type_name: str, step: str) -> dict[str, Value]:
 def _read_field(call: PageCall, question: Question) -> str:
     """Return a field's text. A time is spelt out as of when it was typed, which may be long before it is sent."""
     text, typed_ms = call.required(question.name), typed_time_ms(call.field(f":{question.name}"))
-    if question.name in _MASS_FIELDS:
+    if question.name in MASS_FIELDS:
         return parse_grams(text)
     return str(question.as_of(typed_ms).read(text)) if question.as_of and typed_ms else text
 
@@ -227,11 +227,13 @@ def _take(call: PageCall, id_: str) -> WriteResult:
 
 
 def _take_out_condition(fields: dict[str, Value]) -> ExhibitCondition:
-    return ExhibitCondition(str(fields.pop("seal_no")), str(fields.pop("net_mass_g")))
+    return ExhibitCondition(str(fields.pop("seal_no")), str(fields.pop("net_mass_g", "")))
 
 
 def _write_statement(call: PageCall, id_: str) -> WriteResult:
-    return write_statement(call.session, id_, call.part("step"), _read_fields(call, "evidence", call.part("step")))
+    is_missing = call.field("what") in MISSING  # its seal and mass are filled in
+    fields = _read_fields(call, "evidence", call.part("step"), optional=("seal_no",) if is_missing else ())
+    return write_statement(call.session, id_, call.part("step"), fields)
 
 
 def _call_off(call: PageCall, id_: str) -> WriteResult:

@@ -14,7 +14,7 @@ from ledger.proof.build import build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_proof
 from node.home.derived import build_index
-from node.reports.custody import summarise_differences, summarise_limits, summarise_uncertain
+from node.reports.custody import describe_limits, list_chain
 from node.requests.handlers.router import RequestRouter
 from protocol.body import encode_record, encode_step, with_acts
 from protocol.team import encode_team, team
@@ -145,12 +145,12 @@ def play(seed, count, folder):
                 check_against_truth(history, moves, flags)
             if any(row.get("gap") for row in view["custody"]):
                 assert history.is_careless
-                assert any("This proof cannot show" in line for line in summarise_limits(view, str))
+                assert any("This proof cannot show" in line for line in describe_limits(view, str))
                 seen["cannot tell"] += 1
                 continue
             assert list_flags_of_proof(view["custody"]) == flags
-            sentences = [*summarise_differences(view, str), *summarise_uncertain(view, str)]
-            assert len(sentences) == sum("differ" in flag for _step, flag in flags)
+            alarms = [alarm for row in list_chain(view, str) for alarm in row.alarms if alarm.startswith("THE MASS")]
+            assert len(alarms) == sum(flag == "differs" for _step, flag in flags)
             if not verdict.list_unattested():
                 gives = [row["id"] for row in view["custody"] if row["step"] == "give"]
                 assert gives == [move["give"]["id"] for move in moves]

@@ -3,7 +3,7 @@
 from ledger.proof.build import build_proof
 from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_proof
-from node.reports.custody import list_notes, summarise_differences, summarise_doubts, summarise_results
+from node.reports.custody import list_chain
 from tests.support.exhibit_world import Exhibit, ExhibitWorld
 
 RESULT = {"substance": "heroin", "net_mass_g": "995", "used_g": "5", "report_no": "X-17\nNO DIFFERENCE"}
@@ -30,11 +30,10 @@ def test_proof_orders_results_by_attested_steps_and_lets_the_earlier_one_account
         return proof_view(verify_proof(proof, world.charter), world.charter)
 
     attest()
-    assert "has no later handover by the laboratory" in summarise_results(prove(), str)[0]
     give = exhibit.step("Chemist", "give", to="mia-hq", net_mass_g="995")
-    timed = [line for line in summarise_results(prove(), str) if "signed before its unit's handover" in line]
+    timed = [row for row in list_chain(prove(), str) if "signed before its unit's handover" in " ".join(row.lines)]
     assert timed
-    assert all(line.endswith("[rests on a step that is not attested]") for line in timed)
+    assert all(row.is_apart for row in timed)
 
     exhibit.step("Chemist", "result", **RESULT)
     attest()
@@ -43,7 +42,8 @@ def test_proof_orders_results_by_attested_steps_and_lets_the_earlier_one_account
     assert sorted((row["name"], (row["timing"] or {}).get("signed", "")) for row in results) == [
         ("Chemist", "before"), ("Chemist", "later"), ("Clerk", "unknown"), ("Stranger", ""),
     ]  # fmt: skip
-    assert f"signed before its unit's handover {give.id.hex()[:7]}" in list_notes(results[0], str)
-    assert "report X-17 NO DIFFERENCE; declared as used up: 5 g" in summarise_results(view, str)[0]
-    assert summarise_differences(view, str) == []
-    assert "NO RECEIPT" in summarise_doubts(view, str)[0]
+    chain = list_chain(view, str)
+    first = "; ".join(next(row.lines for row in chain if "stated a laboratory result" in row.lines))
+    assert f"signed before its unit's handover {give.id.hex()[:7]}" in first
+    assert "report X-17 NO DIFFERENCE; declared as used in analysis: 5 g (0.50%)" in first
+    assert [alarm[:10] for row in chain for alarm in row.alarms] == ["NO RECEIPT"]

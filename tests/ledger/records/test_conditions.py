@@ -133,9 +133,9 @@ def test_correction_is_later_than_an_old_handover_from_the_first_step_of_its_log
     }
 
 
-def test_corrections_list_each_change_of_seal_or_mass_but_no_proposal_and_no_other_field(exhibit):
-    both = exhibit.step(GIVER, "amend", set={**condition("B2", "90"), "object": "a bag"})
-    exhibit.step(GIVER, "amend", set={"object": "a box"})
+def test_corrections_list_each_change_of_what_identifies_it_but_no_proposal_and_no_other_field(exhibit):
+    both = exhibit.step(GIVER, "amend", set={**condition("B2", "90"), "place": "a bag"})
+    exhibit.step(GIVER, "amend", set={"place": "a box"})
     proposal = exhibit.step(ANALYST, "amend", set={"net_mass_g": "80"})
     accepted = exhibit.step(GIVER, "accept", names=[proposal], proposal=proposal.id.hex(), set={"net_mass_g": "80"})
     removal = exhibit.step(GIVER, "amend", set={"seal_no": None})

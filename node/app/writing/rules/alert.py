@@ -105,7 +105,9 @@ class AlertRules(AddressedRules):
 
     def _with_named_targets(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)
-        if not (is_typed and change.fields.get("kind") == "alert" and self.session.is_answering):
+        kind = change.fields.get("kind")
+        may_gain_targets = kind == "alert" or (kind == "update" and "targets" in change.fields)
+        if not (is_typed and may_gain_targets and self.session.is_answering):
             return change
         from node.app.writing.text_targets import offer_named_targets  # imported late: see `explain_targets`
 

@@ -5,8 +5,10 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import UsageError
+from keys.translatable import translatable
 from keys.workplace import workplace_of
-from ledger.records.exhibit_accounts import ACCOUNT, RESULT
+from ledger.records.conditions import find_new_claim, to_compared_fields
+from ledger.records.exhibit_accounts import ACCOUNT, OUTSIDE, RESULT, has_claim
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT
 from ledger.records.field_values import decimal, names
 from ledger.records.holder_statements import CUSTODY_STEPS
@@ -16,6 +18,7 @@ from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
 from node.api.row_state import workplace_in
+from node.app.case_contents.exhibit_condition import find_receipt, last_condition
 from node.app.core.interaction import YesOrNo, agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -29,19 +32,20 @@ from node.app.writing.custody import (
     is_called_off,
     list_reclaimable,
     load_exhibit,
+    require_mass,
     summarize_giving,
     warn_before_giving,
     warn_before_taking,
     without_marked_values,
 )
-from node.app.writing.exhibit_condition import find_receipt, last_condition
 from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
 from node.app.writing.rules.common import RuleFinding, Rules
 from node.app.writing.target import Target
 from node.text.changes import describe_condition_changes, describe_exhibit_handover_differences
+from node.text.holder_statements import describe_differences
 from node.text.i18n import _
-from node.text.labels import amount_text, describe_item, type_label
+from node.text.labels import amount_text, describe_item, name_item, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -124,7 +128,11 @@ class ExhibitRules(Rules):
         if earlier := self._find_earlier_in_file(give, exhibit):
             yield RuleFinding(given_twice_notice(str(earlier.fields["to"])))
         last = last_condition(load_exhibit(self.session, exhibit), self.session.officer.unit)
+        require_mass(give.fields, last.mass_g)
         changes = describe_condition_changes({**last.fields}, {**give.fields})
+        if has_claim(give.fields):
+            compared = to_compared_fields("give", give.fields, find_new_claim(give.fields, [last.mass_g]))
+            changes = [*describe_differences(last.fields, compared).values()]
         changes = without_marked_values(self.session, exhibit, changes)
         yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
         if changes and can_ask():
@@ -174,6 +182,8 @@ class ExhibitRules(Rules):
             fields["after"] = receipt["id"]
         if self.session.is_answering and not give.position:
             fields["to"] = self._resolve_receiver(str(fields["to"]))
+        if self._receiver_check.is_outside(str(fields["to"])):
+            fields[OUTSIDE] = True
         completed = read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
         self._receiver_check.confirm_outsider(completed)
         return completed
@@ -228,7 +238,7 @@ class ExhibitRules(Rules):
 
 
 def _refuse_filled_fields(step: RecordChange, known: Mapping[str, Value]) -> None:
-    for name in ("after", "for_unit", "give"):
+    for name in ("after", "for_unit", "give", OUTSIDE):
         if name in step.fields and step.fields[name] != known.get(name):
             raise UsageError("{field} is filled in by hamkor; leave it out", field=name)
 
@@ -237,14 +247,22 @@ def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding
     """Compare the seal and the mass with those that the giver stated."""
     yield from map(RuleFinding, warn_before_taking(move))
     give = move["give"]
+    require_mass(take.fields, give.get("net_mass_g"))
+    if has_claim(take.fields) and give.get("outside") is not True:
+        raise UsageError(
+            "only an exhibit that returns from outside the network can have lost grams on the way; nothing was written",
+            hint=translatable("state the seal and the mass that you see, and add a remark"),
+        )
     differences = describe_exhibit_handover_differences(give, {**take.fields})
     for text in differences:
         question = _("Accept the exhibit and record this difference?") if text == differences[-1] else ""
-        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question, is_yes_usual=True)
-    if not differences and can_ask():
+        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question)
+    if differences and give.get("outside") is True and not has_claim(take.fields):
+        text = _("If it was opened outside the network, say how many grams were used there, even if that is 0.")
+        yield RuleFinding(Notice(text, _("add --analysed GRAMS, --kept GRAMS or --dried GRAMS")))
+    if not differences and can_ask() and give.get("net_mass_g") and not has_claim(take.fields):
         text = _("Seal and mass match the handover: {seal}, {mass}")
-        mass = amount_text(str(give.get("net_mass_g", "")), "g")
-        yield RuleFinding(Notice(text.format(seal=give.get("seal_no"), mass=mass)))
+        yield RuleFinding(Notice(text.format(seal=give.get("seal_no"), mass=amount_text(str(give["net_mass_g"]), "g"))))
 
 
 def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:
@@ -258,7 +276,7 @@ def _describe_mismatch(session: Session, fields: Mapping[str, Value]) -> str:
         return ""
     items = cast("list[Value]", with_qualifiers(seizure.get("fields") or {}).get("items") or [])
     drugs = [drug for drug in items if isinstance(drug, dict)]
-    drugs = [drug for drug in drugs if describe_item(drug) == fields.get("object")] or drugs
+    drugs = [drug for drug in drugs if fields.get("object") in (name_item(drug), describe_item(drug))] or drugs
     masses_g = [grams for drug in drugs if (grams := decimal(mass_of(drug)))]
     if not masses_g:
         return ""

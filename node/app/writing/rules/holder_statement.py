@@ -12,19 +12,31 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from keys.workplace import workplace_of
 from ledger.records.conditions import to_compared_fields
-from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, GONE, NO_DRUG, may_use_up
+from ledger.records.exhibit_accounts import (
+    ACCOUNT,
+    CAME_BACK,
+    DRIED,
+    GONE,
+    MISSING,
+    NO_DRUG,
+    RESULT,
+    has_claim,
+    may_use_up,
+    says_missing,
+    sum_claimed,
+)
 from ledger.records.exhibits import RECALL
 from ledger.records.field_values import decimal
 from ledger.records.holder_statements import LATER
-from node.api.calls.teamwork import CustodyMove, StatementRow
+from node.api.calls.teamwork import CustodyMove, ExhibitRow, StatementRow
 from node.api.row_duties import holder, holding_units, is_pending
 from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report, list_possible_drugs
+from node.app.case_contents.exhibit_condition import condition_since, find_receipt, last_condition
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
-from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit, without_marked_values
-from node.app.writing.exhibit_condition import condition_since, find_receipt
+from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit, require_mass, without_marked_values
 from node.app.writing.read import read_step, with_filled_fields
 from node.app.writing.receivers import ReceiverCheck
 from node.app.writing.rules.common import RuleFinding
@@ -37,6 +49,34 @@ from node.text.record_state import sender_name
 
 _FILLED_FIELDS: Final = ("after", "give", "substance_as_written")
 _PURE: Final = 100  # percent
+
+
+def _name_of(statement: StatementRow) -> str:
+    return ACCOUNT if "what" in statement else RESULT
+
+
+def _list_figures(exhibit: ExhibitRow) -> list[tuple[Decimal | None, Decimal]]:
+    """Return the mass that each standing step has left, with the grams that it has accounted for."""
+    sides = [side for move in exhibit["moves"] for side in (move["give"], move["take"]) if side]
+    standing = [statement for statement in list_statements(exhibit) if statement.get("is_in_sequence")]
+    return [
+        *((decimal(side["net_mass_g"]), sum_claimed("give", side)) for side in sides),
+        *((decimal(step["net_mass_g"]), sum_claimed(_name_of(step), step)) for step in standing),
+    ]
+
+
+def _check_figures(account: RecordChange, exhibit: ExhibitRow) -> None:
+    """Raise UsageError unless an account has the masses that go with what has happened."""
+    fields, what = account.fields, account.fields["what"]
+    if decimal(fields.get("used_g")) and not may_use_up(ACCOUNT, fields):
+        raise UsageError("only a sample, or what was used up, accounts for a loss; nothing was written")
+    if what in ("sampled", DRIED) and "used_g" not in fields and not has_claim(fields):
+        name, option = ("dried_g", "--dried") if what == DRIED else ("used_g", "--used")
+        hint = translatable("give it with {option} GRAMS", option=option)
+        raise UsageError("{field}: this field is required", field=label(name), hint=hint)
+    if what in MISSING and (decimal(fields.get("net_mass_g")) != 0 or has_claim(fields)):
+        raise UsageError("a missing exhibit is stated with a mass of 0; if only a part is missing, weigh the rest")
+    require_mass(fields, last_condition(exhibit).mass_g)
 
 
 class StatementRules:
@@ -83,12 +123,7 @@ class StatementRules:
         if self._unit not in holding_units(row):
             raise UsageError("{unit} holds this exhibit, and only its holder can record that", unit=holder(row))
         check_not_gone(row)
-        used_g = decimal(account.fields.get("used_g"))
-        if used_g and not may_use_up(ACCOUNT, account.fields):
-            raise UsageError("only a sample, or what was used up, accounts for a loss; nothing was written")
-        if what == "sampled" and used_g is None:
-            hint = translatable("give it with --used GRAMS")
-            raise UsageError("{field}: this field is required", field=label("used_g"), hint=hint)
+        _check_figures(account, row)
         trip = self._find_trip(account, exhibit)
         for move in row["moves"]:
             if move is not trip and is_pending(move) and move.get("may_recall"):
@@ -136,13 +171,20 @@ class StatementRules:
     def _compare(self, step: RecordChange, exhibit: Target) -> Iterator[RuleFinding]:
         """Show the difference from the unit's last statement, which the lists and proofs will then show too."""
         row = load_exhibit(self._session, exhibit)
+        if says_missing(step.step, step.fields):
+            text = _("This is an alarm that stays in the chain of custody, also if the exhibit is found.")
+            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"), question=_("Sign this?"))
+            return
         if (receipt := find_receipt(row, self._unit)) is None:
             return
-        used_g = decimal(step.fields.get("used_g")) or Decimal(0)
+        used_g = sum_claimed(step.step, step.fields)
+        if step.step == RESULT and used_g and (decimal(step.fields.get("net_mass_g")), used_g) in _list_figures(row):
+            yield RuleFinding(Notice(_("The chain has these figures already, so they count once."), kind="custody"))
+            return
         figures = (receipt["id"], decimal(step.fields.get("net_mass_g")), used_g)
         standing = (statement for statement in list_statements(row) if statement.get("is_in_sequence"))
         if row.get("gone") or figures in [
-            (statement["receipt"], decimal(statement["net_mass_g"]), decimal(statement["used_g"]))
+            (statement["receipt"], decimal(statement["net_mass_g"]), sum_claimed(_name_of(statement), statement))
             for statement in standing
         ]:
             used_g = Decimal(0)

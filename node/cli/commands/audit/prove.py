@@ -13,8 +13,9 @@ from node.app.proving.prove import ProofResult, write_proof_file
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.session import TerminalSession
-from node.reports.proof import attested_by, erased_by, shortfall, step_name, unattested_lines
-from node.reports.proof_answers import list_ends
+from node.reports.proof import attested_by, erased_by, shortfall, unattested_lines
+from node.reports.proof_answers import describe_silence, list_ends
+from node.reports.proof_steps import step_name
 from node.reports.signers import who
 from node.text.cut_list import cut_list
 from node.text.formatting import when
@@ -86,6 +87,8 @@ def prove(
     say(attested_by(view, _) if proven else shortfall(view, _))
     _print_unattested(view)
     _print_selection(result)
+    for line in describe_silence(view, _):
+        note(line)
     if view["erased"]:
         say(erased_by(view, _))
     _print_disclosure(view, result.seal_count)

@@ -13,10 +13,12 @@ from node.cli.terminal.output import note, print_json, red, say
 from node.cli.terminal.session import TerminalSession
 from node.reports.custody import (
     CUSTODY_APART_TITLE,
-    CUSTODY_LIMIT,
     CUSTODY_TITLE,
     NOT_ATTESTED,
-    describe_custody_step,
+    ChainRow,
+    Sentence,
+    describe_last_signers,
+    describe_outcome,
     list_chain,
 )
 from node.reports.proof import (
@@ -28,13 +30,19 @@ from node.reports.proof import (
     qualify_value,
     sealed_lines,
     shortfall,
-    step_name,
-    step_text,
     text_line,
     unattested_lines,
     value_authors,
 )
-from node.reports.proof_answers import NOT_CERTIFIED, answer_case_handover, answer_custody, answer_times, list_ends
+from node.reports.proof_answers import (
+    NOT_CERTIFIED,
+    ProofAnswer,
+    answer_case_handover,
+    answer_limits,
+    answer_times,
+    list_ends,
+)
+from node.reports.proof_steps import step_name, step_text
 from node.reports.signers import who
 from node.text.formatting import when
 from node.text.i18n import _, noted, translate
@@ -134,7 +142,12 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     say(_("A proof cannot show whether a revocation or a step was left out. An audit can."))
     say(_("Nobody signs the page of a proof. Compare it with this output; where they differ, this output holds."))
     say()
-    for question, sentences in (*answer_custody(view, _), *answer_case_handover(view, _), answer_times(view, _)):
+    for question, sentences in (
+        *answer_limits(view, _),
+        *answer_case_handover(view, _),
+        answer_times(view, _),
+        *_answer_custody(view),
+    ):
         say(question)
         for text, is_alarm in sentences:
             say(f"  {red(text) if is_alarm else text}")
@@ -176,22 +189,31 @@ def _print_steps(steps: Sequence[Mapping[str, Any]]) -> None:
 
 
 def _print_custody(view: Mapping[str, Any]) -> None:
+    chain = list_chain(view, _)
     say(_(CUSTODY_TITLE))
-    _print_custody_rows(list_chain(view, is_apart=False))
-    say(_(CUSTODY_LIMIT))
-    say()
-    if apart := list_chain(view, is_apart=True):
+    _print_custody_rows([row for row in chain if not row.is_apart])
+    if apart := [row for row in chain if row.is_apart]:
         say(red(_(CUSTODY_APART_TITLE)))
         _print_custody_rows(apart)
-        say()
 
 
-def _print_custody_rows(rows: Sequence[Mapping[str, Any]]) -> None:
+def _print_custody_rows(rows: Sequence[ChainRow]) -> None:
     for row in rows:
-        action, *details = describe_custody_step(row, _)
-        say(f"  {when(row['time_ms'])}  {who(row, _)}  {action}")
-        for line in details:
+        action, *details = row.lines
+        say(f"  {row.when}  {row.who}  {action}")
+        for line in (*details, *map(red, row.alarms)):
             say(f"      {line}")
+    say()
+
+
+def _answer_custody(view: Mapping[str, Any]) -> list[ProofAnswer]:
+    """Return what the first page says above the chain. It comes last here, where it stays in sight."""
+    if not view["custody"]:
+        return []
+    return [
+        ProofAnswer(_("Who signed for it last in this proof?"), [*map(Sentence, describe_last_signers(view, _))]),
+        ProofAnswer(_("Alarms"), describe_outcome(view, list_chain(view, _), _)),
+    ]
 
 
 def _print_erased(view: Mapping[str, Any]) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 
 from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
 from node.api.row_duties import pending_gives
+from node.app.case_contents.exhibit_condition import condition_in, last_condition
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.teamwork.exhibits import (
@@ -22,10 +23,10 @@ from node.app.teamwork.exhibits import (
     give_warnings,
     move_warnings,
     opening_warnings,
+    quote_comments,
     quote_remarks,
     take_exhibit,
 )
-from node.app.writing.exhibit_condition import condition_in, last_condition
 from node.cli.commands.teamwork.boards import ShortList, add_all, is_shortened, option_fields, print_board
 from node.cli.commands.teamwork.exhibit_questions import (
     ask_condition,
@@ -37,11 +38,13 @@ from node.cli.commands.teamwork.exhibit_questions import (
 )
 from node.cli.commands.teamwork.exhibit_results import (
     add_account_arguments,
+    add_claims,
     add_result_arguments,
     describe_drug_differences,
     evidence_record,
     evidence_result,
     print_statements,
+    read_claims,
 )
 from node.cli.parsing.adapter import Adapter
 from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
@@ -54,6 +57,7 @@ from node.text.formatting import fit, masked_text, when, who_of
 from node.text.holder_statements import list_statement_alarms, list_statements, list_statements_at
 from node.text.i18n import _
 from node.text.record_state import state_sentences
+from node.text.summaries import with_protections
 from protocol import list_limits
 
 
@@ -119,7 +123,7 @@ def declare(parser: Parser) -> None:
         commands,
         "record",
         evidence_record,
-        _("record that an exhibit came back, was resealed, sampled or weighed, or is gone"),
+        _("record that an exhibit came back, was resealed, sampled, weighed or dried, or is lost or gone"),
         "hamkor evidence record 3fa9c1d --what destroyed --seal 'A 004411' --mass 995 --document 17/2026",
     )
     add_account_arguments(sub)
@@ -136,7 +140,9 @@ def _add_condition(parser: argparse.ArgumentParser) -> None:
     options: dict[str, Any] = {"nargs": "+", "action": Words} if is_interactive else {"required": True}
     add_id_or_choice(parser)
     parser.add_argument("--seal", help=_("the seal number, as you see it"), **options)
+    options.pop("required", None)  # a thing that has never been weighed needs none
     parser.add_argument("--mass", metavar="GRAMS", help=_("the net mass, as you weighed it"), **options)
+    add_claims(parser)
     parser.set_defaults(fields=[])
     _add_key(parser)
 
@@ -187,14 +193,17 @@ def evidence_give(
     seal: str | None,
     mass: str | None,
     fields: list[str],
+    analysed: str | None = None,
+    kept: str | None = None,
+    dried: str | None = None,
 ) -> WriteResult:
     """Hand an exhibit over. If anything had to be asked for, show a summary before signing."""
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
-    is_incomplete = None in (id_, to, seal, mass)
+    is_incomplete = can_ask() and None in (id_, to, seal, mass)
     exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
     receiver = ask_receiver(session) if to is None else to
-    condition = ask_condition(seal, mass, exhibit.last_condition)
-    more_fields = option_fields(fields, reason=reason)
+    condition = ask_condition(seal, mass, exhibit.last_condition, needs_mass=bool(exhibit.last_condition.mass_g))
+    more_fields = option_fields(fields, reason=reason, **read_claims(analysed, kept, dried))
     return give_exhibit(session, exhibit, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
 
 
@@ -207,14 +216,19 @@ def evidence_take(
     mass: str | None,
     fields: list[str],
     reclaim: bool = False,
+    analysed: str | None = None,
+    kept: str | None = None,
+    dried: str | None = None,
 ) -> WriteResult:
     """Take an exhibit over. No defaults are offered: the receiver must read the seal and weigh it themselves."""
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
     handover = begin_taking(session, choose_exhibit(session, id_, giving=False), reclaims=reclaim)
-    if not reclaim and None in (seal, mass):
+    if not reclaim and can_ask() and None in (seal, mass):
         message = _("{who} is handing the exhibit to {unit}. Check the seal number and weigh the exhibit yourself.")
         note(message.format(who=who_of(handover.give), unit=handover.give.get("to", "-")))
-    return take_exhibit(session, handover, ask_condition(seal, mass), option_fields(fields, remark=remark))
+    condition = ask_condition(seal, mass, needs_mass=handover.give.get("net_mass_g") is not None)
+    more_fields = option_fields(fields, remark=remark, **read_claims(analysed, kept, dried))
+    return take_exhibit(session, handover, condition, more_fields)
 
 
 def evidence_withdraw(session: TerminalSession, *, id_: str | None, reason: str | None) -> WriteResult:
@@ -252,7 +266,7 @@ def _urgency_of(exhibit: ExhibitRow) -> int | None:
         return 0
     if exhibit.get("missing_steps") or any(map(list_statement_alarms, list_statements(exhibit))):
         return 1
-    return 1 if exhibit.get("corrections") or any(map(move_warnings, exhibit.get("moves") or ())) else None
+    return 1 if describe_corrections(exhibit) or any(map(move_warnings, exhibit.get("moves") or ())) else None
 
 
 def _print_exhibits(session: TerminalSession, board: CustodyAnswer) -> None:
@@ -264,7 +278,8 @@ def _print_exhibits(session: TerminalSession, board: CustodyAnswer) -> None:
         if exhibit.get("text_state"):
             say_row(f"{exhibit['short']}  {masked_text(exhibit)}; {describe_holder(exhibit)}")
             continue
-        start, condition = f"{exhibit['short']}  {exhibit['exhibit_no']}  ", last_condition(exhibit).text
+        start = f"{exhibit['short']}  {with_protections(exhibit, str(exhibit['exhibit_no']))}  "
+        condition = last_condition(exhibit).text
         width = max(12, terminal_width() - len(start) - len(condition) - 2)
         say_row(f"{start}{fit(str(exhibit['object']), width)}  {condition}")
         say_lines(warning_lines(state_sentences(exhibit, wall_ms()), 4))
@@ -279,6 +294,8 @@ def _print_exhibits(session: TerminalSession, board: CustodyAnswer) -> None:
         print_statements(list_statements_at(exhibit, ""))
         say_lines(warning_lines(offers.get(exhibit["id"], ()), 4))
         say_lines(warning_lines(closing_warnings(exhibit), 4))
+        for comment in quote_comments(exhibit):
+            say_lines(hanging_lines(" " * 4, comment, 8))
 
 
 def _print_move(move: CustodyMove) -> None:

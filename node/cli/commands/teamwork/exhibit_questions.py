@@ -8,13 +8,13 @@ from node.api.calls.records import RecordRequest
 from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
 from node.api.row_duties import pending_gives
+from node.app.case_contents.exhibit_condition import ExhibitCondition
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import other_units
 from node.app.forms.item_lines import parse_grams
 from node.app.forms.questions import Answers
 from node.app.teamwork.exhibits import can_give, list_exhibits, list_gives_to_call_off, takeable_gives
-from node.app.writing.exhibit_condition import ExhibitCondition
 from node.app.writing.target import Target, target_of
 from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.prompt import line, needed
@@ -127,7 +127,9 @@ def ask_receiver(session: TerminalSession) -> str:
     return units[index][0] if index < len(units) else needed(_("To whom?"))
 
 
-def ask_condition(seal: str | None, mass: str | None, defaults: ExhibitCondition = NO_DEFAULTS) -> ExhibitCondition:
+def ask_condition(
+    seal: str | None, mass: str | None, defaults: ExhibitCondition = NO_DEFAULTS, *, needs_mass: bool = True
+) -> ExhibitCondition:
     """Return the seal and the mass that the command line gives, asking for those that it lacks.
 
     A person is also asked what an ambiguous mass such as "2.410" means. A script's mass stays as it is.
@@ -135,15 +137,18 @@ def ask_condition(seal: str | None, mass: str | None, defaults: ExhibitCondition
     if seal is None:
         seal = _ask_line(_("Seal number?"), defaults.seal_no)
     if mass is None:
-        return ExhibitCondition(seal, _ask_mass(defaults.mass_g))
+        return ExhibitCondition(seal, _ask_mass(defaults.mass_g, is_needed=needs_mass) if can_ask() else "")
     return ExhibitCondition(seal, parse_grams(mass) if can_ask() else mass)
 
 
-def _ask_mass(default_g: str) -> str:
-    """Ask until the answer is a mass, and return it in grams."""
+def _ask_mass(default_g: str, *, is_needed: bool) -> str:
+    """Ask until the answer is a mass, and return it in grams. One that is not needed may stay empty."""
     default_text = amount_text(default_g, "g") if default_g else ""
     while True:
-        answer = _ask_line(_("Net mass? (in grams, or add kg)"), default_text)
+        if is_needed:
+            answer = _ask_line(_("Net mass? (in grams, or add kg)"), default_text)
+        else:
+            answer = line(f"  {_('Net mass, if it has been weighed? (in grams, or add kg)')} > ")
         try:
             return default_g if answer == default_text else parse_grams(answer)
         except UsageError as error:

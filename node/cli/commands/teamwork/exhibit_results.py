@@ -5,17 +5,20 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 from keys.errors import UsageError
-from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, HAPPENINGS, RESULT
+from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, CLAIM_FIELDS, DRIED, HAPPENINGS, MISSING, RESULT
 from node.api.calls.status import StatusRequest
 from node.api.calls.teamwork import ExhibitRow, StatementRow
 from node.api.request import send
 from node.app.case_contents.drug_difference import load_drug_differences
+from node.app.case_contents.exhibit_condition import last_condition
 from node.app.core.interaction import Unranked, ask_text, can_ask, choose
 from node.app.core.results import WriteResult
+from node.app.forms.item_lines import parse_grams
 from node.app.forms.questions import Question, step_questions
 from node.app.reading.reader import open_reading
 from node.app.teamwork.lab_results import write_statement
 from node.app.teamwork.waiting import own_agency
+from node.app.writing.custody import load_exhibit
 from node.app.writing.target import target_of
 from node.cli.commands.teamwork.exhibit_questions import choose_held_exhibit
 from node.cli.parsing.arguments import Words, add_id_or_choice, add_why
@@ -52,21 +55,37 @@ def add_result_arguments(parser: ArgumentParser) -> None:
     parser.add_argument("--report", metavar="NUMBER", help=_("the number of the laboratory's report"), **required)
     parser.add_argument("--purity", metavar="PERCENT", help=_("purity, percent"))
     parser.add_argument("--seal", help=_("the new seal's number"), **optional)
+    add_claims(parser, with_analysed=False)
     add_why(parser)
 
 
 def add_account_arguments(parser: ArgumentParser) -> None:
-    required, optional = _list_options()
+    _required, optional = _list_options()
     add_id_or_choice(parser)
     parser.add_argument("--what", metavar="WHAT", required=not can_ask(), help=", ".join(HAPPENINGS))
-    parser.add_argument("--seal", help=_("the seal number, as you see it"), **required)
-    parser.add_argument("--mass", metavar="GRAMS", help=_("grams that are left, or that are gone for good"), **required)
+    parser.add_argument("--seal", help=_("the seal number, as you see it"), **optional)
+    parser.add_argument("--mass", metavar="GRAMS", help=_("grams that are left, or that are gone for good"), **optional)
     used_help = _("grams that were taken as a sample, or used up outside")
     parser.add_argument("--used", metavar="GRAMS", help=used_help, **optional)
+    add_claims(parser)
     document_help = _("the number of the document that records it")
     parser.add_argument("--document", metavar="NUMBER", help=document_help, **optional)
     parser.add_argument("--text", help=_("remarks"), **optional)
     add_why(parser)
+
+
+def add_claims(parser: ArgumentParser, *, with_analysed: bool = True) -> None:
+    """Add the options that say where some grams have gone."""
+    if with_analysed:
+        parser.add_argument("--analysed", metavar="GRAMS", help=_("grams that were used in analysis"))
+    parser.add_argument("--kept", metavar="GRAMS", help=_("grams that were kept as a sample"))
+    parser.add_argument("--dried", metavar="GRAMS", help=_("grams that were lost by drying"))
+
+
+def read_claims(analysed: str | None, kept: str | None, dried: str | None) -> dict[str, Value]:
+    """Return the fields of `add_claims`. A person is asked what an ambiguous mass means."""
+    typed = zip(CLAIM_FIELDS, (analysed, kept, dried), strict=True)
+    return {name: parse_grams(text) if can_ask() else text for name, text in typed if text is not None}
 
 
 def _list_options() -> tuple[dict[str, Any], dict[str, Any]]:
@@ -85,11 +104,13 @@ def evidence_result(
     report: str | None = None,
     purity: str | None = None,
     seal: str | None = None,
+    kept: str | None = None,
+    dried: str | None = None,
 ) -> WriteResult:
     exhibit_id = _choose_exhibit(session, id_)
     typed = {"substance": substance, "net_mass_g": left, "used_g": used, "report_no": report}
     fields = _read_fields(RESULT, typed, {"purity_pct": purity, "seal_no": seal})
-    return write_statement(session, exhibit_id, RESULT, fields)
+    return write_statement(session, exhibit_id, RESULT, fields | read_claims(None, kept, dried))
 
 
 def evidence_record(
@@ -102,17 +123,27 @@ def evidence_record(
     used: str | None = None,
     document: str | None = None,
     text: str | None = None,
+    analysed: str | None = None,
+    kept: str | None = None,
+    dried: str | None = None,
 ) -> WriteResult:
     exhibit_id = _choose_exhibit(session, id_)
-    is_asking = None in (what, seal, mass)
+    is_asking = can_ask() and (what is None or (what not in MISSING and None in (seal, mass)))
     if what is None:
         options = Unranked([code_label("what", code) for code in HAPPENINGS])
         what = HAPPENINGS[choose(_("What has happened to it?"), options)]
     typed, optional = {"seal_no": seal, "net_mass_g": mass}, {"used_g": used, "document_no": document, "text": text}
-    if (what == "sampled" and can_ask()) or (what == CAME_BACK and is_asking):
+    claims = read_claims(analysed, kept, dried)
+    if what in MISSING or not can_ask():
+        typed, optional = {}, typed | optional
+    elif not last_condition(load_exhibit(session, target_of(session, exhibit_id))).mass_g:
+        optional["net_mass_g"] = typed.pop("net_mass_g")
+    elif not claims and (what in ("sampled", DRIED) or (what == CAME_BACK and is_asking)):
         typed["used_g"] = optional.pop("used_g")
     titles = {"net_mass_g": noted("Net mass? (in grams, or add kg)")} if what != "sampled" else {}
-    fields = _read_fields(ACCOUNT, typed, optional, titles)
+    if what == DRIED:
+        titles["used_g"] = noted("How much was lost by drying? (in grams, or add kg)")
+    fields = _read_fields(ACCOUNT, typed, optional, titles) | claims
     for name, prompt in (("document_no", _("Number of the document, if any?")), ("text", _("Remarks, if any?"))):
         if is_asking and name not in fields and (answer := ask_text("  " + prompt)):
             fields[name] = answer

@@ -82,11 +82,11 @@ def test_plain_case_does_not_name_the_marked_record_that_it_begins_with(town):
 def test_writer_is_told_before_a_link_shows_a_better_protected_case(town):
     case, seizure = add(town, f"case title=Burgut {AMBER}"), add(town, SEIZURE)
     with answering("no"):
-        assert "better protected" in town.refused(f"link {seizure} {case}", "Karimov")
+        assert "protection does not reach" in town.refused(f"link {seizure} {case}", "Karimov")
     assert not list_links(town, seizure)
     notices = town.json(f"link {seizure} {case}", "Karimov")["notices"]
     assert [notice["records"] for notice in notices if notice["kind"] == "shown_tie"] == [[case]]
-    assert "better protected" not in town.ok(f"link {add(town, f'{SEIZURE} {AMBER}')} {case}", "Karimov")
+    assert "protection does not reach" not in town.ok(f"link {add(town, f'{SEIZURE} {AMBER}')} {case}", "Karimov")
 
 
 def test_person_confirms_a_removal_from_another_agencys_case_and_a_script_is_told(town):
@@ -175,3 +175,11 @@ def test_marking_a_case_says_that_earlier_ties_stay_public(town):
     case = add(town, "case title=Burgut")
     assert "stays public" not in town.ok(f"fix {case} narrative=Couriers", "Karimov")
     assert f"hamkor find {case[:7]}" in town.ok(f"fix {case} {AMBER}", "Karimov")
+
+
+def test_plain_seizure_brings_its_sealed_exhibits_to_the_question(town):
+    case, seizure = add(town, "case title=Sher --to mia-hq,scc-hq"), add(town, SEIZURE)
+    exhibit = add(town, f"evidence exhibit_no=1 object=slabs record={seizure} --to mia-hq")
+    assert exhibit[:7] in town.ok(f"link {seizure} {case} --relation part_of", "Karimov")
+    marked = add(town, f"evidence exhibit_no=2 object=slabs {AMBER}")
+    assert f"{marked[:7]}  [AMBER] 2" in town.ok("evidence list --why stock")

@@ -72,6 +72,7 @@ def test_addressee_gets_one_card_which_buries_no_other_alert(town):
     write_list([f"{number};;;01 A {100 + number} BC;;\n" for number in range(30)])
     town.ok(IMPORT, "Karimov")
     first = town.json("find 01A100BC")["hits"][0]["id"]
+    town.ok(f"comment {first} seen", "Saidov")  # any step, such as a receipt, makes the index read a row again
     client = hamkor.Client("mia-hq", key="Tosheva.key", passphrase=PASSPHRASE)
     assert len(client.cards()) == 2
     assert len(town.json(f"alert ack {first} --list", "Tosheva")["ids"]) == 30
@@ -96,3 +97,16 @@ def test_net_reaches_alerts_through_the_index(town, protection):
     alert = f"add alert kind=alert status=actual to=mia-hq instruction=Stop targets='AG 1234 BH' {protection}"
     town.ok(alert, "Karimov")
     assert '"characters": "AG1234BH"' in town.run("find 'Nexia 3 AG 1234 BH' --why 'a stop' --json", "Karimov")[1]
+
+
+def test_update_is_offered_the_new_car_and_a_doubtful_number_is_retyped(town):
+    alert = town.json("alert send --to scc-hq --target 01B204CA Stop", "Karimov")["ids"][0]
+    with prompted(Typist("AG 1234 BH")):
+        town.ok(f"alert send --update {alert} 'Now in 01 M 888 MM or Nexia 3 AG 1234 BH'", "Karimov")
+    assert ["01B204CA", "01M888MM", "AG 1234 BH"] in list_targets(town)
+
+
+def test_column_that_only_begins_like_a_target_makes_nobody_wanted_unasked(town):
+    write_list()
+    Path("list.csv").write_text("Гос. номер;Телефон инициатора\n01A777BC;90 123 45 67\n")
+    assert "Телефон инициатора" in town.refused(IMPORT, "Karimov")

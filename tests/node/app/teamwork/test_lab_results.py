@@ -56,7 +56,10 @@ def test_list_tells_the_order_of_two_colleagues_steps_and_keeps_the_flag(town, p
     timings = [(result["id"], result["give"], result["timing"]) for result in row["results"]]
     assert timings == [(early, give, "before"), (apart, give, "unknown"), (late, give, "later")]
     shown = read_list(town)
-    assert "Saidov states: heroin, 995 g left, report X-17 declared as used up: 5 g; signed before" in shown
+    assert (
+        "Saidov states: heroin, 995 g left, report X-17 declared as used in analysis: 5 g (0.50%); signed before"
+        in shown
+    )
     assert shown.index("X-17") < shown.index("the mass differs") < shown.index("CANNOT TELL") < shown.index("LATER")
     assert ("X-17" in town.ok("evidence list")) == ("handling" not in protection)
 

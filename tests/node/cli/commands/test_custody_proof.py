@@ -22,13 +22,12 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
     town.ok(f"evidence give {exhibit} --to '<b>lab' --seal B2 --mass 99.5", "Tosheva")
     town.ok(f"prove {exhibit} --partial -o proof.html")
     printed = town.run("verify proof.html --charter charter")[1].partition("Chain of custody")[2]
-    page = Path("proof.html").read_text().partition("Chain of custody")[2].partition("History of the record")[0]
-    expected = ["Karimov (mia", "registered it", "gave it to scc-hq", "Tosheva (scc", "signed for it"]
-    expected += ["THE SEAL DIFFERS", "by -0.5 g", "b", "lab", "no signature in this proof"]
+    page = Path("proof.html").read_text().partition("Chain of custody")[2].partition("<h2")[0]
     assert ("Karimov (mia, mia-hq)" in page, "Tosheva (scc, scc-hq)" in page, "--home" in page) == (True, True, False)
-    for text in (printed, page):
+    for text, alarms in ((printed, ["THE SEAL DIFFERS", "0.5 g LESS"]), (page, ["See alarm 1", "See alarm 2"])):
+        expected = ["Karimov (mia", "registered it", "gave it to scc-hq", "Tosheva (scc", "signed for it", *alarms]
         rest = text
-        for words in expected:
+        for words in (*expected, "b", "lab", "no signature in this proof"):
             _before, found, rest = rest.partition(words)
             assert found, (words, text)
     assert "<b>lab" not in page
@@ -67,14 +66,14 @@ def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixtu
     assert (take[:7] in said, fix[:7] in said, said.count("not attested by mia, scc")) == (True, True, 2)
 
     printed, page = town.ok("verify proof.html --charter charter"), Path("proof.html").read_text()
-    first_page, _title, page_rest = page.partition("How to check this")
-    assert [first_page.count(loss) for loss in ("3350 g LESS", "1 g LESS", "rests on a step that is not")] == [1, 1, 2]
-    proven_parts = [text.partition("Further steps in the chain")[0] for text in (printed, page_rest)]
-    for text, proven in zip((printed, page), proven_parts, strict=True):
-        flags = ["WITHDREW", "the wrong unit", "SEAL DIFFERS: it was A1", "by -3350 g", "NO ATTESTED STEP", "CORRECTED"]
-        assert sorted(flags, key=proven.partition("Chain of custody")[2].index) == flags
-        assert [word in proven for word in ("героин", "Saidov", "flour", "Tosheva", "20999")] == [1, 1, 0, 0, 0]
-        assert all(word in text for word in ("flour", "SIGNED, BUT NOT ATTESTED", "by -1 g", "Compare"))
+    first_page = page.partition("<h2")[0]
+    assert [first_page.count(loss) for loss in ("3350 g LESS", "1 g LESS", "rests on a step that is not")] == [1, 1, 3]
+    for text in (printed, first_page):
+        proven, _title, apart = text.partition("Chain of custody")[2].partition("Further steps in the chain")
+        flags = ["WITHDREW", "the wrong unit", "seal B9", "NO ATTESTED STEP", "CORRECTED"]
+        assert sorted(flags, key=proven.index) == flags
+        assert [word in proven for word in ("Saidov", "flour", "Tosheva", "20999")] == [1, 0, 0, 0]
+        assert all(word in apart for word in ("flour", "SIGNED, BUT NOT ATTESTED", "20999"))
 
     assert verify_proof.main(["proof.html", "charter"]) == 0
     line = capsys.readouterr().out
@@ -113,10 +112,9 @@ def test_void_signature_is_named_wherever_it_is_left_out(town: Town, readers: st
 
     (left_out,) = town.json(f"prove {exhibit} --partial -o proof.html", "Karimov")["left_out"]
     assert (take.startswith(left_out["short"]), left_out["step"], left_out["status"]) == (True, "take", "void")
-    _title, _heading, rest = Path("proof.html").read_text().partition("Stated by the maker of this page")
-    unchecked, _heading, rest = rest.partition("Confirmed by")  # what is missing comes first
-    checked = rest.partition("Stated by the maker of this page")[0]
-    assert ("Tosheva" in checked, "30 g LESS" in checked, take[:7] in unchecked) == (False, True, True)
+    alarms = Path("proof.html").read_text().partition('class="alarms"')[2].partition("</ol>")[0].split("<li>")[1:]
+    assert [("30 g LESS" in alarm, take[:7] in alarm) for alarm in alarms] == [(False, True), (True, False)]
+    assert all(words in alarms[0] for words in ("Tosheva", "VOID", "as the maker of this page states"))
     assert "Tosheva" not in town.run("verify proof.html --charter charter")[1]
 
 

@@ -1,8 +1,9 @@
 """The seal and the mass of an exhibit, as a step of its custody states them."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from ledger.records.exhibit_accounts import has_claim
 from node.api.calls.teamwork import CustodyStep, ExhibitRow
 from node.text.holder_statements import list_statements
 from node.text.i18n import _
@@ -51,11 +52,20 @@ def condition_since(exhibit: ExhibitRow, receipt: CustodyStep | ExhibitRow) -> E
     if receipt is exhibit and exhibit.get("moves"):  # it may have been registered without them
         given = condition_in(exhibit["moves"][0]["give"])
         condition = ExhibitCondition(condition.seal_no or given.seal_no, condition.mass_g or given.mass_g)
-    for statement in list_statements(exhibit):
-        if statement.get("is_in_sequence") and statement["receipt"] == receipt["id"]:
-            stated = condition_in(statement)
-            condition = ExhibitCondition(stated.seal_no or condition.seal_no, stated.mass_g or condition.mass_g)
+    for step in _list_steps_since(exhibit, receipt["id"]):
+        stated = condition_in(step)
+        condition = ExhibitCondition(stated.seal_no or condition.seal_no, stated.mass_g or condition.mass_g)
     return condition
+
+
+def _list_steps_since(exhibit: ExhibitRow, receipt_id: str) -> Iterator[Mapping[str, object]]:
+    """Yield the statements that belong to a receipt, and its `give` steps that say where grams have gone, in order."""
+    standing = [row for row in list_statements(exhibit) if row.get("is_in_sequence") and row["receipt"] == receipt_id]
+    for give in (move["give"] for move in exhibit.get("moves") or ()):
+        yield from (statement for statement in standing if statement.get("precedes") == give["id"])
+        if give.get("after") == receipt_id and has_claim(give):
+            yield give
+    yield from (statement for statement in standing if not statement.get("precedes"))
 
 
 def condition_in(fields: Mapping[str, object]) -> ExhibitCondition:
