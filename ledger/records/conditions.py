@@ -72,6 +72,7 @@ class ConditionHistory:
         latest: dict[EntryId, dict[str, Statement]] = defaultdict(dict)  # by receipt, what its holder has stated since
         changes: dict[tuple[EntryId, ...], dict[str, Statement]] = {}  # by receipts, what the last `give` changed
         first_given: dict[tuple[EntryId, ...], dict[str, Statement]] = defaultdict(dict)  # by receipts
+        before_claims: dict[EntryId, dict[str, Statement]] = {}  # by receipt, what a claiming `give` has replaced
         comparisons = {}
         for step in steps:
             statement = placed.get(step.id)
@@ -79,6 +80,9 @@ class ConditionHistory:
             if not receipts:
                 continue
             receipt_ids = tuple(receipt.id for receipt in receipts)
+            before_claim = before_claims.pop(receipts[0].id, {})
+            if before_claim and decimal(before_claim["net_mass_g"].text) == decimal(step.fields.get("net_mass_g")):
+                latest[receipts[0].id] |= before_claim  # the claim was withdrawn with its handover
             masses = self._list_statements(step, "net_mass_g", receipts, latest)
             used_g = statement.used_g if statement else find_new_claim(step.fields, [text for text, _step in masses])
             stated = to_compared_fields(step.step, step.fields, used_g)
@@ -97,6 +101,9 @@ class ConditionHistory:
                 changes[receipt_ids] = {name: read_statement(step, name) for name in changed}
                 first_given[receipt_ids] = _read_stated(step) | first_given[receipt_ids]
                 if has_claim(step.fields):  # those grams stay gone if the handover is called off
+                    before_claims[receipts[0].id] = {
+                        name: self._list_statements(step, name, receipts, latest)[0] for name in CONDITION_FIELDS
+                    }
                     latest[receipts[0].id] |= _read_stated(step)
             elif statement.is_in_sequence:
                 latest[receipts[0].id] |= _read_stated(step)

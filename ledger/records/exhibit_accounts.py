@@ -49,3 +49,16 @@ def sum_claimed(step: str, fields: Mapping[str, object]) -> Decimal:
 def is_claimed_return(give: Mapping[str, object], take: Mapping[str, object]) -> bool:
     """Return whether a `take` says what was done to an exhibit that its `give` has sent outside the network."""
     return give.get(OUTSIDE) is True and has_claim(take)
+
+
+def is_same_analysis(result: Mapping[str, object], step: str, fields: Mapping[str, object]) -> bool:
+    """Return whether a result reports the analysis for which an earlier step has accounted.
+
+    It has used the same grams, and leaves the same mass. On return from outside, some more may have been missing.
+    """
+    left_g, earlier_left_g = (decimal(str(side.get("net_mass_g"))) for side in (result, fields))
+    earlier_uses = (sum_claimed(step, fields), *(decimal(str(fields.get(name))) for name in ("used_g", "analysed_g")))
+    uses = filter(None, (sum_claimed(RESULT, result), decimal(str(result.get("used_g")))))
+    if left_g is None or earlier_left_g is None or not any(used_g in earlier_uses for used_g in uses):
+        return False
+    return left_g == earlier_left_g or (left_g > earlier_left_g and (step == "take" or fields.get("what") == CAME_BACK))

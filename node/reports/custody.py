@@ -150,7 +150,8 @@ def describe_last_signers(view: _Row, _: Translate) -> list[str]:
     lines = []
     for row in last_rows:
         text = _("{who}, on {time}") if row["step"] else _("{who}, who registered it on {time}")
-        parts = (text.format(who=who(row, _), time=when_of(row["time_ms"])), _describe_condition(row))
+        condition = _describe_condition(row) if row["id"] == rows[-1]["id"] else ""  # a later step may state another
+        parts = (text.format(who=who(row, _), time=when_of(row["time_ms"])), condition)
         lines.append(_label_unattested("; ".join(filter(None, parts)) + ".", row, _))
     if sum(not row["is_apart"] for row in last_rows) > 1 or sum(row["is_apart"] for row in last_rows) > 1:
         lines.append(_("This proof cannot tell which of them was the last."))

@@ -113,7 +113,7 @@ def _head_of_exhibit(view: Mapping[str, Any], _: Translate) -> list[str]:
     """Return the line on whether the proof holds, the exhibit with its chain, and then how all that is checked."""
     is_proven, ends = view["verdict"] == "proven", list_ends(view, _)
     verdict = attested_by(view, _) if is_proven else shortfall(view, _)
-    line = " ".join([verdict, *(ends or [_("The record is in force, as far as this proof shows.")])])
+    line = " ".join([*(ends or [_("The record is in force, as far as this proof shows.")]), verdict])
     return [
         render_sentence(Sentence(line, is_alarm=bool(ends) or not is_proven)),
         render_exhibit(view, _),

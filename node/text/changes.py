@@ -37,7 +37,7 @@ _CAVEATS: Final = {
     "never_held": noted("STATED BY A UNIT THAT NEVER HELD THE EXHIBIT"),
     "reclaimed": noted("UNDONE: the unit for which it was given says that it still has it"),
     "order_open": noted("ORDER UNKNOWN: the signed steps do not settle which handover this one followed"),
-    "lost": noted("THE EXHIBIT IS MISSING"),
+    "lost": noted("RECORDED AS MISSING"),
     "no_drug": noted("NO DRUG WAS FOUND"),
     "drops_mass": noted("NO MASS IS STATED, although an earlier step has one"),
     "changed": noted("CORRECTED after it was signed"),

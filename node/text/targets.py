@@ -73,7 +73,7 @@ def describe_target(target: str) -> TargetDescription:
         return TargetDescription(" / ".join(numbers), _("It can be read in several ways, and all of them are wanted."))
     persons = [*reading.persons]
     if not persons and all(len(number.value) < PART_CHARS_MIN for number in reading.numbers):
-        doubt = _("It is no plate, phone, number or whole name, so it may never be matched.")
+        doubt = _("A search may never find this. Give a plate, a phone, a document, or a surname with a first name.")
         return TargetDescription("; ".join(numbers) or _("only these words"), doubt)
     doubt = _find_doubt(reading, persons) or _find_doubt_of_numbers(target, reading)
     return TargetDescription("; ".join([*numbers, *map(_describe_person, persons), *_name_unused(reading)]), doubt)

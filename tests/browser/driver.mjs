@@ -41,6 +41,9 @@ page.on("console", message => /Content.Security/.test(message.text()) && errors.
 await page.setViewport({ width: 1366, height: 768 });
 await page.evaluateOnNewDocument(() => {
   window.mayRing = navigator.getAutoplayPolicy?.("audiocontext") ?? "allowed"; // before any click on this screen
+  // An officer confirms each summary of what will be signed, unless a test wants to look at it.
+  const confirm = () => window.readsSummary || document.querySelector("dialog[open]:has(.summary) [name=':answer'][autofocus]")?.click();
+  new MutationObserver(confirm).observe(document, { subtree: true, attributeFilter: ["open"] });
   const { start } = OscillatorNode.prototype;
   OscillatorNode.prototype.start = function ring() {
     document.documentElement.dataset.rang = window.mayRing;

@@ -57,7 +57,7 @@ class Bag:
         found = re.findall(r'<p( class="alarm")?><bdi>(.*?)</bdi>', page)
         sentences = [(bool(alarm), html.unescape(text).split(" [rests on")[0]) for alarm, text in found]
         return [
-            (is_alarm, text) for is_alarm, text in sentences if not text.startswith(("Not proven", "Later entries"))
+            (is_alarm, text) for is_alarm, text in sentences if "Not proven" not in text and "Later entries" not in text
         ]
 
     def proof_alarms(self, options=""):

@@ -188,11 +188,14 @@ class Window:
         return self.request("POST", path, urlencode(fields or {}, doseq=True).encode(), Accept="application/json")
 
     def send(self, path: str, fields: dict[str, Any] | None = None, press: Sequence[str] = ()) -> str:
-        """Send a form, press these buttons in its dialogs; the address that it leads to."""
+        """Send a form, press these buttons in its dialogs, and confirm any summary; the address that it leads to."""
         fields = {**(fields or {}), ":answer": []}
         for words in press:
             fields[":answer"].append(button(self.post(path, fields).json["dialog"], words))
         answer = self.post(path, fields).json
+        if 'class="text summary"' in answer.get("dialog", ""):
+            fields[":answer"].append(button(answer["dialog"]))
+            answer = self.post(path, fields).json
         assert "go" in answer, answer
         return answer["go"]
 

@@ -11,10 +11,11 @@ from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
-from node.text.labels import label
+from node.text.labels import label, value_text
 from node.text.record_state import sender_name, state_word
 from node.text.summaries import describe_comparison, list_protections, row_text, with_protections
 from node.text.tasks import describe_officer, is_task
+from protocol.zone import written
 
 
 class CaseLine(NamedTuple):
@@ -85,8 +86,11 @@ def _exhibit_line(row: ExhibitRow) -> CaseLine:
 def _event_line(event: RecordEvent, *caveats: str) -> CaseLine:
     states = [] if event.is_step else [state_word(event.row)]
     title = " ".join(filter(None, (*states, event.title, *(f"[{word}]" for word in list_protections(event.row)))))
-    details = " · ".join(filter(None, (event.details, *caveats)))
-    return CaseLine(event.day, f"{title}: {event.text}", details, event.row["short"])
+    is_seizure = event.row["type"] == "seizure" and not event.is_step
+    description = value_text(event.row["fields"].get("narrative", "")) if is_seizure else ""
+    details = " · ".join(filter(None, (description, event.details, *caveats)))
+    moment = written(event.at_ms).removesuffix(" 00:00")  # midnight is how a day without an hour is stored
+    return CaseLine(moment, f"{title}: {event.text}", details, event.row["short"])
 
 
 def _request_line(row: RfiRow, now_ms: int) -> CaseLine:

@@ -43,11 +43,12 @@ _LINKS: Final = {
         [rf"!3d{_LAT}!4d{_LON}", rf"(?:[?&](?:q|query|coordinate)=(?:loc:)?|/(?:place|search)/){_LAT}, ?\+?{_LON}"],
         rf"(?:/@|[?&]ll=|^geo:){_LAT},{_LON}",
     ),
-    "openstreetmap|osm": ([rf"[?&]mlat={_LAT}&mlon={_LON}"], rf"#map=[0-9]+/{_LAT}/{_LON}"),
+    "openstreetmap|osm": ([rf"[?&]m?lat={_LAT}&m?lon={_LON}"], rf"#map=[0-9]+/{_LAT}/{_LON}"),
 }
-_NAMED_PLACE: Final = re.compile(  # it need not lie in the middle of the view
-    r"/(?:place|search|firm|org|geo|house|node|way|relation)/|[?&](?:q|query|text|oid|pt|poi\[[a-z]+\])="
-)
+# All that a link may have if it shows just a view. Anything else may name a place, which need not lie in its middle.
+_VIEW_PATH: Final = r"(?:/maps?(?:/[0-9]+/[\w-]+)?)?(?:/@[^/]+(?:/data=!3m1!1e[0-9])?)?/?"
+_CITY_PATH: Final = r"(?:/[\w-]+)?/?"  # of 2GIS
+_VIEW_PARAMETERS: Final = frozenset({"ll", "m", "z", "zoom", "spn", "l", "t", "layers", "hl", "lang", "entry", "g_ep"})
 _LINK: Final = re.compile(r"geo:|(?:https?://)?(?P<host>[a-z0-9.-]+\.[a-z]{2,})/", re.IGNORECASE)
 _ROUTE: Final = re.compile(r"/dir(?:ections)?[/?]|[?&](?:rtext|daddr|route)=|[?&]pt=[^&]*~")
 _EXAMPLE: Final = "38.41, 67.96"
@@ -117,12 +118,19 @@ def _read_link(link: str, host: str) -> tuple[str, str]:
     """Return the point in a link. Its other numbers, such as the zoom, belong to the map."""
     markers, view = next((patterns for hosts, patterns in _LINKS.items() if re.search(hosts, host)), ([], "(?!)"))
     matches = [match for pattern in markers for match in re.finditer(pattern, link)]
-    if not matches and not _NAMED_PLACE.search(link):
+    if not matches and _has_only_view(link, host):
         matches = [*re.finditer(view, link)]
     points = {(Decimal(match["a"]), Decimal(match["b"])) for match in matches}
     if len(points) != 1 or _ROUTE.search(link):
         raise UsageError("this link has no coordinates of one point; open it, and copy those that the map shows")
     return str(_to_degrees(matches[0]["a"], "")), str(_to_degrees(matches[0]["b"], ""))
+
+
+def _has_only_view(link: str, host: str) -> bool:
+    address, _mark, query = link.partition("#")[0].partition("?")
+    path = "" if host == "geo:" else address[address.lower().index(host) + len(host) :]
+    names = {parameter.partition("=")[0] for parameter in query.split("&") if parameter}
+    return names <= _VIEW_PARAMETERS and re.fullmatch(_CITY_PATH if "2gis" in host else _VIEW_PATH, path) is not None
 
 
 def _unreadable_error(text: str) -> UsageError:

@@ -39,7 +39,7 @@ from ledger.search.language.unused_words import (
     multiplier_of,
     read_among_words,
 )
-from node.app.core.interaction import Choose, Likeliest, Unranked, choose, notify
+from node.app.core.interaction import Choose, Unranked, choose, notify
 from node.app.forms.amount_doubts import check_amount_numbers, check_stated_mass
 from node.app.forms.amount_phrases import (
     is_per_package,
@@ -241,6 +241,8 @@ def _read_item(text: str, original: str, choose: Choose, earlier: Sequence[Value
         form = _FORM_OF_UNIT[unit.code]
     elif not forms and len(earlier_forms) == 1:
         form = earlier_forms.pop()
+    elif not forms and substance in substance_codes():
+        form = "unspecified"
     else:
         form = _ask_form(substance, choose)
     return {"substance": substance, "form": form, "amount": plain_amount, "unit": unit.code}
@@ -426,7 +428,7 @@ def _is_unit(word: str) -> bool:
 
 
 def _ask_form(substance: str, choose: Choose) -> str:
-    """Ask in what form a drug was seized. Its usual form is the default.
+    """Ask for the form of a drug whose words name several, or whose name is unknown.
 
     If nobody can be asked, the form is unspecified.
     """
@@ -434,7 +436,7 @@ def _ask_form(substance: str, choose: Choose) -> str:
     names = [_("resin, other, or not known") if code == "unspecified" else _(code) for code in codes]
     question = _("{name}: in what form?").format(name=substance_name(substance, language()))
     try:
-        return codes[choose(question, Likeliest(names, codes.index(USUAL_FORMS.get(substance, "unspecified"))))]
+        return codes[choose(question, Unranked(names))]
     except UsageError:
         if substance not in substance_codes():  # without a form, nothing says that these words name a drug
             raise

@@ -27,7 +27,7 @@ from node.app.forms.prompts import code_explained, example_of, question_for
 from node.app.forms.regions import place_of, place_text
 from node.system.clock import wall_ms
 from node.text.i18n import _, language, noted
-from node.text.labels import amount_text, code_label, value_text
+from node.text.labels import amount_text, code_label, describe_item, value_text
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, declared_kind, fields_holding
 from protocol.schema import resolve, step_schemas, type_schema
@@ -93,6 +93,8 @@ class Question:
             return country_name(str(value), language())
         if self.name == "photos":
             return Path(str(value)).name
+        if self.name == "items":
+            return describe_item(value)
         return code_explained(self.name, str(value)) if self.allowed else self.show(value)
 
 

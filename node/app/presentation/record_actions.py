@@ -20,6 +20,7 @@ from node.app.cases.case_file import CaseFile
 from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
 from node.app.subjects.identity import mentions_in
+from node.app.submission.next_steps import find_own_stop
 from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
 from node.app.teamwork.steps import available_steps
 from node.client import Node
@@ -108,6 +109,10 @@ def _is_from_other_unit(situation: RecordSituation) -> bool:
     return sender_name(situation.record) != situation.unit
 
 
+def _has_stopped_target(situation: RecordSituation) -> bool:
+    return find_own_stop(situation.record, situation.unit) is not None
+
+
 def _is_in_no_case(situation: RecordSituation) -> bool:
     return not is_in_a_case(situation.record)
 
@@ -116,7 +121,12 @@ _Rows: TypeAlias = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
 # The main action is the first that is offered and whose condition holds. What is wrong with a record comes first.
 _REPAIRS: Final[_Rows] = (("restore", _always), ("decide", _always))
 _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {
-    "alert": (("ack", _has_not_ended), ("sighting", _is_from_other_unit), ("cancel", _always)),
+    "alert": (
+        ("new-seizure", _has_stopped_target),
+        ("ack", _has_not_ended),
+        ("sighting", _is_from_other_unit),
+        ("update", _always),
+    ),
     "rfi": (("reply", _is_answer_owed), ("done", _is_answer_owed)),
     "sop": (("ack", _is_unread_procedure),),
     "evidence": (("take", _always), ("reclaim", _always), ("give", _is_not_on_its_way)),
@@ -160,6 +170,8 @@ def offer_actions(session: Session, situation: RecordSituation) -> OfferedAction
     main = next(name for name, is_due in rows if is_due(situation))
     if _is_being_worked(situation) and main != "takeover":
         further_actions = [name for name in ("task", "new-alert") if name != main]
+    if main == "update" and "cancel" in steps:
+        further_actions = ["cancel"]
     return OfferedActions(main, steps, others, further_actions)
 
 
@@ -187,8 +199,10 @@ def _list_own_actions(situation: RecordSituation) -> list[str]:
 def _list_following_records(record: ShowAnswer) -> list[str]:
     if record["type"] == "case":
         return ["new-alert", "new-seizure", "new-evidence", "new-rfi"]
-    if record["retracted"] or record["type"] == "alert":
+    if record["retracted"]:
         return []
+    if record["type"] == "alert":
+        return ["new-seizure"] if any(step["type"] == "sighting" for step in record["steps"]) else []
     if record["type"] == "seizure":
         return ["new-evidence", "new-alert", "new-rfi"]
     return ["new-alert", "new-rfi"] if any(mentions_in(record["fields"])) else []

@@ -10,9 +10,10 @@ from typing import Final
 from ledger.records.field_values import names
 from ledger.records.handling import strictest, with_mark
 from ledger.records.qualifiers import with_qualifiers
+from ledger.search.language.target_parts import split_targets
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
-from node.api.row_state import is_standing
+from node.api.row_state import is_standing, is_withdrawn
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
@@ -88,9 +89,13 @@ def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[
 
 def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> FormStart:
     """Return the start of a record of this type that follows from a readable record, or that belongs to a case."""
-    fields = record["fields"]
-    subjects = [(kind, text) for _field, kind, _tie, text in entities_in(fields) if kind in _SEIZURE_FIELDS]
+    fields, stop = record["fields"], find_own_stop(record, own_unit) if type_name == "seizure" else None
+    stopped: Fields = {"targets": [*split_targets(names(stop["fields"].get("target")))]} if stop else {}
+    named = entities_in(stopped if stopped.get("targets") else fields)
+    subjects = [(kind, text) for _field, kind, _tie, text in named if kind in _SEIZURE_FIELDS]
     texts = _subject_texts(type_name, subjects) | _handling_texts(fields)
+    if stop and stop["fields"].get("place"):
+        texts["place"] = names(stop["fields"]["place"])
     is_exhibit = (record["type"], type_name) == ("seizure", "evidence")
     if is_exhibit:
         texts |= {"record": [record["short"]], **_exhibit_texts(fields)}
@@ -102,6 +107,13 @@ def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> Form
     if record["type"] == "case":
         return replace(start, case=record["id"], readers=[sender_name(record)])
     return start if is_exhibit else replace(start, source=record["id"])
+
+
+def find_own_stop(alert: ShowAnswer, unit: str) -> EntryView | None:
+    """Return a unit's latest report that it has stopped a target of an alert, unless that is withdrawn."""
+    sightings = (step for step in alert["steps"] if step["type"] == "sighting" and not is_withdrawn(step))
+    stops = [step for step in sightings if step["fields"].get("outcome") == "stopped" and sender_name(step) == unit]
+    return stops[-1] if stops else None
 
 
 def start_case(session: Session, ids: Sequence[str], by_name_ids: Sequence[str] = ()) -> FormStart:

@@ -45,10 +45,12 @@ def submit_form(
     readers: Readers = None,
     files: Sequence[FormFile] = (),
     ties: Sequence[PendingTie] = (),
+    is_reviewed: bool = False,
 ) -> SubmittedRecord:
     """Complete and check the answers, settle who reads the record, sign it, drop its draft and attach the files.
 
-    `ties` put it into a case, or records into the case that it is.
+    `ties` put it into a case, or records into the case that it is. `is_reviewed` says that the officer has just
+    confirmed the answers in a summary.
     If this raises HamkorError, the draft stays unless the record was signed. Later failures are in the result.
     """
     if is_gone(session, answers) and can_ask():
@@ -59,7 +61,7 @@ def submit_form(
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)
     record, batch = read_record(session, answers.type, answers.fields(questions), readers=readers), WriteBatch()
-    record.ties = tuple(ties)
+    record.ties, batch.confirms = tuple(ties), False if is_reviewed else None
     preview(session, [record], batch)
     protector = batch.protector(session)
     protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, readers))

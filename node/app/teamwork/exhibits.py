@@ -13,13 +13,11 @@ from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, Ex
 from node.api.request import send
 from node.api.row_duties import has_uncounted_take, holder, holders, is_pending
 from node.app.case_contents.exhibit_condition import ExhibitCondition, condition_in, last_condition
-from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.teamwork.sending import NO_FIELDS, declined, stated_fields
-from node.app.writing.change import RecordChange
 from node.app.writing.custody import (
     check_calling_off,
     check_holder,
@@ -31,11 +29,10 @@ from node.app.writing.custody import (
     load_exhibit,
     load_moves,
     may_call_off,
-    summarize_giving,
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.path import DeclinedError, preview, warn_of_plain_step, write_changes, write_step
+from node.app.writing.path import DeclinedError, WriteBatch, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.shown import notify_once
 from node.app.writing.target import Target, target_of
@@ -93,20 +90,9 @@ def give_exhibit(
     typed = stated_fields(to=to, seal_no=condition.seal_no, net_mass_g=condition.mass_g) | dict(fields)
     give = read_step(session, held.exhibit, "give", typed)
     try:
-        if must_confirm and not _confirm_giving(session, give):
-            return declined()
-        return write_changes(session, [give])
+        return write_changes(session, [give], WriteBatch(confirms=must_confirm or None))
     except DeclinedError:
         return declined()
-
-
-def _confirm_giving(session: Session, give: RecordChange) -> bool:
-    preview(session, [give])
-    summary = summarize_giving(give.fields)
-    if summary.text in session.memory.shown:  # the rules have asked already
-        return True
-    notify(summary)
-    return agreed(YesOrNo(_("Hand it over?"), _("Hand over")))
 
 
 def begin_taking(session: Session, id_: str, *, reclaims: bool = False) -> PendingExhibitHandover:

@@ -54,6 +54,7 @@ class RecordChange:
     named_mark_parts: Collection[str] | None = None
     earlier: "Sequence[RecordChange]" = ()  # steps that protect the record, and so are signed before this one
     kept_ids: Collection[str] = ()  # that it takes over from an earlier plain record, so that they are no secret
+    typed: Mapping[str, Value] = field(default_factory=dict)  # the fields before their words were read
     position: str = ""  # in a file of many
     is_imported: bool = False  # it repeats another register, which may be old and imperfect
     # For each tag and link that the step names: the agencies that assert it before and after. Empty if not known.

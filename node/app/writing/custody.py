@@ -17,7 +17,6 @@ from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
 from node.api.row_state import workplace_in
-from node.app.case_contents.exhibit_condition import condition_in
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
@@ -26,7 +25,7 @@ from node.text.changes import caveat_text
 from node.text.formatting import when, who_of
 from node.text.holder_statements import only_names_return
 from node.text.i18n import _
-from node.text.labels import code_label, describe_use, label
+from node.text.labels import code_label, label
 from node.text.notices import Notice
 from protocol.codec import Value
 
@@ -159,11 +158,6 @@ def warn_before_giving(moves: Sequence[CustodyMove], for_dissolved: Mapping[str,
 def given_twice_notice(earlier_taker: str) -> Notice:
     text = _("The exhibit was already given to {taker}, who has not taken it yet. It will be marked as given twice.")
     return Notice(text.format(taker=earlier_taker), is_alarm=True, kind="custody")
-
-
-def summarize_giving(give: Mapping[str, Value]) -> Notice:
-    text = _("To {unit}: {condition}").format(unit=give["to"], condition=condition_in(give).text)
-    return Notice("; ".join(filter(None, (text, describe_use(give)))))
 
 
 def find_move(session: Session, target: Target, give_id: str) -> CustodyMove | None:

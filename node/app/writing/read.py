@@ -82,7 +82,9 @@ def read_records(
             if not position:
                 raise UsageError(error.told) from None
             raise FormatError("{where}: {why}; nothing was written", where=position, why=error) from None
-        new_records.append(RecordChange(type_name, filled, draft, filled, readers=readers, position=position))
+        new_records.append(
+            RecordChange(type_name, filled, draft, filled, readers=readers, typed=typed_fields, position=position)
+        )
     return new_records
 
 
@@ -90,8 +92,8 @@ def read_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()
 ) -> RecordChange:
     """Return a step on a record. By default it names all that it replaces or answers. Raises UsageError."""
-    fields = LedgerNames(session).read(target.type, fields, step=step)
-    return apply_step(target, step_draft(target, step, fields, refs), session.key[1].agency)
+    draft = step_draft(target, step, LedgerNames(session).read(target.type, fields, step=step), refs)
+    return replace(apply_step(target, draft, session.key[1].agency), typed=fields)
 
 
 def read_steps(
@@ -101,7 +103,7 @@ def read_steps(
     agency, names, steps = session.key[1].agency, LedgerNames(session), list[RecordChange]()
     for position, fields in entries:
         draft = step_draft(target, step, names.read(target.type, fields, step=step), position=position)
-        steps.append(apply_step(target, draft, agency, position))
+        steps.append(replace(apply_step(target, draft, agency, position), typed=fields))
     return steps
 
 
@@ -171,7 +173,7 @@ def read_correction(
         check_named_fields(target.type, fields_to_check(target, values), values)
     step, fields = ("accept", {"proposal": proposal}) if proposal else ("amend", {})
     correction = apply_step(target, _encode_step(target, step, {"set": values, **fields}), session.key[1].agency)
-    correction.named_mark_parts = list_assigned_parts(changed, assigned)
+    correction.named_mark_parts, correction.typed = list_assigned_parts(changed, assigned), changed
     return correction
 
 

@@ -7,10 +7,12 @@ from typing import Final
 from ledger.records.qualifiers import with_qualifiers
 from node.app.forms.prompts import row_label
 from node.app.forms.questions import Answers, Question, first_questions
+from node.app.writing.summary import was_read, with_words
 from node.cli.terminal.output import bold, note, terminal_width
 from node.text.formatting import safe, shorten_ids
 from node.text.i18n import _
 from node.text.labels import code_label, is_bookkeeping
+from protocol.schema import type_schema
 
 _LABEL_CHARS_MAX: Final = 30
 
@@ -34,7 +36,7 @@ def show_summary(
     ]
     targets = [*dict.fromkeys([*numbered, *answered, *to_add])]
     rows = [
-        (str(number), row_label(question.name), question.describe(answers.values[question.name][index]))
+        (str(number), row_label(question.name), _describe_answer(question, answers, index))
         for number, (question, index) in enumerate(targets, 1)
         if (question, index) in answered
     ]
@@ -58,6 +60,14 @@ def show_summary(
     ):
         note(part.replace("\xa0", " "))
     return targets
+
+
+def _describe_answer(question: Question, answers: Answers, index: int) -> str:
+    """Return an answer's value, and the typed words if it was read from them."""
+    values, lines = answers.values[question.name], answers.lines.get(question.name, ())
+    schema = type_schema(answers.type)["properties"].get(question.name, {})
+    words = lines[index] if len(lines) == len(values) and was_read(schema, lines[index], values[index]) else ""
+    return with_words(question.describe(values[index]), words)
 
 
 def _takes_another_answer(question: Question, answers: Answers) -> bool:

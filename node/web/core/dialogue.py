@@ -10,6 +10,7 @@ from dataclasses import replace
 from hashlib import sha256
 
 from node.app.core.interaction import Unranked, YesOrNo
+from node.app.writing.summary import SUMMARY
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Prompter
@@ -38,6 +39,7 @@ class UnansweredError(Exception):
         self.options = options
         self.lines = lines
         self.likeliest = likeliest
+        self.kinds: dict[str, str] = {}  # "summary" or "problem" for those lines that stand out
         self.field = field
         self.initial = initial
 
@@ -62,6 +64,7 @@ class Dialogue(PagePrompter):
         self._texts = dict(texts or {})
         self._text_questions = 0
         self._notices: list[Notice] = []
+        self.confirmed_notices: list[Notice] = []  # those that stood above the summary, as details of the outcome
 
     def take_notices(self) -> list[Notice]:
         """Return the notices that were given since the last call, each of one line."""
@@ -100,13 +103,19 @@ class Dialogue(PagePrompter):
 
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""
-        lines = self.take_lines()
+        notices = self.take_notices()
+        lines = [notice.text for notice in notices]
         digest = _digest(lines, question, options)
         tokens = {f"{digest}.{index}": option for index, option in enumerate(options)}
         for index, token in enumerate(tokens):
             if token in self._tokens:
+                if any(notice.kind == SUMMARY for notice in notices):
+                    self.confirmed_notices += (replace(one, is_detail=True) for one in notices if one.kind != SUMMARY)
                 return index
-        raise UnansweredError(question, tokens, lines, likeliest)
+        unanswered = UnansweredError(question, tokens, lines, likeliest)
+        unanswered.kinds = {notice.text: "problem" for notice in notices if notice.is_alarm}
+        unanswered.kinds |= {notice.text: SUMMARY for notice in notices if notice.kind == SUMMARY}
+        raise unanswered
 
 
 def _digest(lines: Sequence[str], question: str, options: Sequence[str]) -> str:

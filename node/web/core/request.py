@@ -53,6 +53,7 @@ from protocol.codec import Value
 STATUS_S: Final = 5.0
 _KEY_WARNING_MS: Final = 15 * 60_000
 _NAMED_REASONS: Final = REASONS.keys() - {"marked", "masked"}  # these come with the form that asks for a purpose
+_HIDING_REASONS: Final = frozenset({"locked", "not_heard", "marked", "masked", "keys_awaited", "must_run"})
 _DOUBT_CHARS_MAX: Final = 72  # two lines on a phone
 _OWN_ADDRESS: Final = re.compile(r"/([a-z][a-z0-9/?=&]*)?")
 
@@ -199,6 +200,8 @@ class PageCall:
             if self.shift.is_download_new:
                 values["download"], self.shift.is_download_new = self.shift.download, False
             values["notices"], values["notice_details"] = self._take_notices()
+            if values["notices"]:
+                values["reported_stop"], self.shift.reported_stop = self.shift.reported_stop, None
             self.shift.purpose_address = self.shift.purpose_address if purpose else ""
         rows = [row for op, answer in self._answers for row in content_rows(op, answer) if row["marked"]]
         coverage = self.session.coverage
@@ -218,6 +221,7 @@ class PageCall:
             doubt=summarize_doubts(coverage, _NAMED_REASONS, _DOUBT_CHARS_MAX),
             doubt_details=self.doubts(),
             is_doubt_grave=bool(coverage.stale or FAULTS & coverage.reasons().keys()),
+            may_hide_target=self.path.startswith("/found/") and bool(_HIDING_REASONS & coverage.reasons().keys()),
             has_gaps=coverage.has_gaps,
             gaps=[*dict.fromkeys(self.dialogue.take_lines())],
             state=self._node_state(),
@@ -336,6 +340,7 @@ class PageCall:
                 self.shift.announce([(_("This form was signed already, so nothing was signed again."), False)])
             return self.go(earlier)
         self.session.is_writing, outcome, written = True, list[Notice](), WriteResult()
+        self.session.memory.typed_words = self._list_typed_words()
         try:
             if any(map(sent.get, tokens)):
                 question = _("You have signed this form already, and have changed it since. Sign it a second time?")
@@ -355,10 +360,17 @@ class PageCall:
             outcome = self._begin_with_deed(written, outcome)
         if self.field(":stay"):  # the screen may be about another plate, so nothing quotes the record
             return JSONResponse({"go": address(), "receipt": [(notice.text, notice.is_alarm) for notice in outcome]})
-        notices = [*outcome, *self.dialogue.take_notices()]
+        notices = [*outcome, *self.dialogue.take_notices(), *self.dialogue.confirmed_notices]
         shown_notices = [(notice.text, notice.is_alarm) for notice in notices if not notice.is_detail]
         self.shift.announce(shown_notices, [notice.text for notice in notices if notice.is_detail])
         return self.go(address())
+
+    def _list_typed_words(self) -> dict[str, str]:
+        """Return what the form's inputs say, by the field that they fill. "window.from" is a part of "window"."""
+        words: dict[str, list[str]] = {}
+        for name, text in self.inputs:
+            words.setdefault(name.partition(".")[0], []).extend(filter(None, [text.strip()]))
+        return {name: "; ".join(texts) for name, texts in words.items()}
 
     def _begin_with_deed(self, written: WriteResult, notices: list[Notice]) -> list[Notice]:
         """Say what was done, then who has received it, and then the rest."""

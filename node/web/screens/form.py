@@ -69,7 +69,9 @@ def new(call: PageCall) -> Response:
     """Show an empty form, or the one that the address names as it was left."""
     type_name, began = call.part("type"), call.part("draft")
     questions, unsent = _list_questions(call, type_name), call.shift.typed
-    is_begun = re.fullmatch("[0-9]{1,15}", began) and not call.shift.sent_forms.get(began)
+    if (signed_address := call.shift.sent_forms.get(began)) and signed_address != "/r/kept":
+        return call.go(signed_address)  # Back has led here, and must not look as if the record were lost
+    is_begun = re.fullmatch("[0-9]{1,15}", began) and not signed_address
     began_ms = int(began) if is_begun else _begin(call)
     drafts = {draft.answers.began_ms: draft for draft in list_drafts(call.session, type_name)}
     draft, key = drafts.pop(began_ms, None), _address(type_name, began_ms)
@@ -174,8 +176,7 @@ def read_line(call: PageCall) -> Response:
     remarks = [remark for text, _value in line.parts if (remark := describe_plate_words(type_name, question, text))]
     html = render("reading", line=line, meaning="; ".join(meanings), known=lookups, drugs=drugs)
     remarks += line.notices if question.as_of else ()
-    spelt_out = line.parts[0][0] if question.as_of and line.parts and not remarks else ""
-    return JSONResponse({"html": html, "remarks": remarks, "now_ms": now_ms, "spelt_out": spelt_out})
+    return JSONResponse({"html": html, "remarks": remarks, "now_ms": now_ms})
 
 
 def _answers_before(call: PageCall, question: Question) -> Answers:

@@ -12,7 +12,7 @@ from node.api.calls.states import StateRow
 from node.api.wanted_alerts import list_alert_targets
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
-from node.app.core.interaction import YesOrNo, agreed
+from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.results import WriteResult
 from node.app.forms.points import parse_point
 from node.app.forms.questions import step_questions
@@ -23,8 +23,11 @@ from node.app.teamwork.alert_updates import list_kept_fields
 from node.app.teamwork.alerts import send_alert
 from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step
+from node.app.writing.summary import SUMMARY
 from node.app.writing.target import target_of
 from node.text.i18n import _
+from node.text.labels import label
+from node.text.notices import Notice
 from node.web.core.form_errors import read_every
 from node.web.core.lines import typed_time_ms
 from node.web.core.request import PageCall, Responder
@@ -62,9 +65,14 @@ def sign_sighting(call: PageCall, id_: str) -> WriteResult:
         "seen_at": lambda: _read_time(call),
         "position": lambda: _read_position(call),
     }
-    texts = {name: call.field(name) for name in ("target", "place", "text")}
-    fields = stated_fields(**read_every(readers), **texts)
-    return write_step(call.session, target_of(call.session, id_, "alert"), "sighting", fields)
+    texts = {"target": ", ".join(filter(None, call.fields("target")))} | {
+        name: call.field(name) for name in ("place", "text")
+    }
+    fields, alert = stated_fields(**read_every(readers), **texts), target_of(call.session, id_, "alert")
+    written = write_step(call.session, alert, "sighting", fields)
+    if written.ids and fields["outcome"] == "stopped":
+        call.shift.reported_stop = alert.record.hex(), written.ids[0].hex()
+    return written
 
 
 def cancel_found(call: PageCall) -> Response:
@@ -75,10 +83,11 @@ def cancel_found(call: PageCall) -> Response:
         targets = ", ".join(names(list_kept_fields([target_of(call.session, id_, "alert")]).get("targets")))
         question = _("Cancel the alert? Nobody will look for these any more: {targets}").format(targets=targets)
         question = question if targets else _("Cancel the alert {id}?").format(id=id_[:7])
+        # The reason names no seizure and no place, since the alert may have more readers than those.
+        reason = _("The search is over.")
+        notify(Notice(f"{label('reason')}: {reason}", kind=SUMMARY))
         if not agreed(YesOrNo(question, _("Cancel the alert")), default=False):
             return declined()
-        # The reason names no seizure and no place, since the alert may have more readers than those.
-        reason = _("The target has been found.")
         return send_alert(call.session, reason, audience=Audience.EVERY_AGENCY, cancels=id_, confirms=False)
 
     return call.run(cancel, call.back)

@@ -37,11 +37,6 @@ async function read(field, finished) {
     stampTime(field, reply.now_ms);
     remember(form);
   }
-  if (finished && reply.spelt_out && reply.spelt_out !== text) {
-    field.value = reply.spelt_out; // so that the line itself shows what will be signed
-    remember(form);
-    return show(field, "");
-  }
   return show(field, (reply.html ?? "") + (reply.remarks ?? []).map(paragraph).join(""));
 }
 
@@ -62,6 +57,7 @@ function addEmptyLine(line) {
   const empty = line.cloneNode(true);
   for (const input of empty.querySelectorAll("input")) input.value = input.placeholder = "";
   empty.firstElementChild.ariaRequired = null;
+  empty.firstElementChild.placeholder = line.closest("[data-many]").dataset.many;
   show(empty.firstElementChild, "");
   line.after(empty);
 }

@@ -62,6 +62,8 @@ class Desk:
     def line(self, prompt: str, typed: str = "") -> str:
         self.prompts.append((prompt, typed))
         if not self.typed:
+            if "Is this right?" in prompt:
+                return ""
             raise KeyboardInterrupt
         said = self.typed.pop(0)
         return typed if said == "KEEP" else said
@@ -172,8 +174,8 @@ def test_mistake_is_asked_about_again_with_what_was_typed(desk, capsys):
 
 
 def test_answer_that_is_no_choice_is_told_what_is(desk, capsys):
-    desk.run("22:40", "Denov", "", "", "gashish 3,2 kg", "tramadol 1200 tabletka", "2")
-    assert "'tramadol 1200 tabletka' is not one of the choices; type a number from 1 to 7" in capsys.readouterr().err
+    desk.run("22:40", "Denov", "", "", "gashish 3,200 kg", "tramadol 1200 tabletka", "2")
+    assert "'tramadol 1200 tabletka' is not one of the choices; type a number from 1 to 2" in capsys.readouterr().err
 
 
 def test_draft_of_what_is_to_be_sealed_is_not_left_in_plain(desk, monkeypatch):
@@ -189,11 +191,11 @@ def test_who_will_read_is_said_before_the_signature(desk, capsys):
     assert "Every agency will read it" in capsys.readouterr().err
 
 
-def test_nothing_is_asked_where_all_was_said(desk):
+def test_only_the_reading_is_confirmed_where_all_was_said(desk):
     example = ("region=UZ-SU", "seized_at=now", "items[0].substance=heroin", "items[0].form=powder",
                "items[0].amount=2", "items[0].unit=kg")  # fmt: skip
     assert desk.run(fields=example) == 0
-    assert (desk.prompts, len(desk.sent)) == ([], 1)
+    assert (desk.prompts, len(desk.sent)) == ([("Is this right? [Y/n] ", "")], 1)
 
 
 def test_any_type_is_asked_for_by_its_schema(desk):

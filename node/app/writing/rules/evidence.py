@@ -1,6 +1,7 @@
 """The rules for writing exhibits: the mass fits the seizure, only the holder gives, and only the receiver takes."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Final, cast
 
@@ -18,7 +19,7 @@ from node.api.calls.records import ShowRequest
 from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
 from node.api.row_state import workplace_in
-from node.app.case_contents.exhibit_condition import find_receipt, last_condition
+from node.app.case_contents.exhibit_condition import condition_in, find_receipt, last_condition
 from node.app.core.interaction import YesOrNo, agreed, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -33,7 +34,6 @@ from node.app.writing.custody import (
     list_reclaimable,
     load_exhibit,
     require_mass,
-    summarize_giving,
     warn_before_giving,
     warn_before_taking,
     without_marked_values,
@@ -139,7 +139,8 @@ class ExhibitRules(Rules):
             text = _("A sample, a result or a new seal counts only if it is recorded before the handover.")
             yield RuleFinding(Notice(text, command=f"hamkor evidence record {exhibit.short}"))
         if changes and self.session.is_answering:
-            yield RuleFinding(summarize_giving(give.fields), question=YesOrNo(_("Hand it over?"), _("Hand over")))
+            text = _("To {unit}: {condition}").format(unit=give.fields["to"], condition=condition_in(give.fields).text)
+            yield RuleFinding(Notice(text), question=YesOrNo(_("Hand it over?"), _("Hand over")))
 
     def _find_earlier_in_file(self, step: RecordChange, exhibit: Target) -> RecordChange | None:
         """Return an earlier line that gives the same exhibit, or answers the same handover. The node knows neither."""
@@ -186,7 +187,7 @@ class ExhibitRules(Rules):
             fields[OUTSIDE] = True
         completed = read_steps(self.session, give.target, "give", [(give.position, fields)])[0]
         self._receiver_check.confirm_outsider(completed)
-        return completed
+        return replace(completed, typed=give.typed)
 
     def list_shut_out(self, step: RecordChange) -> Sequence[str]:
         return self._receiver_check.list_shut_out(step) if step.step == "give" else ()

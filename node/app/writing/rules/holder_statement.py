@@ -21,6 +21,7 @@ from ledger.records.exhibit_accounts import (
     NO_DRUG,
     RESULT,
     has_claim,
+    is_same_analysis,
     may_use_up,
     says_missing,
     sum_claimed,
@@ -55,14 +56,16 @@ def _name_of(statement: StatementRow) -> str:
     return ACCOUNT if "what" in statement else RESULT
 
 
-def _list_figures(exhibit: ExhibitRow) -> list[tuple[Decimal | None, Decimal]]:
-    """Return the mass that each standing step has left, with the grams that it has accounted for."""
-    sides = [side for move in exhibit["moves"] for side in (move["give"], move["take"]) if side]
-    standing = [statement for statement in list_statements(exhibit) if statement.get("is_in_sequence")]
-    return [
-        *((decimal(side["net_mass_g"]), sum_claimed("give", side)) for side in sides),
-        *((decimal(step["net_mass_g"]), sum_claimed(_name_of(step), step)) for step in standing),
+def _is_stated(result: RecordChange, exhibit: ExhibitRow) -> bool:
+    """Return whether a step in the chain has accounted for the analysis that a result reports."""
+    sides = [
+        (name, side)
+        for move in exhibit["moves"]
+        for name, side in (("give", move["give"]), ("take", move["take"]))
+        if side
     ]
+    standing = [(_name_of(step), step) for step in list_statements(exhibit) if step.get("is_in_sequence")]
+    return any(is_same_analysis(result.fields, name, step) for name, step in (*sides, *standing))
 
 
 def _check_figures(account: RecordChange, exhibit: ExhibitRow) -> None:
@@ -178,7 +181,7 @@ class StatementRules:
         if (receipt := find_receipt(row, self._unit)) is None:
             return
         used_g = sum_claimed(step.step, step.fields)
-        if step.step == RESULT and used_g and (decimal(step.fields.get("net_mass_g")), used_g) in _list_figures(row):
+        if step.step == RESULT and _is_stated(step, row):
             yield RuleFinding(Notice(_("The chain has these figures already, so they count once."), kind="custody"))
             return
         figures = (receipt["id"], decimal(step.fields.get("net_mass_g")), used_g)

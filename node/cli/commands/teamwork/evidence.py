@@ -202,8 +202,10 @@ def evidence_give(
     is_incomplete = can_ask() and None in (id_, to, seal, mass)
     exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))
     receiver = ask_receiver(session) if to is None else to
-    condition = ask_condition(seal, mass, exhibit.last_condition, needs_mass=bool(exhibit.last_condition.mass_g))
-    more_fields = option_fields(fields, reason=reason, **read_claims(analysed, kept, dried))
+    condition = ask_condition(
+        session, seal, mass, exhibit.last_condition, needs_mass=bool(exhibit.last_condition.mass_g)
+    )
+    more_fields = option_fields(fields, reason=reason, **read_claims(session, analysed, kept, dried))
     return give_exhibit(session, exhibit, condition, to=receiver, fields=more_fields, must_confirm=is_incomplete)
 
 
@@ -226,8 +228,8 @@ def evidence_take(
     if not reclaim and can_ask() and None in (seal, mass):
         message = _("{who} is handing the exhibit to {unit}. Check the seal number and weigh the exhibit yourself.")
         note(message.format(who=who_of(handover.give), unit=handover.give.get("to", "-")))
-    condition = ask_condition(seal, mass, needs_mass=handover.give.get("net_mass_g") is not None)
-    more_fields = option_fields(fields, remark=remark, **read_claims(analysed, kept, dried))
+    condition = ask_condition(session, seal, mass, needs_mass=handover.give.get("net_mass_g") is not None)
+    more_fields = option_fields(fields, remark=remark, **read_claims(session, analysed, kept, dried))
     return take_exhibit(session, handover, condition, more_fields)
 
 

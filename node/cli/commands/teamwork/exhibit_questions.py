@@ -128,7 +128,12 @@ def ask_receiver(session: TerminalSession) -> str:
 
 
 def ask_condition(
-    seal: str | None, mass: str | None, defaults: ExhibitCondition = NO_DEFAULTS, *, needs_mass: bool = True
+    session: TerminalSession,
+    seal: str | None,
+    mass: str | None,
+    defaults: ExhibitCondition = NO_DEFAULTS,
+    *,
+    needs_mass: bool = True,
 ) -> ExhibitCondition:
     """Return the seal and the mass that the command line gives, asking for those that it lacks.
 
@@ -137,11 +142,17 @@ def ask_condition(
     if seal is None:
         seal = _ask_line(_("Seal number?"), defaults.seal_no)
     if mass is None:
-        return ExhibitCondition(seal, _ask_mass(defaults.mass_g, is_needed=needs_mass) if can_ask() else "")
-    return ExhibitCondition(seal, parse_grams(mass) if can_ask() else mass)
+        return ExhibitCondition(seal, _ask_mass(session, defaults.mass_g, is_needed=needs_mass) if can_ask() else "")
+    return ExhibitCondition(seal, read_grams(session, "net_mass_g", mass))
 
 
-def _ask_mass(default_g: str, *, is_needed: bool) -> str:
+def read_grams(session: TerminalSession, field: str, text: str) -> str:
+    """Return a typed mass in grams, and keep its words for the summary. A script's mass is read later."""
+    session.memory.typed_words[field] = text
+    return parse_grams(text) if can_ask() else text
+
+
+def _ask_mass(session: TerminalSession, default_g: str, *, is_needed: bool) -> str:
     """Ask until the answer is a mass, and return it in grams. One that is not needed may stay empty."""
     default_text = amount_text(default_g, "g") if default_g else ""
     while True:
@@ -150,7 +161,7 @@ def _ask_mass(default_g: str, *, is_needed: bool) -> str:
         else:
             answer = line(f"  {_('Net mass, if it has been weighed? (in grams, or add kg)')} > ")
         try:
-            return default_g if answer == default_text else parse_grams(answer)
+            return default_g if answer == default_text else read_grams(session, "net_mass_g", answer)
         except UsageError as error:
             alarm("  " + translate(error.told))
 

@@ -13,14 +13,13 @@ from node.app.case_contents.drug_difference import load_drug_differences
 from node.app.case_contents.exhibit_condition import last_condition
 from node.app.core.interaction import Unranked, ask_text, can_ask, choose
 from node.app.core.results import WriteResult
-from node.app.forms.item_lines import parse_grams
 from node.app.forms.questions import Question, step_questions
 from node.app.reading.reader import open_reading
 from node.app.teamwork.lab_results import write_statement
 from node.app.teamwork.waiting import own_agency
 from node.app.writing.custody import load_exhibit
 from node.app.writing.target import target_of
-from node.cli.commands.teamwork.exhibit_questions import choose_held_exhibit
+from node.cli.commands.teamwork.exhibit_questions import choose_held_exhibit, read_grams
 from node.cli.parsing.arguments import Words, add_id_or_choice, add_why
 from node.cli.terminal.output import alarm, hanging_lines, red, say_lines
 from node.cli.terminal.prompt import needed
@@ -82,10 +81,12 @@ def add_claims(parser: ArgumentParser, *, with_analysed: bool = True) -> None:
     parser.add_argument("--dried", metavar="GRAMS", help=_("grams that were lost by drying"))
 
 
-def read_claims(analysed: str | None, kept: str | None, dried: str | None) -> dict[str, Value]:
+def read_claims(
+    session: TerminalSession, analysed: str | None, kept: str | None, dried: str | None
+) -> dict[str, Value]:
     """Return the fields of `add_claims`. A person is asked what an ambiguous mass means."""
     typed = zip(CLAIM_FIELDS, (analysed, kept, dried), strict=True)
-    return {name: parse_grams(text) if can_ask() else text for name, text in typed if text is not None}
+    return {name: read_grams(session, name, text) for name, text in typed if text is not None}
 
 
 def _list_options() -> tuple[dict[str, Any], dict[str, Any]]:
@@ -109,8 +110,8 @@ def evidence_result(
 ) -> WriteResult:
     exhibit_id = _choose_exhibit(session, id_)
     typed = {"substance": substance, "net_mass_g": left, "used_g": used, "report_no": report}
-    fields = _read_fields(RESULT, typed, {"purity_pct": purity, "seal_no": seal})
-    return write_statement(session, exhibit_id, RESULT, fields | read_claims(None, kept, dried))
+    fields = _read_fields(session, RESULT, typed, {"purity_pct": purity, "seal_no": seal})
+    return write_statement(session, exhibit_id, RESULT, fields | read_claims(session, None, kept, dried))
 
 
 def evidence_record(
@@ -133,7 +134,7 @@ def evidence_record(
         options = Unranked([code_label("what", code) for code in HAPPENINGS])
         what = HAPPENINGS[choose(_("What has happened to it?"), options)]
     typed, optional = {"seal_no": seal, "net_mass_g": mass}, {"used_g": used, "document_no": document, "text": text}
-    claims = read_claims(analysed, kept, dried)
+    claims = read_claims(session, analysed, kept, dried)
     if what in MISSING or not can_ask():
         typed, optional = {}, typed | optional
     elif not last_condition(load_exhibit(session, target_of(session, exhibit_id))).mass_g:
@@ -143,7 +144,7 @@ def evidence_record(
     titles = {"net_mass_g": noted("Net mass? (in grams, or add kg)")} if what != "sampled" else {}
     if what == DRIED:
         titles["used_g"] = noted("How much was lost by drying? (in grams, or add kg)")
-    fields = _read_fields(ACCOUNT, typed, optional, titles) | claims
+    fields = _read_fields(session, ACCOUNT, typed, optional, titles) | claims
     for name, prompt in (("document_no", _("Number of the document, if any?")), ("text", _("Remarks, if any?"))):
         if is_asking and name not in fields and (answer := ask_text("  " + prompt)):
             fields[name] = answer
@@ -157,6 +158,7 @@ def _choose_exhibit(session: TerminalSession, id_: str | None) -> str:
 
 
 def _read_fields(
+    session: TerminalSession,
     step: str,
     typed: Mapping[str, str | None],
     optional: Mapping[str, str | None],
@@ -166,18 +168,18 @@ def _read_fields(
     questions = {question.name: question for question in step_questions("evidence", step)}
     texts = {**typed, **{name: text for name, text in optional.items() if text is not None}}
     prompts = _PROMPTS | {"used_g": noted("How much was used up? (in grams, or add mg)"), **(titles or {})}
-    return {name: _read_answer(questions[name], text, prompts.get(name)) for name, text in texts.items()}
+    return {name: _read_answer(session, questions[name], text, prompts.get(name)) for name, text in texts.items()}
 
 
-def _read_answer(question: Question, text: str | None, prompt: str | None) -> Value:
+def _read_answer(session: TerminalSession, question: Question, text: str | None, prompt: str | None) -> Value:
     """Return a field's value, asking for it if the command line has none. The drug keeps the officer's own words."""
     is_mass = question.name.endswith("_g")
     if text is not None:
-        return question.read(text) if is_mass and can_ask() else text
+        return read_grams(session, question.name, text) if is_mass else text
     while True:
         answer = needed(_(prompt) if prompt else question.title)
         try:
-            return question.read(answer) if is_mass else answer
+            return read_grams(session, question.name, answer) if is_mass else answer
         except UsageError as error:
             alarm("  " + translate(error.told))
 

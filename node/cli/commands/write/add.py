@@ -94,9 +94,7 @@ def add(
     changes = read_records(session, type_, records, readers)
     if len(changes) == 1 and session.is_answering:
         from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
-        from node.cli.views.read_back import confirm_read_phrases
 
-        confirm_read_phrases(session, records[0][1], changes[0].fields)
         changes = [replace(changes[0], readers=offer_readers_of_alerts(session, type_, changes[0].fields, readers))]
     return write_changes(session, changes)
 
@@ -128,8 +126,6 @@ def _edit_until_valid(
     session: TerminalSession, type_name: str, fields: dict[str, Value], text: Typed
 ) -> dict[str, Value]:
     """Get the fields from an editor, reopening it with the mistakes named until they are valid."""
-    from node.cli.views.read_back import confirm_read_phrases  # imported late: a script is not asked
-
     mistakes: list[str] = []
     while True:
         fields = edited_fields(fields, [*mistakes, *editor_hints(type_name)], text)
@@ -142,8 +138,7 @@ def _edit_until_valid(
             mistakes = [">>> " + translate(error.told)]
             continue
         if not (problems := record_problems(type_name, filled)):
-            confirm_read_phrases(session, fields, filled)
-            return filled
+            return fields
         mistakes = [">>> " + _(problem.template).format(**problem.values) for problem in problems]
 
 

@@ -29,7 +29,7 @@ from node.app.records.drafts import (
 from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.app.submission.readers import choose_readers, describe_readers, must_choose_readers
 from node.app.submission.submit import FormFile, SubmittedRecord, attach_files, submit_form
-from node.app.writing.path import preview, write_record
+from node.app.writing.path import preview, write_changes
 from node.app.writing.protection import Protector
 from node.app.writing.read import check_named_fields, read_record
 from node.cli.parsing.arguments import Parser, add_key, list_of
@@ -39,7 +39,6 @@ from node.cli.terminal.output import alarm, note, terminal_width
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.form_summary import show_summary
 from node.cli.views.questionnaire import fill_in, review
-from node.cli.views.read_back import confirm_read_phrases
 from node.cli.views.written import print_written
 from node.system.clock import wall_ms
 from node.text.formatting import shorten_ids, when
@@ -112,9 +111,9 @@ def new(
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
-        confirm_read_phrases(session, typed_fields, filled)
         readers = offer_readers_of_alerts(session, type_, filled, readers)
-        return _to_outcome(session, attach_files(session, write_record(session, type_, filled, readers=readers), files))
+        record = replace(read_record(session, type_, filled, readers=readers), typed=typed_fields)
+        return _to_outcome(session, attach_files(session, write_changes(session, [record]), files))
     answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)
     if photo:
         answers.lines["photos"] = [str(path) for path in photo]
@@ -208,7 +207,9 @@ def _submit_with_retries(
     """Submit the form, and offer to try again if the key does not open. After other errors, say how to continue."""
     files = _to_form_files(answers.photos())
     try:
-        return _retry_key(partial(submit_form, session, questions, answers, readers=readers, files=files))
+        return _retry_key(
+            partial(submit_form, session, questions, answers, readers=readers, files=files, is_reviewed=True)
+        )
     except HamkorError as error:
         if not is_kept(error) and str(answers.began_ms) in read_drafts(session):
             command = _resume_command(session, answers)

@@ -178,9 +178,9 @@ def test_digits_that_may_belong_to_the_name_are_asked_about(text, amounts):
     assert [item_of(f"{text} powder", choose)["amount"] for choose in choices] == amounts
 
 
-def test_a_form_that_is_not_given_is_asked_for_and_is_unspecified_in_a_script():
+def test_a_form_that_is_not_given_is_unspecified():
     def script(question, _options):
         raise UsageError(question)
 
-    assert item_of("gashish 3,2 kg", lambda _question, options: options.index("plant"))["form"] == "plant"
+    assert item_of("gashish 3,2 kg", lambda _question, options: options.index("plant"))["form"] == "unspecified"
     assert item_of("gashish 3,2 kg", script)["form"] == "unspecified"

@@ -111,7 +111,7 @@ def test_loss_is_an_alarm_that_stays_when_the_exhibit_is_found(taken):
     taken.write("Tosheva", f"retract {lost} found")
     taken.move("Tosheva", "mia-hq", "Karimov")
     [alarm] = taken.proof_alarms()
-    assert alarm.startswith("THE EXHIBIT IS MISSING")
+    assert alarm.startswith("RECORDED AS MISSING")
     assert alarm.endswith("then withdrawn.")
 
 
@@ -153,3 +153,20 @@ def test_enter_does_not_accept_a_difference(bag):
 
 def test_proof_names_the_silent_nodes(bag):
     assert "scc-hq: not heard from yet" in bag.first_page()
+
+
+@pytest.mark.parametrize("claims", ["--used 210", "--used 10 --dried 200"])
+def test_report_that_is_copied_late_does_not_bring_back_the_old_seal_and_mass(bag, claims):
+    bag.do("Karimov", "give", OUTSIDE)
+    bag.do("Karimov", "record", f"--what came_back --seal L9 --mass 790 {claims}")
+    bag.do("Karimov", "record", "--what sampled --seal M1 --mass 770 --used 20")
+    bag.do("Karimov", "result", f"--substance opium --left 790 --used {claims.split()[1]} --report L-4 --seal L9")
+    bag.move("Karimov", "scc-hq", "Tosheva", "--seal M1 --mass 770")
+    assert bag.list_alarms() == bag.proof_alarms() == []
+
+
+def test_claim_on_the_wrong_exhibit_is_withdrawn_with_its_handover(bag):
+    bag.do("Karimov", "give", "--to scc-hq --seal B2 --mass 990 --kept 10")
+    bag.do("Karimov", "withdraw", "--reason 'the wrong exhibit'")
+    bag.move("Karimov", "scc-hq", "Tosheva")
+    assert bag.proof_alarms() == []

@@ -1,0 +1,108 @@
+"""Shows a person what will be signed, with the typed words beside each value that was read from them.
+
+Wording has no end, so no reader is always right. The schema says which fields are read, and the officer is their last
+guard.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ledger.records.qualifiers import with_qualifiers
+from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.session import Session
+from node.app.writing.change import RecordChange
+from node.text.i18n import _
+from node.text.labels import amount_text, code_label, describe_item, is_bookkeeping, label_beside, value_text
+from node.text.notices import Notice
+from protocol.codec import Value
+from protocol.field_meanings import declared_kind
+from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
+
+SUMMARY: Final = "summary"  # the kind of its notices
+_READ_DEFINITIONS: Final = ("time", "date", "amount", "decimal", "region")
+
+
+class SignedValue(NamedTuple):
+    label: str
+    value: str
+    words: str  # as they were typed; "" unless the value was read from them
+
+    @property
+    def text(self) -> str:
+        return f"{self.label}: {with_words(' '.join(self.value.split()), self.words)}"
+
+
+def with_words(value: str, words: str) -> str:
+    return f"{value}  ← «{words}»" if words not in ("", value) else value
+
+
+def confirm_summary(session: Session, changes: Sequence[RecordChange], *, is_forced: bool = False) -> bool:
+    """Return whether a person agrees to sign. They are asked only if a value was read from words, or `is_forced`."""
+    typed_changes = [change for change in changes if not (change.is_imported or change.position)]
+    rows = [*dict.fromkeys(row for change in typed_changes for row in summarize(change, session.memory.typed_words))]
+    if not (is_forced or any(row.words for row in rows)):
+        return True
+    for row in rows:
+        notify(Notice(row.text, kind=SUMMARY))
+    if any(map(_lacks_form, typed_changes)):
+        notify(Notice(_("No form is stated, such as powder. To add one, type it after the amount.")))
+    return agreed(YesOrNo(_("Is this right?"), _("Sign it as shown")))
+
+
+def summarize(change: RecordChange, form_words: Mapping[str, str]) -> Iterator[SignedValue]:
+    """Yield a row for each field that a change signs. `form_words` are those that a form has read into its fields."""
+    properties = _find_schema(change).get("properties", {})
+    fields = change.assigned or change.fields
+    shown = with_qualifiers({**change.after, **fields} if change.assigned else fields)
+    for name in sorted(fields, key=lambda name: [*properties, name].index(name)):
+        schema, typed = properties.get(name, {}), form_words.get(name, change.typed.get(name))
+        if not (is_bookkeeping(name) or declared_kind(schema) == "filled"):
+            words = " ".join(value_text(typed).split()) if typed and was_read(schema, typed, fields[name]) else ""
+            yield SignedValue(_name_field(name, fields[name]), _describe(name, shown.get(name)), words)
+
+
+def was_read(schema: Schema, typed: Value, value: Value) -> bool:
+    """Return whether a time, an amount, a drug or a place in a value is not simply what was typed."""
+    resolved = resolve(schema)
+    if isinstance(value, dict) and "items" in resolved:  # a form has one answer for each element
+        return was_read(resolved["items"], typed, value)
+    if isinstance(value, dict):
+        parts, properties = (
+            typed if isinstance(typed, dict) else dict.fromkeys(value, typed),
+            resolved.get("properties", {}),
+        )
+        return any(was_read(properties.get(name, {}), parts[name], value[name]) for name in value.keys() & parts.keys())
+    if isinstance(value, list):
+        is_paired = isinstance(typed, list) and len(typed) == len(value)
+        pairs = zip(typed if isinstance(typed, list) and is_paired else [typed] * len(value), value, strict=True)
+        return any(was_read(resolved.get("items", {}), words, element) for words, element in pairs)
+    definition = str(schema.get("$ref", "")).rpartition("/")[2]
+    is_read = definition in _READ_DEFINITIONS or resolved.get("format") == "date-time" or "words" in resolved
+    return is_read and str(typed) != str(value)
+
+
+def _find_schema(change: RecordChange) -> Schema:
+    if change.assigned:
+        return type_schema(change.type) if change.type in type_names() else {}
+    return step_schemas(change.type).get(change.step, {})
+
+
+def _name_field(name: str, value: Value) -> str:
+    """The label of a mass ends with its unit, which here is the one that suits the value."""
+    title = label_beside(name, value)
+    return title.rpartition(",")[0] or title if name.endswith("_g") else title
+
+
+def _describe(name: str, value: Value) -> str:
+    if value is None:
+        return _("removed")
+    if name == "items" and isinstance(value, list):
+        return "; ".join(map(describe_item, value))
+    return amount_text(value, "g") if name.endswith("_g") and isinstance(value, str) else code_label(name, value)
+
+
+def _lacks_form(change: RecordChange) -> bool:
+    items = change.assigned.get("items")
+    return isinstance(items, list) and any(
+        isinstance(drug, dict) and drug.get("form") == "unspecified" for drug in items
+    )
