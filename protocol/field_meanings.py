@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from functools import cache, lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from protocol.own_fields import OWN
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 
 FieldKind: TypeAlias = Literal[
@@ -120,7 +121,9 @@ def texts_holding(fields: Mapping[str, object], *kinds: FieldKind) -> Iterator[F
     """Yield the texts in those of a record's fields that hold one of `kinds`, in the order of `kinds`."""
     for name, field in fields_holding(*kinds).items():
         if name in fields:
-            yield from (FieldText(field, text) for text in list_field_texts(fields[name]))
+            value = fields[name]
+            elements = [*value.values()] if name == OWN and isinstance(value, dict) else value
+            yield from (FieldText(field, text) for text in list_field_texts(elements))
 
 
 def list_field_texts(field_value: object) -> list[str]:

@@ -65,6 +65,7 @@ OFFERED_DRUGS = 4
 OFFERED_UNITS = 20
 OFFERED_SEIZURES = 7
 OFFERED_LOCATIONS = 8
+RECORDS_FOR_OWN_LABELS = 200  # the latest ones, whose labels a form offers
 
 # On the page, until the officer asks for all.
 PAGE_SEARCH_ROWS = 25

@@ -141,6 +141,7 @@ _RULES: Final[Mapping[tuple[type, str], Callable[[Any], SchemaTest]]] = {
     (list, "minItems"): _min_length_test,
     (list, "maxItems"): _max_length_test,
     (list, "items"): _items_test,
+    (dict, "propertyNames"): _items_test,  # a map yields its names
     (dict, "minProperties"): _min_length_test,
     (dict, "maxProperties"): _max_length_test,
 }

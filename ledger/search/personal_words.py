@@ -9,6 +9,7 @@ from ledger.search.language.folding import coarse
 from ledger.search.language.selectors import phone_key, phones, plate_key, plates
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding, list_field_texts
+from protocol.own_fields import OWN
 
 _NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer", "file_name")
 _NUMBER_FIELDS: Final = fields_holding("plate", "phone", "number")
@@ -79,4 +80,4 @@ def _walk_texts(field_value: Value, field: str) -> Iterator[tuple[str, str]]:
             yield from _walk_texts(element, field)
     elif isinstance(field_value, dict):
         for name, element in field_value.items():
-            yield from _walk_texts(element, name)
+            yield from _walk_texts(element, field if field == OWN else name)

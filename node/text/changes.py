@@ -4,13 +4,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from ledger.records.seized_items import without_calculated_mass
+from node.text.field_lines import lines_of
 from node.text.i18n import _, noted
 from node.text.labels import (
     MAIN_PARTS,
     amount_text,
-    code_label,
     describe_item,
     describe_set_fields,
+    field_text,
     format_amount_for_reader,
     is_bookkeeping,
     label,
@@ -21,6 +22,7 @@ from node.text.labels import (
 )
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+from protocol.own_fields import OWN
 
 if TYPE_CHECKING:
     from node.api.calls.news import NewsStep
@@ -53,17 +55,20 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         if old_value == new_value:
             continue
         title = label_beside(name, new_value or old_value)
-        if name == "items" and isinstance(new_value, list) and isinstance(old_value, list | None):
+        if name == OWN:
+            old_texts, new_texts = (dict(lines_of(value or {}, OWN)) for value in (old_value, new_value))
+            yield from change_lines(old_texts, {**dict.fromkeys(old_texts), **new_texts})
+        elif name == "items" and isinstance(new_value, list) and isinstance(old_value, list | None):
             yield from _describe_item_changes(old_value or [], new_value)
         elif isinstance(old_value, list) and isinstance(new_value, list):
-            removals = [_format_value(name, element) for element in old_value if element not in new_value]
-            additions = [_format_value(name, element) for element in new_value if element not in old_value]
+            removals = [field_text(name, element) for element in old_value if element not in new_value]
+            additions = [field_text(name, element) for element in new_value if element not in old_value]
             texts = [*map(_removal, filter(None, removals)), *map(_addition, filter(None, additions))]
             yield f"{title}: " + (", ".join(texts) or _("order changed"))
         elif old_value is None:
-            yield f"{title}: {_format_value(name, new_value)}"
+            yield f"{title}: {field_text(name, new_value)}"
         elif new_value is None:
-            yield f"{title}: " + _("{value} removed").format(value=_format_value(name, old_value))
+            yield f"{title}: " + _("{value} removed").format(value=field_text(name, old_value))
         else:
             yield f"{title}: {_format_change(name, old_value, new_value)}"
 
@@ -92,10 +97,6 @@ def _own_change_lines(replaced: "Fields", proposed: "Fields") -> list[str]:
     return [*change_lines(replaced, shown_fields)] or [_("the record says this already")]
 
 
-def _format_value(name: str, value: Value) -> str:
-    return value_text(value) if shows_codes() else code_label(name, value)
-
-
 def _addition(text: str) -> str:
     return f"+ {text}" if shows_codes() else _("{value} added").format(value=text)
 
@@ -106,7 +107,7 @@ def _removal(text: str) -> str:
 
 def _format_change(name: str, old_value: Value, new_value: Value) -> str:
     """Return "old → new", or only the addition if a longer text was extended."""
-    old_text, new_text = _format_value(name, old_value), _format_value(name, new_value)
+    old_text, new_text = field_text(name, old_value), field_text(name, new_value)
     if old_text == new_text:  # such as two times within one minute
         old_text, new_text = _format_exactly(old_value), _format_exactly(new_value)
     elif len(old_text) > 12 and new_text.startswith(old_text) and (old_text, new_text) == (old_value, new_value):
@@ -133,7 +134,7 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
             yield _addition(describe_item(drug))
             if isinstance(drug, dict):
                 for name in sorted(without_calculated_mass(drug).keys() - MAIN_PARTS):
-                    yield f"{describe_item(drug)}: {label(name)} {_format_value(name, drug[name])}"
+                    yield f"{describe_item(drug)}: {label(name)} {field_text(name, drug[name])}"
             continue
         changed_names = _differing_names(without_calculated_mass(old_drug), without_calculated_mass(drug))
         changed_names = changed_names or _differing_names(old_drug, drug)
@@ -146,7 +147,7 @@ def _describe_item_changes(old_items: list[Value], new_items: list[Value]) -> It
         elif changed_names & MAIN_PARTS:
             yield f"{describe_item(old_drug)} → {describe_item(drug)}"
         for name in sorted(changed_names - MAIN_PARTS):
-            old, new = (or_not_stated(_format_value(name, version.get(name, ""))) for version in (old_drug, drug))
+            old, new = (or_not_stated(field_text(name, version.get(name, ""))) for version in (old_drug, drug))
             yield f"{describe_item(drug)}: {label(name)} {old} → {new}"
     yield from (_removal(describe_item(drug)) for drug in old_items[len(new_items) :])
 

@@ -28,6 +28,7 @@ from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+from protocol.own_fields import OWN, OWN_PREFIX, is_own
 from protocol.schema import resolve, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
 
@@ -95,7 +96,7 @@ LABELS: Final[Mapping[str, str]] = {
     "outcome": noted("outcome"), "seen_at": noted("when it was seen"), "target": noted("target"),
     "urgent": noted("urgent"), "what": noted("what has happened"), "document_no": noted("document"),
     "details": noted("details"), "document": noted("document"), "person": noted("person"), "phone": noted("phone"),
-    "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"),
+    "sha256": noted("digest"), "size": noted("size"), "undo": noted("undone"), OWN: noted("own fields"),
 }  # fmt: skip
 TYPES: Final[Mapping[str, str]] = {
     "alert": noted("alert"),
@@ -243,6 +244,8 @@ def label(field: str) -> str:
     """
     if field in LABELS:
         return _(LABELS[field])
+    if is_own(field):
+        return field.removeprefix(OWN_PREFIX)
     parts = _PATH_PART.findall(field)
     if not parts or parts[0][0] not in LABELS:
         return field
@@ -292,6 +295,8 @@ def relation_label(name: str, *, is_outgoing: bool = True) -> str:
 
 def code_label(field: str, value: Value) -> str:
     """Return a field's value on one line, translated if it is one of the field's codes. `field` may be a path."""
+    if is_own(field):
+        return "; ".join(_own_lines(value))
     if field.endswith("].unit") and isinstance(value, str) and not shows_codes():
         return unit_text(value)
     field = field.rpartition(".")[2]
@@ -308,6 +313,16 @@ def code_label(field: str, value: Value) -> str:
     if field == "regions" and isinstance(value, list):
         return ", ".join(code_label("region", code) for code in value)
     return _text_for_person(field, value) if isinstance(value, str) else value_text(value)
+
+
+def field_text(field: str, value: Value) -> str:
+    """Return a field's value on one line: with its codes for a script, and in words for a person."""
+    return value_text(value) if shows_codes() and not is_own(field) else code_label(field, value)
+
+
+def _own_lines(value: Value) -> list[str]:
+    """Return an agency's own fields, or the text of one, exactly as they were written."""
+    return [f"{name}: {text}" if name else text for name, text in lines_of(value, "")]
 
 
 def _text_for_person(field: str, text: str) -> str:
@@ -690,6 +705,8 @@ def page_lines(field: str, value: Value) -> str:
     """Format a field's value on several lines: one for each element of a list, and for each named part of a map."""
     if value is None:
         return _("removed")
+    if is_own(field):
+        return "\n".join(_own_lines(value))
     if isinstance(value, list):
         return "\n".join(filter(None, (page_lines(field, element) for element in value)))
     if isinstance(value, dict):

@@ -85,6 +85,7 @@ class Unattended(Prompter):
     def __init__(self) -> None:
         self._absent = current_prompter()
         self.can_type_commands = self._absent.can_type_commands
+        self.alarms: list[Notice] = []  # that the person would have been shown
 
     def is_person(self) -> bool:
         return self._absent.is_person()
@@ -94,6 +95,8 @@ class Unattended(Prompter):
 
     def notify(self, notice: "Notice") -> None:
         """Show nothing."""
+        if notice.is_alarm:
+            self.alarms.append(notice)
 
 
 class ProgressDisplay(Protocol):

@@ -158,7 +158,7 @@ def test_stop_reaches_the_sender_who_cancels_the_alert(players: Players) -> None
     coordinator.tap("#alarms .signal .danger", "Cancel the alert")
     coordinator.see("dialog", PLATE)
     coordinator.tap("dialog [name=':answer']")
-    team.see("#alarms .over", "The target has been found.")
+    team.see("#alarms .over", "The search is over.")
     team.window.shoot("team-cancelled")
     team.tap("#alarms .acknowledge button")
     team.window.do("gone", "#alarms .alarm")

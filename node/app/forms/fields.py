@@ -16,6 +16,7 @@ from keys.translatable import translatable
 from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item, with_qualifiers
 from node.system.encodings import encoding_of
 from protocol.codec import Value
+from protocol.own_fields import OWN, OWN_PREFIX
 
 _INT_DIGITS_MAX: Final = 20  # the number of digits of 2^64
 INPUT_BYTES_MAX: Final = 256 * 1024 * 1024
@@ -346,6 +347,8 @@ def _set_in_place(fields: dict[str, Value], name: str, value: Value) -> None:
 @lru_cache(256)  # every row of a table has the same names
 def _split_name(name: str) -> tuple[str | int, ...]:
     """Split a name such as "items[0].unit" into keys and indexes. The index -1 stands for "[]", which appends."""
+    if name.startswith(OWN_PREFIX):
+        return OWN, name.removeprefix(OWN_PREFIX).strip()
     parts: list[str | int] = []
     position = 0
     while position < len(name):

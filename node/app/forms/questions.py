@@ -21,6 +21,7 @@ from node.app.forms.coordinates import read_coordinates
 from node.app.forms.fields import put_field
 from node.app.forms.item_lines import item_line, parse_grams, parse_item_line
 from node.app.forms.normalize import fit
+from node.app.forms.own_lines import join_own, own_line, parse_own_line
 from node.app.forms.parse_values import day_if_midnight, read_time, time_of
 from node.app.forms.plates import plate_of
 from node.app.forms.prompts import code_explained, example_of, question_for
@@ -30,6 +31,7 @@ from node.text.i18n import _, language, noted
 from node.text.labels import amount_text, code_label, describe_item, value_text
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, declared_kind, fields_holding
+from protocol.own_fields import OWN
 from protocol.schema import resolve, step_schemas, type_schema
 
 _NEVER_ASKED: Final = frozenset(
@@ -42,6 +44,7 @@ _NEVER_ASKED: Final = frozenset(
         "counting_agency",
         "participating_agencies",
         "counts",
+        OWN,
     }
 )
 _ASKED_FIRST: Final = {  # what is asked at once, in this order, before the other required fields; the rest is offered
@@ -84,6 +87,12 @@ class Question:
         One with words that were not understood stays as it is, because the record keeps them.
         """
         return self.show(value) if self.as_of and not _has_unused_words(text) else text
+
+    def join(self, values: Sequence[Value]) -> Value:
+        """Return the value of its field, given those of its lines."""
+        if self.name == OWN:
+            return join_own(values)
+        return list(values) if self.many else values[0]
 
     def describe(self, value: Value) -> str:
         """Return a parsed answer in the reader's words."""
@@ -132,7 +141,7 @@ class Answers:
             if question.name == "place" and values and isinstance(values[0], dict):
                 record_fields |= values[0]
             elif values and question.name != "photos":
-                put_field(record_fields, question.name, copy.deepcopy(values if question.many else values[0]))
+                put_field(record_fields, question.name, copy.deepcopy(question.join(values)))
         if self.type == "seizure":
             record_fields |= self._typed_words(record_fields)
         for name in filter(record_fields.__contains__, QUALIFIED_TIMES):
@@ -204,6 +213,8 @@ def field_questions(type_name: str, name: str, now_ms: int) -> list[Question]:
     schema = type_schema(type_name)
     if name.endswith(AS_WRITTEN):
         return []
+    if name == OWN:
+        return [Question(OWN, noted("own fields"), parse_own_line, own_line, many=True)]
     if (field_schema := resolve(schema["properties"][name])).get("properties"):
         return [*_derive_questions(type_name, field_schema, f"{name}.", now_ms, needed=False)]
     return [_derive_question(type_name, schema, name, "", now_ms, needed=False)]

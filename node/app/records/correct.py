@@ -12,6 +12,7 @@ from node.app.writing.change import RecordChange
 from node.app.writing.read import read_correction
 from node.app.writing.target import Target
 from protocol.codec import Value
+from protocol.own_fields import OWN
 
 
 def read_form_correction(session: Session, target: Target, changed: Mapping[str, Value]) -> RecordChange:
@@ -38,6 +39,8 @@ def current_answers(type_name: str, fields: Mapping[str, Value], questions: Sequ
         value = _get_nested(fields, question.name)
         if question.name == "place" and type_name == "seizure":
             value = {name: fields[name] for name in ("region", "place") if name in fields}
+        elif question.name == OWN and isinstance(value, dict):
+            value = [{own_label: text} for own_label, text in value.items()]
         elif isinstance(value, dict):  # a part with a question of its own, such as a point's accuracy, is not repeated
             value = {part: inner for part, inner in value.items() if f"{question.name}.{part}" not in names}
         values = value if question.many and isinstance(value, list) else [] if value in (None, "", {}) else [value]

@@ -5,6 +5,7 @@ front end can continue them.
 """
 
 import re
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -12,13 +13,18 @@ from typing import Final
 
 from keys.errors import UsageError
 from ledger.records.imported import IMPORT_FIELDS
+from node.api.calls.search import FindRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.forms.fields import put_field
 from node.app.forms.points import parse_point, point_text
 from node.app.forms.questions import Answers, Question, field_questions, questions_of
 from node.app.submission.link_lines import link_text, parse_link
+from node.text.field_lines import fields_of
 from node.text.labels import code_label, label
+from protocol import list_limits
 from protocol.codec import Value
+from protocol.own_fields import OWN
 from protocol.schema import type_schema
 
 POINT_FIELDS: Final = ("area.point", "position")
@@ -62,8 +68,18 @@ def as_draft(answers: Answers, questions: Sequence[Question]) -> Answers:
                 draft.lines[f"{question.name}.{part}"] = [str(number)]
                 draft.values[f"{question.name}.{part}"] = [number]
         else:
-            put_field(draft.given, question.name, list(values) if question.many else values[0])
+            put_field(draft.given, question.name, question.join(values))
     return draft
+
+
+def list_own_labels(session: Session, type_name: str) -> list[str]:
+    """Return the labels on the agency's latest plain records of a type, the commonest first."""
+    words = f"type:{type_name} agency:{session.officer.agency}"
+    request = FindRequest(words=words, limit=list_limits.RECORDS_FOR_OWN_LABELS)
+    plain = (row for row in send(session, request)["hits"] if not (row.get("sealed") or row.get("marked")))
+    maps = (fields_of(row).get(OWN) for row in plain)
+    labels = Counter(label for own in maps if isinstance(own, dict) for label in own)
+    return [label for label, _count in labels.most_common()]
 
 
 def _adapt(session: Session, question: Question) -> Question:

@@ -26,6 +26,7 @@ from node.app.writing.addressees import ADDRESSED, check_units, expand_every_uni
 from node.text.field_problems import problem_message
 from protocol.codec import Value
 from protocol.field_meanings import kind_of
+from protocol.own_fields import OWN
 from protocol.schema import record_problems, type_schema
 
 _DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
@@ -34,7 +35,7 @@ _BARE_NUMBERS: Final = re.compile(r"\d+(?:[, ]+(?:[^\W\d]{1,3} )?\d+)+")
 
 def split_line(question: Question, text: str) -> list[str]:
     """Split a line into its answers. If the question takes several, a semicolon separates them, and a comma may."""
-    if not question.many:
+    if not question.many or question.name == OWN:
         return [text]
     is_misplaced = question.name in PEOPLE_FIELDS and is_seized_drug(text)  # it is refused when it is read
     parts = split_list("" if is_misplaced else question.name, text, choose)

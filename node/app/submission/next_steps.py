@@ -19,6 +19,7 @@ from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
+from node.app.subjects.identity import read_subject
 from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
@@ -90,9 +91,9 @@ def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[
 def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> FormStart:
     """Return the start of a record of this type that follows from a readable record, or that belongs to a case."""
     fields, stop = record["fields"], find_own_stop(record, own_unit) if type_name == "seizure" else None
-    stopped: Fields = {"targets": [*split_targets(names(stop["fields"].get("target")))]} if stop else {}
-    named = entities_in(stopped if stopped.get("targets") else fields)
-    subjects = [(kind, text) for _field, kind, _tie, text in named if kind in _SEIZURE_FIELDS]
+    subjects = [(kind, text) for _field, kind, _tie, text in entities_in(fields) if kind in _SEIZURE_FIELDS]
+    stopped = map(read_subject, split_targets(names(stop["fields"].get("target")) if stop else []))
+    subjects += [(subject.kind, subject.text) for subject in stopped if subject is not None]
     texts = _subject_texts(type_name, subjects) | _handling_texts(fields)
     if stop and stop["fields"].get("place"):
         texts["place"] = names(stop["fields"]["place"])

@@ -9,16 +9,19 @@ from pathlib import Path
 
 from keys.errors import UsageError
 from node.app.core.session import Session
+from node.app.forms.parse_values import UNITS
 from node.app.tables.column_formats import same_name
-from node.app.tables.column_maps import Map, position_of
+from node.app.tables.column_maps import FieldSource, Map, position_of
 from node.app.tables.import_file import import_records, preview_import
 from node.app.tables.importing.change_map import JOINABLE_FIELDS, list_fields, with_column
+from node.app.tables.importing.map_choice import remember_map
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.preview import FieldPreview, ImportPreview
 from node.app.tables.importing.preview_text import guess_notice, warning_notices
 from node.app.tables.importing.wanted_import import complete_address, list_missing_address
 from node.app.tables.propose_map import Guess
 from node.app.tables.sheet import in_memory
+from protocol.own_fields import OWN
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,12 +40,14 @@ class ReviewedColumn:
     name: str
     fields: Sequence[FieldPreview]  # that are read from it
     is_guess: bool
+    is_own: bool = False
+    lacks_unit: bool = False
 
     @property
     def field(self) -> str:
         """The field that a person would say it holds; "" if it is not read. A place may also give the region."""
         names = [preview.source.field for preview in self.fields]
-        return "place" if "place" in names else next(iter(names), "")
+        return OWN if self.is_own else "place" if "place" in names else next(iter(names), "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,18 +69,22 @@ class TableReview:
         return list_missing_address(self.preview.map or Map(()))
 
 
-def review_table(session: Session, table: DroppedTable) -> TableReview:
+def review_table(session: Session, table: DroppedTable, *, compares: bool = False) -> TableReview:
     """Describe what signing would do. Raises what `preview_import` does."""
     with in_memory(table.content) as path:
-        preview = preview_import(session, path, table.name, table.options)
+        preview = preview_import(session, path, table.name, table.options, compares=compares)
     guesses = (*table.guesses, *preview.guesses)
     header, unread = preview.header, {column.position for column in preview.unread}
-    columns = []
+    column_map, columns = preview.map or Map(()), []
+    own, ignored = column_map.own_labels(header), column_map.ignored(header)
     for index, name in enumerate(header):
         fields = [field for field in preview.fields if _is_among(header, index, field.source.all_columns)]
         is_guess = any(_is_among(header, index, guess.columns) for guess in guesses)
-        if fields or f"#{index + 1}" in unread:
-            columns.append(ReviewedColumn(index, name.strip() or f"#{index + 1}", fields, is_guess))
+        lacks_unit = _is_among(header, index, preview.unitless.values())
+        if fields or index in own or index in ignored or f"#{index + 1}" in unread:
+            columns.append(
+                ReviewedColumn(index, name.strip() or f"#{index + 1}", fields, is_guess, index in own, lacks_unit)
+            )
     other_warnings = warning_notices(replace(preview, fields=(), differences=()))  # outliers are warned of by field
     outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
     doubts = [notice.text for notice in (*map(guess_notice, guesses), *outliers)]
@@ -104,6 +113,16 @@ def change_columns(table: DroppedTable, review: TableReview, fields: Mapping[int
     return replace(table, options=replace(table.options, type=preview.type, map=column_map), guesses=tuple(guesses))
 
 
+def with_unit(table: DroppedTable, review: TableReview, unit: str) -> DroppedTable:
+    """Return the table with a unit for the amounts that have none."""
+    preview = review.preview
+    if preview.map is None or not preview.unitless or unit not in UNITS:
+        return table
+    sources = (*preview.map.sources, *(FieldSource(name, value=unit) for name in preview.unitless))
+    options = replace(table.options, type=preview.type, map=replace(preview.map, sources=sources))
+    return replace(table, options=options, guesses=review.guesses)
+
+
 def with_hidden_rows(table: DroppedTable) -> DroppedTable:
     """Return the table with the rows that are hidden in its sheet."""
     column_map = table.options.map if isinstance(table.options.map, Map) else Map(())
@@ -126,11 +145,16 @@ def sign_table(
     """
     if unconfirmed := [doubt for doubt in review.doubts if doubt not in confirmed]:
         raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
-    options = replace(_settled_options(table, review), readers=readers)
+    options = replace(_settled_options(table, review), readers=readers, is_reviewed=True)
     if isinstance(options.map, Map) and review.missing_address:
         options = replace(options, map=complete_address(session, options.map, to=to, instruction=instruction))
     with in_memory(table.content) as path:
-        return import_records(session, path, table.name, options)
+        result = import_records(session, path, table.name, options)
+    preview = review.preview
+    if preview.map is not None and result.declined_map is None:
+        has_refused = bool(result.counts.refused)
+        remember_map(session, preview.header, preview.type, preview.map, was_asked=True, has_refused_rows=has_refused)
+    return result
 
 
 def save_refused(session: Session, table: DroppedTable, review: TableReview, target: Path) -> None:

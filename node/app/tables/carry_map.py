@@ -9,6 +9,7 @@ from node.app.tables.headers.header_names import split_unit, unit_named
 from node.app.tables.propose_map import Proposal, likeliest, proposed
 from node.app.tables.rows.header_columns import HeaderColumns
 from node.app.tables.rows.header_finder import matching_columns
+from protocol.own_fields import OWN
 
 
 def map_for_header(first: HeaderColumns, names: Sequence[str]) -> Map | None:
@@ -43,7 +44,8 @@ def map_for_header(first: HeaderColumns, names: Sequence[str]) -> Map | None:
     if _relies_on_a_guess(sources, proposal):
         return None
     options = {name: moved(first.map.option(name)) for name in ("key", "group", "country") if first.map.option(name)}
-    return Map(tuple(sources.values()), {**first.map.options, **options}) if all(options.values()) else None
+    own = {f"#{matches[index] + 1}": label for index, label in first.own.items() if index in matches}
+    return Map(tuple(sources.values()), {**first.map.options, **options, OWN: own}) if all(options.values()) else None
 
 
 def _is_of_another_type(first: HeaderColumns, names: Sequence[str], matches: Mapping[int, int]) -> bool:

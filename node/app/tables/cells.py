@@ -15,6 +15,7 @@ from functools import lru_cache
 from typing import Final, TypeAlias
 
 from ledger.search.language.date_words import month_number
+from protocol.own_fields import is_own
 
 Cell: TypeAlias = str | datetime | Decimal
 _CHARS_MAX: Final = 32_000  # Excel holds 32,767 units of UTF-16; the rest is room for apostrophes
@@ -78,6 +79,6 @@ def join_long(cells: Iterable[tuple[str, str]]) -> dict[str, str]:
     """Return the text of each column, given (column, cell) pairs. This undoes `split_long` and `guard_cell`."""
     texts: dict[str, str] = {}
     for name, cell in cells:
-        base_name = _CONTINUATION_SUFFIX.sub("", name) if name[-1:] == ")" else name
+        base_name = _CONTINUATION_SUFFIX.sub("", name) if name[-1:] == ")" and not is_own(name) else name
         texts[base_name] = (texts.get(base_name, "") if base_name != name else "") + unguard_cell(cell)
     return texts

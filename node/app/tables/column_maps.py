@@ -15,12 +15,14 @@ from typing import Any, Final
 from keys.errors import LocalError, UsageError
 from node.app.tables.column_formats import ORDERS, same_name
 from node.system.encodings import decoded
+from protocol.own_fields import OWN
 from protocol.schema import Schema, resolve, type_schema
 
 AMOUNT: Final = "items[0].amount"
 WHOLE_ITEMS: Final = re.compile(r"items(?:\[\d+\])?")  # a field whose cells are read as typed lines: «опий 5 г»
 UNIT: Final = "items[0].unit"
 SUBSTANCE: Final = "items[0].substance"
+FORM: Final = "items[0].form"
 _BYTES_MAX: Final = 1024 * 1024
 _DEEP_KEY: Final = re.compile(r"""(?:\.[ \t]*+(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+){32}""")  # slow to parse
 _POSITION: Final = re.compile(r"#[1-9]\d{0,3}", re.ASCII)
@@ -34,6 +36,7 @@ _OPTIONS: Final = {
     "key": str,
     "group": str,
     "ignore": list,
+    OWN: dict,
     "hidden": bool,
     "country": str,
     "places": dict,
@@ -84,12 +87,19 @@ class Map:
     def wanted(self) -> tuple[str, ...]:
         """Return every column that the map names, each once."""
         columns = [column for source in self.sources for column in source.all_columns]
+        columns += self.options.get(OWN, ())
         return tuple(dict.fromkeys([*columns, *filter(None, map(self.option, ("key", "group", "country")))]))
 
     def ignored(self, header: Sequence[str]) -> set[int]:
         """Return the indexes of the columns that the map says to leave out."""
         names = {same_name(str(name)) for name in self.options.get("ignore", ())}
         return {index for index, name in enumerate(header) if {f"#{index + 1}", same_name(name)} & names}
+
+    def own_labels(self, header: Sequence[str]) -> dict[int, str]:
+        """Return, by its index, the label of each column that the map keeps as an own field."""
+        labels = {same_name(column): label for column, label in self.options.get(OWN, {}).items()}
+        aliases = ((index, alias) for index, name in enumerate(header) for alias in (same_name(name), f"#{index + 1}"))
+        return {index: labels[alias] for index, alias in aliases if alias in labels}
 
     def with_options(self, **options: Any) -> "Map":
         """Return this map with further or changed options."""
@@ -158,7 +168,7 @@ def _are_valid_options(options: object) -> bool:
         return False
     if options.get("decimal", ".") not in (".", ",") or options.get("dates", "dmy") not in ORDERS:
         return False
-    texts = (*options.get("ignore", ()), *options.get("places", {}).values())
+    texts = (*options.get("ignore", ()), *options.get("places", {}).values(), *options.get(OWN, {}).values())
     lines = (*options.get("data_lines", ()), *options.get("skip_lines", ()))
     return all(isinstance(text, str) for text in texts) and all(type(line) is int for line in lines)
 

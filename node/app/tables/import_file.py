@@ -36,6 +36,7 @@ from node.app.tables.importing.complete_map import (
     complete_map,
     decide_unread_columns,
     describe_telling_columns,
+    find_unitless_amounts,
     reconsider_ignored_columns,
 )
 from node.app.tables.importing.guards import find_stopping_error, import_turn
@@ -44,7 +45,6 @@ from node.app.tables.importing.json_rows import as_sheet, is_json, object_rows
 from node.app.tables.importing.map_choice import (
     MapChoice,
     ask_about_guesses,
-    ask_about_vague_columns,
     choose_map,
     refuse_doubtful_guesses,
     remember_map,
@@ -52,10 +52,11 @@ from node.app.tables.importing.map_choice import (
 )
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.plan import ImportPlan, RowSource
-from node.app.tables.importing.preview import ImportPreview, UnreadColumn
-from node.app.tables.importing.preview_text import guess_notice, set_aside_notice
+from node.app.tables.importing.preview import ImportPreview
+from node.app.tables.importing.preview_text import guess_notice, outcome_notices, set_aside_notice
 from node.app.tables.importing.record_facts import RecordReader
-from node.app.tables.importing.signing import retract_records
+from node.app.tables.importing.signing import carry_out, retract_records
+from node.app.tables.importing.unknown_columns import ask_about_unknown_columns
 from node.app.tables.importing.updated_alerts import warn_before_undo
 from node.app.tables.importing.wanted_import import (
     complete_address,
@@ -77,16 +78,18 @@ from node.text.prompter import Unattended, prompting
 from protocol.entry import EntryId
 from protocol.schema import type_schema
 
-_EXAMPLE_CHARS: Final = 24
 _SOURCE_CHARS_MAX: Final = 100
 _ROWS_BEFORE_CONFIRMING: Final = 3  # withheld or changed rows that are shown with the question
 
 
-def preview_import(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportPreview:
+def preview_import(
+    session: Session, path: Path, file_name: str, options: ImportOptions, *, compares: bool = False
+) -> ImportPreview:
     """Describe what importing a file would do. It asks nothing, shows nothing but progress, and writes nothing.
 
     To decide a guess, preview again with a changed `preview.map` as `options.map`, or with a map that only ignores a
-    column. `import_records` with the map and type of a preview signs what that showed.
+    column. `import_records` with the map and type of a preview signs what that showed. With `compares`, the rows are
+    compared with the wanted list, as in a dry run.
 
     Raises:
         SheetChoiceError: `options.sheet` must name one of its `sheets`.
@@ -95,11 +98,16 @@ def preview_import(session: Session, path: Path, file_name: str, options: Import
     """
     options = replace(options, dry_run=True, refused=None)
     with _opened(session, path, file_name, options, may_ask=False) as (source, choice):
-        preview = plan_rows(session, source, options, may_ask=False)[1]
+        plan, preview = plan_rows(session, source, options, may_ask=False)
+        if compares and preview.type != "alert":
+            with prompting(unattended := Unattended()):
+                carry_out(session, plan)
+            preview = replace(preview, wanted=tuple(alarm for alarm in unattended.alarms if "wanted" in alarm.kind))
         telling_columns = describe_telling_columns(source.table) if source.table else ()
+        unitless = find_unitless_amounts(source.table) if source.table else {}
     if choice is None:
         return preview
-    return replace(preview, map=choice.map, guesses=choice.guesses, telling_columns=telling_columns)
+    return replace(preview, map=choice.map, guesses=choice.guesses, telling_columns=telling_columns, unitless=unitless)
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
@@ -193,7 +201,8 @@ def _opened(
         choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
         choice = _with_address(session, choice, options, may_ask=may_ask)
         column_map = with_sample_address(session, choice.map)
-        table = Table(sheet, column_map, choice.type, by_0_1=has_rows_of_0_1(session))
+        known_header = None if column_map.wanted() else header  # otherwise the map's columns say where it is
+        table = Table(sheet, column_map, choice.type, by_0_1=has_rows_of_0_1(session), header=known_header)
         if choice.is_remembered and not (users_map and users_map.options.get("ignore")):
             table = reconsider_ignored_columns(table)
             choice = replace(choice, map=replace(table.map, sources=choice.map.sources))
@@ -271,7 +280,9 @@ def _show_plan(
     session: Session, table: Table, guesses: tuple[Guess, ...], options: ImportOptions, *, may_ask: bool
 ) -> tuple[ImportPlan, ImportPreview]:
     plan, preview = plan_rows(session, _rows_of(table), options, may_ask=may_ask)
-    show_preview(preview := replace(preview, guesses=guesses))
+    preview = replace(preview, guesses=guesses)
+    if not options.is_reviewed:
+        show_preview(preview)
     return plan, preview
 
 
@@ -289,9 +300,11 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
         raise error
     is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, preview))
     while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):
-        if (changed_map := ask_for_change(table)) is None:
+        if (changed := ask_for_change(table)) is None:
             return ImportResult(declined_map=table.map)
-        table = complete_map(session, table.with_map(changed_map), is_users_map=choice.is_users_map)
+        if changed.type != table.type:
+            changed = ask_about_unknown_columns(changed, _describe_readers(session, changed.type, options))
+        table = complete_map(session, changed, is_users_map=choice.is_users_map)
         plan, preview = _show_plan(session, table, (), options, may_ask=True)
     are_reasons_shown = is_asking and not (is_confirmed or options.dry_run)
     result = sign_plan(session, plan, preview, are_reasons_shown=are_reasons_shown)
@@ -319,7 +332,9 @@ def _remember_proposed_map(
     """Keep the map for the next table with this header, unless it is the person's own."""
     if not choice.is_users_map:
         was_asked = is_asking or (choice.is_remembered and not choice.guesses)
-        remember_map(session, choice.header, table, was_asked=was_asked, has_refused_rows=has_refused_rows)
+        remember_map(
+            session, choice.header, table.type, table.map, was_asked=was_asked, has_refused_rows=has_refused_rows
+        )
 
 
 def _preview_and_ask(
@@ -335,8 +350,8 @@ def _preview_and_ask(
     if not can_ask():
         return table, plan, preview
     answered = table if guesses else ask_about_guesses(table, choice.guesses)
-    if not (choice.is_users_map or choice.is_remembered or session.yes):
-        answered = ask_about_vague_columns(answered)
+    if not (choice.is_users_map or session.yes):
+        answered = ask_about_unknown_columns(answered, _describe_readers(session, answered.type, options))
     is_all_known = preview.counts.known > 0 and not plan.may_lack_unit
     answered = complete_map(
         session, answered, is_users_map=choice.is_users_map, asks_unit=not is_all_known, last_unit=choice.last_unit
@@ -352,26 +367,22 @@ def _preview_and_ask(
 
 
 def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -> bool:
-    """Ask whether the preview is right. Unread columns and the readers come last, so that they stay in sight."""
+    """Ask whether the preview is right. The readers come last, so that they stay in sight."""
     if session.yes:
         return True
+    if options.is_reviewed:  # only the answers are new
+        for notice in outcome_notices(preview):
+            notify(notice)
     set_aside = map(set_aside_notice, preview.set_aside[:_ROWS_BEFORE_CONFIRMING])
     for notice in (*reason_notices(preview.problems, preview.counts.refused), *set_aside):
         notify(notice)
     if not can_ask():
         hint = translatable("add --yes, or give your own column map with --map")
         raise UsageError("cannot ask for confirmation without a terminal", hint=hint)
-    unread = [f"{column.name} ({column.example[:_EXAMPLE_CHARS]})" for column in preview.unread if _may_matter(column)]
-    if unread:
-        text = _("NOT READ: {columns}. To import one of these columns, answer no.")
-        notify(Notice(text.format(columns=", ".join(unread))))
-    protection = Protection({}, list(options.readers or ()))
-    session.memory.readers_shown = Protector(session).describe_readers(preview.type, protection)
+    session.memory.readers_shown = _describe_readers(session, preview.type, options)
     notify(Notice(session.memory.readers_shown))
     return agreed(_("Is this right?"))
 
 
-def _may_matter(column: UnreadColumn) -> bool:
-    """Return whether a person may miss a column that is not read."""
-    has_row_numbers = column.position == "#1" and column.example in ("1", "1.")
-    return bool(column.name and column.example) and not (column.is_hidden or has_row_numbers)
+def _describe_readers(session: Session, type_name: str, options: ImportOptions) -> str:
+    return Protector(session).describe_readers(type_name, Protection({}, list(options.readers or ())))

@@ -7,14 +7,16 @@ from functools import cache, partial
 from typing import Final, Literal
 
 from ledger.records.seized_items import GRAMS
+from ledger.search.language.unused_words import changes_meaning
 from node.app.forms.amount_phrases import find_total_word, may_name_total, split_amount_qualifiers
 from node.app.forms.substances import own_code
 from node.app.tables.column_formats import is_total_label
-from node.app.tables.column_maps import AMOUNT, SUBSTANCE, UNIT, FieldSource, Map, name_in_map
+from node.app.tables.column_maps import AMOUNT, FORM, SUBSTANCE, UNIT, FieldSource, Map, name_in_map
 from node.app.tables.headers.column_samples import Samples, fits
 from node.app.tables.headers.header_names import (
     NameMatch,
     drug_named,
+    has_other_meaning,
     is_birth_column,
     is_same_mass_in_other_unit,
     judge_drug_column,
@@ -27,6 +29,7 @@ from node.app.tables.headers.header_names import (
     part_named,
     split_unit,
     unit_named,
+    unused_in_group,
 )
 from node.app.tables.rows.row_fields import is_clock_time
 from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_DOCUMENT, WANTED_FIELDS, WANTED_PERSON
@@ -34,7 +37,6 @@ from protocol.schema import type_schema
 
 PLACE: Final = "place"
 REGION: Final = "region"
-_FORM: Final = "items[0].form"
 _FULL_NAME_FIELDS: Final = {
     "person": "names[0].name", "seizure": "suspects", "vehicle": "owner", "phone": "owner", "roster": "officer",
 }  # fmt: skip
@@ -172,8 +174,19 @@ class _Proposer:
         if self._type == "seizure":
             self._imply_seizure_fields()
             self._join_birth()
+        self._doubt_upper_rows()
         order = {field: rank for rank, field in enumerate(names_by_field(self._type))}
         return sorted(self._sources.values(), key=lambda source: order.get(source.field, len(order)))
+
+    def _doubt_upper_rows(self) -> None:
+        """Note a guess for each field that has a column under a title with unknown words, however it was matched."""
+        guessed = {guess.field for guess in self.guesses}
+        titles = {self._column(index): self._names[index].rpartition(" / ")[0] for index in sorted(self.used)}
+        for field, source in self._sources.items():
+            for column in source.columns if field not in guessed else ():
+                if words := unused_in_group(self._type, titles[column], field):
+                    is_other = has_other_meaning(field, words) or any(map(changes_meaning, words))
+                    self.guesses.append(Guess(field, (column,), "other_meaning" if is_other else "partial"))
 
     def _is_birth_of_suspect(self, match: NameMatch, name: str) -> bool:
         """Return whether a column that begins like the seizure's date is «Дата рождения» beside a suspect."""
@@ -339,7 +352,7 @@ class _Proposer:
             elif self._may_repeat(index, drugs):
                 self.guesses.append(Guess(f"{item}.amount", (self._column(index),), "repeating"))
             number += 1
-        for field in (AMOUNT, UNIT, _FORM, SUBSTANCE):
+        for field in (AMOUNT, UNIT, FORM, SUBSTANCE):
             self._candidates.pop(field, None)
 
     def _find_second_weighings(self, drugs: dict[int, tuple[str, str]]) -> list[list[int]]:
@@ -415,7 +428,7 @@ class _Proposer:
             if unit := unit_named(self._names[index]) or split_unit(self._names[index])[1]:
                 sources[UNIT] = FieldSource(UNIT, value=unit)
                 self._add_grams(index, unit)
-        sources.setdefault(_FORM, FieldSource(_FORM, value="unspecified"))
+        sources.setdefault(FORM, FieldSource(FORM, value="unspecified"))
         place_columns = [i for field in (REGION, PLACE) for i in self._candidates.get(field, {}) if i in self.used]
         places = [place for index in place_columns for place in self._samples.get(index, ())]
         if len(places) < _FOREIGN_PLACES_MIN or fits(REGION, places):

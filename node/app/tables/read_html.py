@@ -58,7 +58,9 @@ class HtmlTables(HTMLParser):
             self._end_cell()
 
     def handle_data(self, data: str) -> None:
-        if self._texts is not None and not self._is_code:
+        if self._is_code:
+            self.layout.may_strike_out |= "line-through" in data.lower()
+        elif self._texts is not None:
             self._texts.append(data.replace("\n", " "))
 
     def close(self) -> None:

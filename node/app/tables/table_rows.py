@@ -16,7 +16,7 @@ from ledger.records.handling import with_mark
 from node.app.tables.carry_map import map_for_header
 from node.app.tables.column_formats import cleaned, is_empty, same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
-from node.app.tables.rows.header_columns import HeaderColumns, missing_columns_error
+from node.app.tables.rows.header_columns import HeaderColumns, add_own_text, missing_columns_error
 from node.app.tables.rows.header_finder import matching_columns
 from node.app.tables.rows.misleading_cells import find_misleading_cells
 from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time, see_weight
@@ -31,6 +31,7 @@ from node.app.tables.wanted_columns import as_alert, is_wanted_list
 from node.text.i18n import _, translate
 from node.text.labels import label
 from protocol.codec import Value
+from protocol.own_fields import OWN
 
 _HEADER_ROWS_MAX: Final = 50  # the header is looked for among this many rows
 _HEADER_CHARS_MAX: Final = 40  # in a message
@@ -176,8 +177,8 @@ class Table:
         return [source for columns in self._columns_by_names.values() for source in columns.map.sources]
 
     def unread(self) -> list[int]:
-        """Return the indexes of the columns that the map neither reads nor ignores; [] if the table has no header."""
-        return [*self.columns.unread] if self.header else []
+        """Return the indexes of the columns that the map says nothing about; [] if the table has no header."""
+        return [index for index in self.columns.unread if index not in self.columns.own] if self.header else []
 
     def column(self, index: int) -> Iterator[str]:
         """Yield the cells of a column. Cost: reads the table once more."""
@@ -326,6 +327,8 @@ class Table:
                 fields["items"] = [
                     drug for drug in items if isinstance(drug, dict) and decimal(drug.get("amount", 0)) != 0
                 ]
+            if fields and (own := columns.read_own(cells)):
+                fields[OWN] = own
             imported.fields = fields
         return imported
 
@@ -405,6 +408,9 @@ def _add_fields(fields: dict[str, Value], later: dict[str, Value], *, is_merged:
             earlier += [element for element in value[:_GROUP_ELEMENTS_MAX] if is_repeatable or element not in earlier]
             if max(len(earlier), len(value)) > _GROUP_ELEMENTS_MAX:
                 return _describe_large_group()
+        elif name == OWN and isinstance(value, dict) and isinstance(earlier, dict):
+            for own_label, own_text in value.items():
+                add_own_text(earlier, own_label, str(own_text))
         elif is_merged and earlier != value:
             text = _("merged cells join this row to the next one, which has a different {field}")
             return text.format(field=label(name))

@@ -11,8 +11,17 @@ from ledger.records.qualifiers import with_qualifiers
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
+from node.text.formatting import shorten_ids
 from node.text.i18n import _
-from node.text.labels import amount_text, code_label, describe_item, is_bookkeeping, label_beside, value_text
+from node.text.labels import (
+    amount_text,
+    code_label,
+    describe_item,
+    is_bookkeeping,
+    label_beside,
+    relation_label,
+    value_text,
+)
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.field_meanings import declared_kind
@@ -45,7 +54,7 @@ def confirm_summary(session: Session, changes: Sequence[RecordChange], *, is_for
     for row in rows:
         notify(Notice(row.text, kind=SUMMARY))
     if any(map(_lacks_form, typed_changes)):
-        notify(Notice(_("No form is stated, such as powder. To add one, type it after the amount.")))
+        notify(Notice(_("To state the form of a drug, type it after the amount, as in: heroin 5 g powder")))
     return agreed(YesOrNo(_("Is this right?"), _("Sign it as shown")))
 
 
@@ -64,6 +73,8 @@ def summarize(change: RecordChange, form_words: Mapping[str, str]) -> Iterator[S
 def was_read(schema: Schema, typed: Value, value: Value) -> bool:
     """Return whether a time, an amount, a drug or a place in a value is not simply what was typed."""
     resolved = resolve(schema)
+    if declared_kind(schema) == "position":  # a town or a map's link, and not two numbers
+        return isinstance(typed, str) and any(map(str.isalpha, typed))
     if isinstance(value, dict) and "items" in resolved:  # a form has one answer for each element
         return was_read(resolved["items"], typed, value)
     if isinstance(value, dict):
@@ -96,6 +107,11 @@ def _name_field(name: str, value: Value) -> str:
 def _describe(name: str, value: Value) -> str:
     if value is None:
         return _("removed")
+    if name == "links" and isinstance(value, list):
+        links = [link for link in value if isinstance(link, dict)]
+        return "; ".join(
+            f"{relation_label(str(link.get('relation')))} {shorten_ids(str(link.get('to')))}" for link in links
+        )
     if name == "items" and isinstance(value, list):
         return "; ".join(map(describe_item, value))
     return amount_text(value, "g") if name.endswith("_g") and isinstance(value, str) else code_label(name, value)

@@ -209,7 +209,14 @@ def add_why(parser: argparse.ArgumentParser) -> None:
 def add_key(parser: argparse.ArgumentParser) -> None:
     """Add --key, the key to sign with, and the other options of a command that signs."""
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("your key file (default: HAMKOR_KEY)"))
+    add_yes(parser)
     add_signing(parser)
+
+
+def add_yes(parser: argparse.ArgumentParser) -> None:
+    """Add --yes, unless another group of options has brought it."""
+    if parser.get_default("yes") is None:
+        parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
 
 
 def add_own_key(parser: argparse.ArgumentParser) -> None:
@@ -260,11 +267,11 @@ def add_sealed(parser: argparse.ArgumentParser) -> None:
             "let only your agency's people in your unit, and the readers in --to, read the record and its later steps"
         ),
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    add_yes(parser)
 
 
 def add_agency_key(parser: argparse.ArgumentParser, text: str) -> None:
     """Add the required --key of an agency or admin, with `text` as its help, and --yes."""
     parser.add_argument("--key", metavar="FILE", type=Path, required=True, help=text)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
+    add_yes(parser)
     add_signing(parser)

@@ -4,7 +4,7 @@ import argparse
 from argparse import ArgumentParser
 from pathlib import Path
 
-from node.cli.parsing.arguments import add_key
+from node.cli.parsing.arguments import add_key, add_yes
 from node.text.i18n import _
 
 
@@ -80,5 +80,5 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help=_("write new rows openly, even if the last import of this source was sealed or stamped"),
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
+    add_yes(parser)
     add_key(parser)

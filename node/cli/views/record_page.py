@@ -20,8 +20,9 @@ from node.cli.views.entry_page import entry_faults, entry_head, entry_ties
 from node.text.changes import describe_step, with_sealed_label
 from node.text.formatting import entry_note, fit, masked_text, moment, shorten_ids, who_of
 from node.text.i18n import _
-from node.text.labels import GIST, code_label, page_lines, value_text
+from node.text.labels import GIST, field_text, page_lines
 from node.text.prompter import shows_codes
+from protocol.own_fields import OWN
 
 _NAME_CHARS: Final = 24
 
@@ -48,8 +49,8 @@ def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
     width = min(_NAME_CHARS, max(map(len, labels.values()), default=0))
     for name in sorted(fields, key=lambda name: is_brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
-        format_for_person = page_lines if name == "items" else code_label
-        text = "\n".join(value_text(value) if shows_codes() else format_for_person(name, value) for value in values)
+        is_in_lines = name == OWN or (name == "items" and not shows_codes())
+        text = "\n".join((page_lines if is_in_lines else field_text)(name, value) for value in values)
         if is_brief and f"{name}_as_written" in record["fields"]:  # only the day was typed
             text = text.removesuffix(" 00:00")
         if is_brief and name == "record":

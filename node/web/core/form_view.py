@@ -9,12 +9,13 @@ from starlette.responses import JSONResponse, Response
 from node.api.calls.members import UnitsRequest
 from node.api.request import send
 from node.app.forms.questions import Answers, Question, questions_of
-from node.app.submission.all_fields import POINT_FIELDS
+from node.app.submission.all_fields import POINT_FIELDS, list_own_labels
 from node.app.writing.addressees import ADDRESSED
 from node.text.i18n import _
 from node.web.core.lines import FormLine, parse_line
 from node.web.core.rendering import render
 from node.web.core.request import PageCall
+from protocol.own_fields import OWN
 
 _UNFOLDED_FIELDS: Final = {  # what a long form shows at once, what and where first; the other fields are folded away
     "seizure": ("items", "place", "seized_at", "vehicles", "suspects", "narrative", "phones"),
@@ -66,6 +67,7 @@ def render_form(
         units=dict.fromkeys(texts.get("to", ()), "") | units if type_name in ADDRESSED else {},
         lead_units=dict.fromkeys(filter(None, texts.get("lead_unit", ())), "") | units if type_name == "case" else {},
         point_fields=POINT_FIELDS,
+        own_labels=list_own_labels(call.session, type_name) if OWN in folded else [],
         **values,
     )
 

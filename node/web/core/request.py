@@ -28,6 +28,7 @@ from node.app.network.overview import unreachable_units
 from node.app.network.status import status_notice, trouble_notices
 from node.app.presentation.record_names import load_record_names
 from node.app.reading.reader import ReadingNode
+from node.app.subjects.wanted import count_hidden_alerts
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
@@ -53,7 +54,7 @@ from protocol.codec import Value
 STATUS_S: Final = 5.0
 _KEY_WARNING_MS: Final = 15 * 60_000
 _NAMED_REASONS: Final = REASONS.keys() - {"marked", "masked"}  # these come with the form that asks for a purpose
-_HIDING_REASONS: Final = frozenset({"locked", "not_heard", "marked", "masked", "keys_awaited", "must_run"})
+_HIDING_REASONS: Final = frozenset({"locked", "not_heard", "keys_awaited", "must_run"})
 _DOUBT_CHARS_MAX: Final = 72  # two lines on a phone
 _OWN_ADDRESS: Final = re.compile(r"/([a-z][a-z0-9/?=&]*)?")
 
@@ -222,6 +223,7 @@ class PageCall:
             doubt_details=self.doubts(),
             is_doubt_grave=bool(coverage.stale or FAULTS & coverage.reasons().keys()),
             may_hide_target=self.path.startswith("/found/") and bool(_HIDING_REASONS & coverage.reasons().keys()),
+            hidden_alerts=self._count_hidden_alerts(),
             has_gaps=coverage.has_gaps,
             gaps=[*dict.fromkeys(self.dialogue.take_lines())],
             state=self._node_state(),
@@ -249,6 +251,12 @@ class PageCall:
     def doubts(self) -> list[str]:
         """Return a sentence for each reason to doubt the answers so far."""
         return [notice.text for notice in explain_doubts(self.session.coverage, _NAMED_REASONS)]
+
+    def _count_hidden_alerts(self) -> int:
+        """Return how many marked alerts in force a look-up has not been compared with; 0 on other screens."""
+        if not (self.path.startswith("/found/") and self.session.coverage.marked):
+            return 0
+        return count_hidden_alerts(self.session, self.shift.searches.get(self.part("token")) or "")
 
     def _warn_of_key(self) -> list[str]:
         """Warn if the officer's key has no certificate yet, or if it will close soon."""

@@ -77,7 +77,7 @@ _TITLES: Final = {
     "service": noted("Report its condition"),
     "grade": noted("Grade it again"),
     "sighting": noted("Report a stop"),
-    "update": noted("Replace the alert"),
+    "update": noted("Update"),
     "cancel": noted("Cancel the alert"),
     "reinstate": noted("Put it back in force"),
     "retract": noted("Retract the record"),

@@ -1,6 +1,6 @@
 // The cards at the top of every screen. One is open, and each of the others takes a single line.
 const READ_AFTER_MS = 1000; // in view, before the sender is told "read"
-const STEADY_MS = 600; // for which a card that has just opened by itself ignores a finger that was aimed at another
+export const STEADY_MS = 600; // for which a card that has just opened by itself ignores a finger that was aimed at another
 const CUT_PX_MIN = 4; // letters may reach beyond their line by less
 const stack = document.querySelector("#alarms");
 const modals = [];

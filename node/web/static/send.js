@@ -1,5 +1,5 @@
 // Sends files, and the forms that run a command. Questions and refusals appear in a dialog, so the typed text stays.
-import { showModal } from "./cards.js";
+import { showModal, STEADY_MS } from "./cards.js";
 import { dropUnusedFiles, files, forget, forms, keepFile, remember, reportAll, tell, textsOf, tokenOf, unconfirmed } from "./typed.js";
 
 const TOO_LARGE = 413;
@@ -18,12 +18,21 @@ export async function post(address, body) {
   return (await fetch(address, options)).json();
 }
 
+// A summary opens at its first line. The tap or key that asked for it does not also sign it.
+function holdForReading(dialog) {
+  const shownMs = performance.now();
+  dialog.scrollTop = 0;
+  dialog.onkeydown = event => event.repeat && event.key === "Enter" && event.preventDefault();
+  dialog.onclick = event => event.isTrusted && performance.now() - shownMs < STEADY_MS && event.preventDefault();
+}
+
 // Shows a question; gives the fields of its answer, or null.
 function ask(html) {
   const dialog = document.body.appendChild(document.createElement("dialog"));
   dialog.setAttribute("aria-labelledby", "asked");
   dialog.innerHTML = html;
   showModal(dialog);
+  if (dialog.querySelector(".summary")) holdForReading(dialog);
   return new Promise(resolve => {
     let answer = null;
     dialog.querySelector("[method=dialog]").onsubmit = ({ target, submitter }) => {

@@ -272,7 +272,7 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
 def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:
     content = BytesIO()
     with open_workbook_writer(content, tmp_path) as append:
-        for line in (HEADER.strip(), "01.05.2020;Бухара;Олот;опий;2;Жураев Анвар;"):
+        for line in (HEADER.removesuffix(";Прочее\n"), "01.05.2020;Бухара;Олот;опий;2;Жураев Анвар"):
             append(line.split(";"))
     address = drop(window, "may.xlsx", content.getvalue())
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', window.get(address))]
@@ -298,11 +298,28 @@ def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Unit
         units.write("tosheva", "add", "alert", *fields, *mark)
     address = drop(window, "wanted.csv", b"date,region,drug,amount,plate\n09.05.2022,Buxoro,opium,5 g,75W404WW\n")
     screen = window.get(address)
+    assert "75W404WW is WANTED" in text_of(screen, "wanted")
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
     form = {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1], "confirmed": confirmed}
     outcome = window.get(window.send(address, form))
     assert "75W404WW is WANTED" in outcome
     assert "NOT compared: 1" in outcome
+    look_up = window.get(window.send("/find", {"words": "75W505WW"}))
+    assert "NOT compared: 1" in text_of(look_up, "hidden-alerts")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_unit_and_own_column_are_chosen_beside_their_cells_and_remembered(window: Window) -> None:
+    table = "Дата;Область;Вид;Вес;Дежурный\n14.03.2019;Навои;героин;50;Умаров\n"
+    address = drop(window, "journal.csv", table.encode())
+    assert "Вес: in which unit?" in text_of(window.get(address), "columns")
+    address = window.send(window.send(address, {"column-4": "own"}), {"unit": "g"})
+    screen = window.get(address)
+    assert "Дежурный: Умаров" in text_of(screen, "sums")
+    window.send(address, {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1]})
+    assert '<option value="Дежурный = ">' in window.get("/new/seizure")
+    assert '<option value="own" selected>' in window.get(drop(window, "next.csv", table.replace("14.", "15.").encode()))
 
 
 @pytest.mark.slow

@@ -26,6 +26,7 @@ TYPED = {
     "recipients": ("courts", "customs"), "review_at": ("2090", "2091"),
     "targets": ("01 A 777 BC", "30 K 923 EN"), "names": ("Saidov Rustam (Latin)", "Саидов Рустам (cyrillic)"),
     "items": ("tramadol 500 tablets = 120 g (scale) 80%", "geroin 2 kg kukun = 1950 g (laboratory) 61,5%"),
+    "own": ("shift = night; late", "shift = day"),
 }  # fmt: skip
 STEP_FIELDS = ("tags", "links")  # a correction does not change them
 

@@ -177,7 +177,7 @@ def match_name(type_name: str, column: str) -> NameMatch | None:
     for name, group in ((column, ""), (unitless, ""), (lower_name, upper_name)):
         if (normalized := normalize(name)) in names:
             field, rank = names[normalized]
-            unused = [*unused_in_group(group, field), *(signs if field == AMOUNT else ())]
+            unused = [*unused_in_group(type_name, group, field), *(signs if field == AMOUNT else ())]
             return NameMatch(field, rank, " ".join(unused), is_specific=" " in normalized)
     if type_name == "seizure" and (match := _match_of_event(normalize(unitless))):
         return match._replace(rest=" ".join(signs))
@@ -209,12 +209,19 @@ def is_birth_column(column: str) -> bool:
     return match is not None and match.field == "date_of_birth" and not match.rest
 
 
-def unused_in_group(group: str, field: str) -> list[str]:
-    """Return the words of the title above several columns that may change the meaning of this one."""
-    words = list_words(_without_factor(group))
-    if field == AMOUNT:
-        return words if has_other_meaning("", words) or any(map(changes_meaning, words)) else []
-    return [*filter(changes_meaning, words)]
+def unused_in_group(type_name: str, group: str, field: str) -> list[str]:
+    """Return the words of the title above several columns, unless all are known and leave this one what it seems."""
+    words = list_words(split_unit(group)[0])
+    if _fields_by_name(type_name).get(" ".join(words), ("",))[0] == field or known_substance(group):
+        return []
+    unknown = [word for word in words if word not in _known_words(type_name)]
+    is_known = judge(unknown, "amount header") == "ignore" and not any(map(changes_meaning, words))
+    return [] if is_known and not has_other_meaning("", words) else words
+
+
+@cache
+def _known_words(type_name: str) -> frozenset[str]:
+    return frozenset(word for name in _fields_by_name(type_name) for word in name.split())
 
 
 def part_named(column: str) -> str:
@@ -254,7 +261,8 @@ def _split_drug_column(column: str) -> list[tuple[str, str]]:
 def judge_drug_column(column: str) -> WordVerdict:
     """Return what follows from the words beside the drug and the unit in a name that `drug_named` has read."""
     names = [name.strip() for name, _unit in _split_drug_column(column)]
-    if any(unused_in_group(name, AMOUNT) for name in names if not known_substance(name)):
+    others = [word for name in names if not known_substance(name) for word in list_words(name)]
+    if has_other_meaning("", others) or any(map(changes_meaning, others)):
         return "ask"
     remarks = [word for name in names if known_substance(name) for word in read_drug(name).unused]
     return judge(remarks, "amount header")

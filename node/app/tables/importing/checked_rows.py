@@ -16,7 +16,7 @@ from ledger.records.imported import content_digest
 from ledger.search.language.phone_numbers import is_possible_phone
 from node.api.calls.records import ShowRequest
 from node.api.request import send
-from node.app.core.interaction import can_ask, choose
+from node.app.core.interaction import can_ask, choose, notify
 from node.app.core.plain_text_rules import never_plain
 from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
@@ -36,6 +36,7 @@ from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.schema import Problem, record_problems, type_names
 
+_ROW_CHARS_MAX: Final = 200  # of the row that is shown with a question about it
 _KEPT_LISTED_MAX: Final = 10
 _ITEM_UNIT: Final = re.compile(r"items\[(\d+)\]\.unit")
 _DAY_AND_MONTH: Final = re.compile(r"(0?[1-9]|[12]\d|3[01])[./](0?[1-9]|1[0-2])\.?")
@@ -78,7 +79,8 @@ class RowChecker:
         self._session, self._file_name, self._options = session, file_name, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)
-        self._remarks: list[str] = []  # of the row that is being checked
+        self._row = ImportedRow(0, [])  # that is being checked
+        self._remarks: list[str] = []  # of that row
         filler = partial(
             record_filler,
             owner=session.officer,
@@ -94,6 +96,7 @@ class RowChecker:
 
     def check(self, row: ImportedRow) -> CheckedRow | Notice:
         """Return the record for a row, or the reason why the row is refused."""
+        self._row = row
         checked, type_name = self._check(row), row.type or self._options.type
         if isinstance(checked, Notice) and row.fields and type_name in type_names() and not row.problem:
             self._remarks.clear()
@@ -177,6 +180,8 @@ class RowChecker:
         """Ask the person, and reuse the answer whenever the same question comes again."""
         choices, key = self._session.memory.choices, (question, tuple(options))
         if key not in choices:
+            if can_ask() and (cells := " | ".join(filter(None, map(str.strip, self._row.cells)))):
+                notify(Notice(_("line {line}: {reason}").format(line=self._row.line, reason=cells[:_ROW_CHARS_MAX])))
             choices[key] = choose(self._names.in_question(question), options)
         return choices[key]
 

@@ -211,16 +211,20 @@ def _ask_about_column(column_map: Map, index: int, name: str, example: str, *, m
     return list(maps_by_option.values())[choice]
 
 
-def _add_unit(table: Table, last_unit: str) -> Map:
-    """Return the map with the unit of the amounts, which is asked for if neither header nor first amount has it."""
+def find_unitless_amounts(table: Table) -> dict[str, str]:
+    """Return, by the field of its unit, each column of amounts, if neither its name nor the first amount has a unit."""
     amounts = [amount.source for amount, _substance, unit in table.columns.items if not unit.source.field]
     unitless = {source.field.removesuffix("amount") + "unit": source.columns[0] for source in amounts}
-    if not unitless or not can_ask():
-        return table.map
     indexes = list(map(table.index_of, unitless.values()))
-    texts = (cell_at(cells, index) for cells in table.visible_rows() for index in indexes)
+    texts = (cell_at(cells, index) for cells in (table.visible_rows() if indexes else ()) for index in indexes)
     first_amount = next((text for text in texts if not is_empty(text)), "")
-    if not first_amount or any(map(str.isalpha, first_amount)) or isinstance(first_amount, FormattedNumber):
+    has_unit = any(map(str.isalpha, first_amount)) or isinstance(first_amount, FormattedNumber)
+    return unitless if first_amount and not has_unit else {}
+
+
+def _add_unit(table: Table, last_unit: str) -> Map:
+    """Return the map with the unit of the amounts, which is asked for if they have none."""
+    if not (can_ask() and (unitless := find_unitless_amounts(table))):
         return table.map
     question = _("{column}: in which unit?").format(column=", ".join(unitless.values()))
     if last_unit:

@@ -6,6 +6,7 @@ from typing import Final
 
 from node.text.i18n import _
 from node.text.labels import label
+from protocol.own_fields import OWN, is_own
 
 _INDEX: Final = re.compile(r"\[\d*\]")
 _LEADING_PATH: Final = re.compile(r"^[a-z_]+(?:\[\d+\]|\.[a-z_]+)*(?=: )")
@@ -14,6 +15,10 @@ _COLUMNS_MAX: Final = 4  # named for one field
 
 def field_label(name: str) -> str:
     """Return the translated label of a field that a map names, such as "items[0].amount"."""
+    if is_own(name):
+        return _("an own field") if name == OWN else label(name)
+    if name == "items":
+        return _("drug and amount together")
     return _("unit of measure") if name.endswith("].unit") else label(_INDEX.sub("", name).rpartition(".")[2])
 
 

@@ -22,11 +22,15 @@ def find_header(sheet: Sheet, type_name: str) -> Row:
     if first_rows[0].problem and len(first_rows) == 1:
         raise UsageError("{file} cannot be read as CSV: {why}", file=sheet.name, why=first_rows[0].problem)
 
-    def count_recognised(row: Row) -> int:
-        proposals = likeliest(row.cells, type_name)
-        return len(proposals[0].map.wanted()) if proposals else 0
+    def rank(row: Row) -> tuple[int, int]:
+        """Without one certain name, a row is only as good as it is full, since a value may begin like a name."""
+        proposal = next(iter(likeliest(row.cells, type_name)), None)
+        recognised = proposal.map.wanted() if proposal else ()
+        if proposal and len(recognised) > len(proposal.guesses):
+            return len(recognised), 0
+        return 0, sum(1 for cell in row.cells if cell.strip())
 
-    return first_rows[0] if is_export(first_rows[0].cells) else max(first_rows, key=count_recognised)
+    return first_rows[0] if is_export(first_rows[0].cells) else max(first_rows, key=rank)
 
 
 def with_one_header(sheet: Sheet, users_map: Map | None = None) -> Sheet:

@@ -12,9 +12,10 @@ from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.forms.regions import find_regions
 from node.app.tables.column_formats import same_name
-from node.app.tables.column_maps import FieldSource, Map, name_in_map, parse_map, position_of, written_map
-from node.app.tables.headers.column_samples import Samples, fits, sample_columns
-from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit, unit_named
+from node.app.tables.column_maps import Map, parse_map, position_of, written_map
+from node.app.tables.headers.column_samples import Samples, sample_columns
+from node.app.tables.headers.header_names import is_same_mass_in_other_unit, split_unit, unit_named
+from node.app.tables.importing.change_map import ask_for_type
 from node.app.tables.importing.field_names import field_label
 from node.app.tables.importing.preview_text import guess_notice
 from node.app.tables.propose_map import Guess, Proposal, likeliest, proposed
@@ -28,11 +29,6 @@ from node.text.labels import type_label
 
 _REMEMBERED_MAPS_MAX: Final = 100
 _ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden", "data_lines", "skip_lines")  # not remembered
-# In a table of seizures, these names often mean the field, but "Car" may hold a make, and "Name" an officer or a drug.
-_VAGUE_NAMES: Final = {
-    "vehicles": ("car", "cars", "truck", "машина", "moshina"),
-    "suspects": ("name", "names", "full name", "person", "driver", "имя", "водитель", "ism", "haydovchi"),
-}
 
 
 class TypeChoiceError(UsageError):
@@ -70,7 +66,8 @@ def choose_map(
     if users_map is not None and users_map.sources and type_name and not gives_only_address:
         return MapChoice(type_name, users_map, is_users_map=True, is_confirmed=True)
     samples, options = sample_columns(sheet.rows(), header), users_map.options if users_map else {}
-    hidden = sheet.layout().hidden_columns | Map((), options).ignored(header.cells)
+    given = Map((), options)
+    hidden = sheet.layout().hidden_columns | given.ignored(header.cells) | given.own_labels(header.cells).keys()
     if not (users_map and users_map.sources) and (choice := _remembered(session, header, samples, hidden, type_name)):
         return replace(choice, map=choice.map.with_options(**options))
     proposal = _pick_type(likeliest(header.cells, type_name or "", samples, hidden), may_ask=may_ask)
@@ -81,6 +78,8 @@ def choose_map(
             sources = (*proposal.map.sources, *users_map.sources)
             return MapChoice(proposal.type, replace(users_map, sources=sources), proposal.guesses, is_users_map=True)
         return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
+    if proposal is None and samples and may_ask and can_ask() and not session.yes:  # each column will be asked about
+        return MapChoice(type_name or ask_for_type(), Map((), options))
     if proposal is None:
         if not samples:  # no map would find a record in it
             raise UsageError("{file} has no rows", file=sheet.name)
@@ -118,15 +117,18 @@ def _remembered(
     hidden_names = {same_name(name) for index, name in enumerate(header.cells) if index in hidden}
     proposal, wanted = proposed(type_name, header.cells, samples, hidden), set(map(same_name, column_map.wanted()))
     markings = [source.columns[0] for source in proposal.map.sources if source.field.startswith("handling")]
+    if not hidden.isdisjoint(column_map.own_labels(header.cells)):
+        return None
     if hidden_names & wanted or not wanted.issuperset(map(same_name, markings)):  # earlier programs left those out
         return None
     column_map, last_unit = _without_given_units(column_map, header.cells)
     if places := column_map.options.get("places"):  # the next «Ташкент» may be the other one
         lasting_places = {place: code for place, code in places.items() if len(find_regions(place)) < 2}
         column_map = column_map.with_options(places=lasting_places)
-    is_confirmed = not ((entry.get("refused") or FROM in header.cells) and can_ask())
+    is_unchecked = any(" / " in name for name in header.cells) and not entry.get("upper_row")  # as before 0.9
+    is_confirmed = not ((entry.get("refused") or is_unchecked or FROM in header.cells) and can_ask())
     remembered = MapChoice(type_name, column_map, is_remembered=True, is_confirmed=is_confirmed, last_unit=last_unit)
-    if entry.get("asked"):
+    if entry.get("asked") and not is_unchecked:
         return remembered
     # Nobody was asked about its guesses. An earlier program may also have read only one part of a name or a time.
     columns = {source.field: {*source.columns} for source in column_map.sources}
@@ -157,19 +159,20 @@ def _without_given_units(column_map: Map, header: Sequence[str]) -> tuple[Map, s
 
 
 def remember_map(
-    session: Session, header: Sequence[str], table: Table, *, was_asked: bool, has_refused_rows: bool
+    session: Session, header: Sequence[str], type_name: str, column_map: Map, *, was_asked: bool, has_refused_rows: bool
 ) -> None:
     """Save a table's map for the next table with this header. If it refused rows, it must be confirmed again then."""
     if FROM in header and has_refused_rows:  # its faulty cells may have kept a column from being recognised
         return
     path = own_file(session, "maps")
-    options = {name: value for name, value in table.map.options.items() if name not in _ONE_FILE_OPTIONS}
+    options = {name: value for name, value in column_map.options.items() if name not in _ONE_FILE_OPTIONS}
     maps = read_own(path)
     maps[_header_key(header)] = {
-        "type": table.type,
-        "map": written_map(replace(table.map, options=options)),
+        "type": type_name,
+        "map": written_map(replace(column_map, options=options)),
         "refused": has_refused_rows,
         "asked": was_asked,
+        "upper_row": was_asked,
     }
     write_own(path, dict(list(maps.items())[-_REMEMBERED_MAPS_MAX:]))
 
@@ -207,15 +210,16 @@ def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:
         elif guess.reason == "repeating":
             question, options = guess_notice(guess).text, Unranked([_("yes, they are separate"), _("leave it out")])
         else:
-            question, options = _column_question(guess.columns[0], guess.field)
+            question = _("Is column «{column}» the field «{field}»?")
+            question = question.format(column=guess.columns[0], field=field_label(guess.field))
+            options = Unranked([_("yes"), _("no")])
         chosen = guess.columns[choose(question, options) :][:1]
         accepted.update(chosen)
         if rejected := {table.index_of(column) for column in _list_rejected(guess.columns, chosen)}:
             left_out |= rejected
             samples = samples or sample_columns(table.sheet.rows(), header)
             proposal = proposed(table.type, table.names, samples, left_out | table.layout.hidden_columns)
-            ignore = [f"#{index + 1}" for index in sorted(left_out)]
-            column_map, guesses = proposal.map.with_options(**{**table.map.options, "ignore": ignore}), proposal.guesses
+            column_map, guesses = proposal.map.with_options(**table.map.options), proposal.guesses
     return table.with_map(column_map)
 
 
@@ -223,29 +227,3 @@ def _list_rejected(columns: Sequence[str], chosen: Sequence[str]) -> list[str]:
     """Return the columns that an answer leaves out. The grams that go with chosen kilograms stay, if others go."""
     others = [column for column in columns if column not in chosen]
     return [column for column in others if not (chosen and is_same_mass_in_other_unit(chosen[0], column))] or others
-
-
-def ask_about_vague_columns(table: Table) -> Table:
-    """Ask whether unread columns such as "Car" and "Name" hold a seizure's plates and suspects. There is no default."""
-    if table.type != "seizure":
-        return table
-    visible = [index for index in table.unread() if index not in table.layout.hidden_columns]
-    candidates = [
-        (field, index)
-        for field, names in _VAGUE_NAMES.items()
-        for index in visible
-        if normalize(table.names[index]) in map(normalize, names)
-    ]
-    samples = sample_columns(table.sheet.rows(), Row(table.header, table.names)) if candidates else {}
-    for field, index in candidates:
-        is_free = not any(source.field.startswith(field) for source in table.map.sources)
-        is_possible = is_free and index in samples and fits(field, samples[index]) is not False
-        if is_possible and choose(*_column_question(table.names[index].strip(), field)) == 0:
-            source = FieldSource(field, (name_in_map(table.names, index),))
-            table = table.with_map(replace(table.map, sources=(*table.map.sources, source)))
-    return table
-
-
-def _column_question(column: str, field: str) -> tuple[str, Unranked]:
-    question = _("Is column «{column}» the field «{field}»?").format(column=column, field=field_label(field))
-    return question, Unranked([_("yes"), _("no, leave it out")])

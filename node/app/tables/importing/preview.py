@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import chain, islice
 from typing import Any, Final, get_args
 
@@ -101,10 +101,13 @@ class ImportPreview:
     on_record: KnownSeizures  # among the new rows of a table for UNODC
     doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
     telling_columns: tuple[str, ...] = ()  # from `preview_import`: a sentence for each that a person must decide
+    unitless: Mapping[str, str] = field(default_factory=dict)  # likewise: see `find_unitless_amounts`
+    wanted: tuple[Notice, ...] = ()  # from `preview_import`, if it compares
     stop: Notice | None = None  # why the import would stop
     list_warnings: tuple[Notice, ...] = ()  # about a wanted list
     lowered: int = 0  # records whose rows now name a weaker mark
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
+    may_strike_out: bool = False  # see `SheetLayout`
     sheet: str = ""
     encoding: str = ""  # of a CSV file
     map: Map | None = None  # give it as `ImportOptions.map` to import the table exactly like this
@@ -210,7 +213,10 @@ class PreviewBuilder:
         return tuple(doubt for doubt in self._doubts if doubt[0] in lines)
 
     def _with_table(self, preview: ImportPreview, table: Table) -> ImportPreview:
-        kinds, hidden = Counter(table.sorter.kinds.values()), sorted(table.columns.read & table.layout.hidden_columns)
+        kinds, hidden = (
+            Counter(table.sorter.kinds.values()),
+            sorted({*table.columns.read, *table.columns.own} & table.layout.hidden_columns),
+        )
         first_rows = islice(table.shown_data(), _FIRST_ROWS_MAX) if self._ranges else ()
         left_out = table.sorter.listed(are_unclear=False)
         headings = [row for row in left_out if row.kind in ("title", "heading", "note") and table.columns.items]
@@ -224,6 +230,7 @@ class PreviewBuilder:
         return replace(
             preview,
             stamped_mark=table.stamped_mark,
+            may_strike_out=table.layout.may_strike_out,
             list_warnings=self._list_warnings,
             sheet=table.sheet.sheet,
             encoding=table.sheet.encoding,

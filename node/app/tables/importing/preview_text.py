@@ -49,6 +49,8 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
     if preview.map is not None:
         yield Notice(_("these seem to be records of type {type}:").format(type=type_label(preview.type)))
         yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
+        if labels := [*preview.map.own_labels(preview.header).values()]:
+            yield Notice(_("kept as own fields: {columns}").format(columns=abbreviate_list(labels, 30)))
         unread = [column.name for column in preview.unread if _is_worth_naming(column)]
         if unread:
             yield Notice(_("left out: {columns}").format(columns=abbreviate_list(unread, 30)))
@@ -58,6 +60,11 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
             yield Notice(_("encoding: {name}").format(name=_encoding_name(preview.encoding)))
     if not can_ask():
         yield from samples
+    yield from outcome_notices(preview)
+
+
+def outcome_notices(preview: ImportPreview) -> Iterator[Notice]:
+    """Yield the sums and the counts."""
     if preview.sums:
         sums = abbreviate_list(list(map(_sum_text, preview.sums)), _SUMS_MAX, "; ")
         yield Notice(_("sum of the new rows: {sums}").format(sums=sums))
@@ -193,6 +200,8 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
         yield Notice(
             _("the table is stamped TLP {tlp}, so every record gets that mark").format(tlp=preview.stamped_mark)
         )
+    if preview.may_strike_out:
+        yield Notice(_("a style rule may show some cells as struck out; hamkor reads them like all others"))
     if preview.counts.hidden:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
         yield Notice(text, _("to import them, unhide them, or use a column map with [options] hidden = true"))

@@ -21,6 +21,8 @@ from node.app.tables.headers.header_names import (
 )
 from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
 from node.app.tables.wanted_columns import WANTED_PERSON
+from protocol.codec import Value
+from protocol.own_fields import OWN
 from protocol.schema import type_schema
 
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
@@ -72,6 +74,7 @@ class HeaderColumns:
             self.index_of(column_map.option(name)) if column_map.option(name) else None
             for name in ("key", "group", "country")
         )
+        self.own = {self.index_of(column): label for column, label in column_map.options.get(OWN, {}).items()}
         self.row_id, self.why = (self._indexes_by_name.get(name, [None])[0] for name in (FROM, WHY))
         self.has_drug_columns = any(plan.kind == "substance" and not plan.indexes for plan in self.plans)
         by_field, absent = {plan.source.field: plan for plan in self.plans}, FieldPlan(FieldSource(""), ())
@@ -101,6 +104,13 @@ class HeaderColumns:
     def key_of(self, cells: Sequence[str]) -> str:
         """Return the text in a row's key column; "" if there is none."""
         return "" if self.key is None else str(cell_at(cells, self.key))
+
+    def read_own(self, cells: Sequence[str]) -> dict[str, Value]:
+        """Return a row's own fields. They have no plans, so that nothing takes them for an amount or a date."""
+        own: dict[str, Value] = {}
+        for index, label in self.own.items():
+            add_own_text(own, label, str(cell_at(cells, index)))
+        return own
 
     def were_one_record(self, first: Sequence[str], later: Sequence[str]) -> bool:
         """Return whether two rows in a table of refused rows were saved as parts of one record."""
@@ -165,6 +175,13 @@ class HeaderColumns:
     def numbers_seizures(self) -> bool:
         """Whether the first column has the running numbers of seizures."""
         return self.type == "seizure" and _RUNNING_NUMBER.fullmatch(same_name(cell_at(self.names, 0))) is not None
+
+
+def add_own_text(own: dict[str, Value], label: str, text: str) -> None:
+    """Add a cell's text to the own fields. Several columns or rows with one label give a line each."""
+    earlier = str(own.get(label, ""))
+    if text and f"\n{text}\n" not in f"\n{earlier}\n":
+        own[label] = f"{earlier}\n{text}".lstrip()
 
 
 def missing_columns_error(file_name: str, missing: Sequence[str], names: Sequence[str]) -> UsageError:

@@ -26,7 +26,7 @@ def find_misleading_cells(shown: ShownRow, columns: HeaderColumns, layout: Sheet
             text = _("cell {cell} repeats the amount above for another person; join the rows, or write the amount")
         else:
             continue
-        if index in columns.read and cell.strip():
+        if (index in columns.read or index in columns.own) and cell.strip():
             yield index, text.format(cell=cell_name(shown.row.line, index))
 
 

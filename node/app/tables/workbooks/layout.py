@@ -60,6 +60,7 @@ class SheetLayout:
     spans: dict[int, range] = field(default_factory=dict)  # line -> the columns of its widest merged cell
     wide_cells: dict[int, dict[int, int]] = field(default_factory=dict)  # line -> first column -> last column
     format_words: dict[int, dict[int, str]] = field(default_factory=dict)  # column -> line -> see `format_word`
+    may_strike_out: bool = False  # a style sheet or a conditional format has such a rule, which is not evaluated
     problem: str = ""  # why the sheet must not be loaded
     _farthest: tuple[int, int, int] = (0, 1, 0)  # the cell that enlarged the rectangle most: by how much, line, column
 

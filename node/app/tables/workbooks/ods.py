@@ -60,6 +60,7 @@ class _Scanner:
         self._style = ""  # that is being defined
         self._struck_styles: set[str] = set()  # and those that raise their text
         self._struck_columns: set[int] = set()  # whose cells have such a style by default
+        self._may_strike_out = False
         self._row_style: str | None = None  # that the cells of the current row have by default
 
     def see_style(self, tag: str, attributes: dict[str, str]) -> None:
@@ -68,6 +69,8 @@ class _Scanner:
             self._style = attributes.get("style:name", "")
             if attributes.get("style:parent-style-name") in self._struck_styles:
                 self._struck_styles.add(self._style)
+        elif tag == "style:map":
+            self._may_strike_out |= attributes.get("style:apply-style-name") in self._struck_styles
         elif tag == "style:text-properties":
             stroke = attributes.get("style:text-line-through-style", attributes.get("style:text-line-through-type"))
             if stroke not in (None, "none") or re.match("super|[1-9]", attributes.get("style:text-position", "")):
@@ -98,7 +101,7 @@ class _Scanner:
             if attributes.get("table:default-cell-style-name") in self._struck_styles:
                 self._struck_columns.update(range(columns.start, min(columns.stop, COLUMNS_MAX)))
         elif tag == "table:table":
-            self.layout = SheetLayout(attributes.get("table:name", ""))
+            self.layout = SheetLayout(attributes.get("table:name", ""), may_strike_out=self._may_strike_out)
             self.layouts.append(self.layout)
             self._lines, self._declared_columns = range(1, 1), 0
             self._struck_columns.clear()

@@ -83,8 +83,11 @@ def styles_member(archive: ZipFile) -> str:
     return next((names[name] for name in names if posixpath.basename(name) in ("styles.xml", "styles.bin")), "")
 
 
-def _format_words(archive: ZipFile) -> dict[str, str]:
-    """Return the word of each cell style's number format, by the style's index. Most styles have none."""
+def _format_words(archive: ZipFile, layout: SheetLayout) -> dict[str, str]:
+    """Return the word of each cell style's number format, by the style's index. Most styles have none.
+
+    `layout` is told if a conditional format strikes text out.
+    """
     codes = {str(number): code for number, code in BUILT_IN_FORMATS.items()}
     words: dict[str, str] = {}
     struck_fonts: set[str] = set()
@@ -101,6 +104,8 @@ def _format_words(archive: ZipFile) -> dict[str, str]:
             font_count += 1
         elif section == "fonts" and _strikes_or_raises(tag, attributes):
             struck_fonts.add(str(font_count - 1))
+        elif (section, tag) == ("dxfs", "strike"):
+            layout.may_strike_out |= _strikes_or_raises(tag, attributes)
         elif (section, tag) == ("cellXfs", "xf"):
             if attributes.get("fontId") in struck_fonts:
                 words[str(style_count)] = STRUCK_OR_RAISED
@@ -142,7 +147,8 @@ def find_struck_texts(archive: ZipFile, member: str) -> set[str]:
 
 def scan_sheet(archive: ZipFile, name: str, member: str, struck_texts: AbstractSet[str]) -> SheetLayout:
     """Return the layout of the sheet in the archive's file `member`."""
-    scanner = _Scanner(SheetLayout(name), _format_words(archive), struck_texts)
+    layout = SheetLayout(name)
+    scanner = _Scanner(layout, _format_words(archive, layout), struck_texts)
     if member:
         with scanner.layout.scanning():
             parse_xml(archive, member, scanner.parser, scanner.position)

@@ -1,7 +1,7 @@
 """`hamkor erase`: erase texts that may no longer be kept. This needs two keys of the agency."""
 
 from node.cli.commands.access.erasing import erase
-from node.cli.parsing.arguments import Parser, add_key, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_yes, list_of, runs
 from node.text.i18n import _
 
 
@@ -25,5 +25,5 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--undo", action="store_true", help=_("cancel this key's order to erase, if the text is not erased yet")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
+    add_yes(parser)
     add_key(parser)

@@ -10,7 +10,7 @@ from node.app.sealing.reader_lists import (
     count_unreadable_entries,
     find_reader_lists,
 )
-from node.cli.parsing.arguments import Parser, add_key, runs
+from node.cli.parsing.arguments import Parser, add_key, add_yes, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
@@ -32,7 +32,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--unread", action="store_true", help=_("show who to ask about entries that this node cannot decrypt")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    add_yes(parser)
     add_key(parser)
 
 

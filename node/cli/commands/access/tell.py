@@ -1,7 +1,7 @@
 """`hamkor tell`: share sealed records, with all their steps, with more readers (SPEC.md 13.8)."""
 
 from node.app.writing.exhibit_protection import share_records
-from node.cli.parsing.arguments import Parser, add_key, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_yes, list_of, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
@@ -16,7 +16,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--to", action="append", required=True, metavar="NAME,...", help=_("units, agencies, people or reader lists")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    add_yes(parser)
     add_key(parser)
 
 

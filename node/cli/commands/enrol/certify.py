@@ -17,7 +17,7 @@ from node.app.admin.certify import (
 )
 from node.app.core.interaction import can_ask, confirmed
 from node.cli.commands.enrol.namesakes import with_own_names
-from node.cli.parsing.arguments import Parser, add_signing, list_of, runs
+from node.cli.parsing.arguments import Parser, add_signing, add_yes, list_of, runs
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.exposure import print_sealed_rows
@@ -58,7 +58,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--correct", action="store_true", help=_("the earlier unit was mistyped: apply this one to earlier entries too")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
+    add_yes(parser)
     add_signing(parser)
 
 

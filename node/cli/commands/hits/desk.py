@@ -13,7 +13,7 @@ from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed
 from node.app.core.results import WriteResult
 from node.app.hits.queries import load_desks
-from node.cli.parsing.arguments import Parser, add_signing, runs
+from node.cli.parsing.arguments import Parser, add_signing, add_yes, runs
 from node.cli.terminal.output import hanging_lines, note, print_json, say_lines
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.written import print_delivery
@@ -41,7 +41,7 @@ def declare(parser: Parser) -> None:
         ),
     )
     parser.add_argument("--key", metavar="FILE", type=Path, help=_("the agency's root key, or an admin's"))
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
+    add_yes(parser)
     add_signing(parser)
 
 

@@ -14,7 +14,7 @@ from node.app.hits.keeping import follow_outdated_records
 from node.app.hits.news import mark_seen
 from node.app.hits.queries import read_hits
 from node.app.hits.summaries import approval_notice, review_notices
-from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_why, add_yes, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
@@ -44,7 +44,7 @@ def declare(parser: Parser) -> None:
         help=_("watch the matching targets for another 180 days; by default, all that are ending or have ended"),
     )
     parser.add_argument("--limit", type=int, default=20)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
+    add_yes(parser)
     add_why(parser)
     add_key(parser)
 

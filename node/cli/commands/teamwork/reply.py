@@ -4,7 +4,7 @@ from keys.errors import UsageError
 from node.app.core.results import WriteResult
 from node.app.teamwork.rfi import reply_to
 from node.cli.commands.teamwork.boards import choose_id, joined_words, waiting_rows
-from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, runs
+from node.cli.parsing.arguments import Parser, add_id_or_choice, add_key, add_text, add_yes, runs
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
 
@@ -16,7 +16,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--sealed", action="store_true", help=_("only your unit and the asking unit can read the answer")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    add_yes(parser)
     add_key(parser)
 
 

@@ -8,7 +8,7 @@ from node.api.request import as_value, send
 from node.app.core.results import WriteResult
 from node.app.reading.reader import open_reading
 from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
-from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, command, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, add_yes, command, list_of, runs
 from node.cli.terminal.output import format_type, note, print_json, table
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import count_masked, print_cut_notice
@@ -57,7 +57,7 @@ def declare(parser: Parser) -> None:
         _("erase records, like hamkor erase; a second key of the agency must confirm"),
         "hamkor review erase 3fa9c1d --reason 'no ground is left'",
     )
-    sub.add_argument("--yes", action="store_true", help=_("do not ask for confirmation"))
+    add_yes(sub)
     list_of(sub, "ids", str, "ID")
     sub.add_argument("--reason", required=True, metavar="TEXT", help=_("why"))
     add_key(sub)

@@ -26,7 +26,7 @@ from node.app.core.interaction import Unranked, can_ask, choose, notify
 from node.app.core.results import WriteResult
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.cli.commands.trust.lost_machine import confirm_revocations, keys_text, replace_machine, warn_of_unrevoked_keys
-from node.cli.parsing.arguments import Parser, add_signing, add_why, runs
+from node.cli.parsing.arguments import Parser, add_signing, add_why, add_yes, runs
 from node.cli.terminal.output import alarm, note, print_json, say, say_lines, say_row, table
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
@@ -60,7 +60,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument(
         "--key", metavar="FILE", type=Path, help=_("revoke the keys, signing with this root key or admin key")
     )
-    parser.add_argument("--yes", action="store_true", help=_("do not ask before signing"))
+    add_yes(parser)
     add_signing(parser)
     add_why(parser)
 

@@ -17,7 +17,7 @@ from node.app.forms.normalize import fill_record
 from node.app.writing.path import write_changes, write_record
 from node.app.writing.protection import Protector
 from node.app.writing.read import read_records
-from node.cli.parsing.arguments import Parser, add_fields_from, add_why, list_of, runs
+from node.cli.parsing.arguments import Parser, add_fields_from, add_why, add_yes, list_of, runs
 from node.cli.parsing.field_input import given_fields
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.editor import Typed, edited_fields, editor_hints, typed
@@ -48,7 +48,7 @@ def declare(parser: Parser) -> None:
     )
     add_readers(parser)
     add_hit(parser)
-    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
+    add_yes(parser)
     add_fields_from(parser)
     parser.add_argument("--edit", action="store_true", help=_("write the fields in $EDITOR"))
     parser.add_argument("--again", metavar="ID", help=_("write a void record again, with its type and fields"))

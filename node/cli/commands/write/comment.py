@@ -3,7 +3,7 @@
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
 from node.app.records import steps
-from node.cli.parsing.arguments import Parser, add_id, add_key, list_of, runs
+from node.cli.parsing.arguments import Parser, add_id, add_key, add_yes, list_of, runs
 from node.cli.parsing.options import add_readers
 from node.cli.terminal.editor import edited_fields, typed
 from node.cli.terminal.session import TerminalSession
@@ -17,7 +17,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--edit", action="store_true", help=_("write the text in $EDITOR"))
     parser.add_argument("--urgent", action="store_true", help=_("on your agency's alert: ring its addressees"))
     add_readers(parser)
-    parser.add_argument("--yes", action="store_true", help=_("do not ask to confirm the readers"))
+    add_yes(parser)
     add_key(parser)
 
 

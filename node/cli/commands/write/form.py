@@ -32,7 +32,7 @@ from node.app.submission.submit import FormFile, SubmittedRecord, attach_files, 
 from node.app.writing.path import preview, write_changes
 from node.app.writing.protection import Protector
 from node.app.writing.read import check_named_fields, read_record
-from node.cli.parsing.arguments import Parser, add_key, list_of
+from node.cli.parsing.arguments import Parser, add_key, add_yes, list_of
 from node.cli.parsing.field_input import settle_amounts
 from node.cli.parsing.options import add_hit, add_readers
 from node.cli.terminal.output import alarm, note, terminal_width
@@ -70,7 +70,7 @@ def add_form_arguments(parser: Parser) -> None:
         text=_("fields to fill in without being asked, as for hamkor add"),
     )
     parser.add_argument("--photo", action="append", default=[], type=Path, metavar="FILE", help=_("attach this file"))
-    parser.add_argument("--yes", action="store_true", help=_("sign without asking for confirmation"))
+    add_yes(parser)
     add_readers(parser)
     add_hit(parser)
     add_key(parser)

@@ -46,9 +46,8 @@ def test_without_a_terminal_no_region_is_guessed(town: Town) -> None:  # noqa: F
 @pytest.mark.ci
 def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:  # noqa: F811
     write("Termez", "Qorasuv ko‘chasi")
-    with saying("Andijan", "no", "Whose", "suspects", "yes"):
+    with saying("it is one of", "suspects", "Andijan", "yes"):
         screen = town.ok("import t.csv", "Karimov")
-    assert screen.count("NOT READ: Whose (Rahimov 1).") == 1
     assert "left out: No, Whose\n" in screen
     assert "line 3 would be signed" not in screen
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
@@ -73,9 +72,9 @@ def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(tow
 @pytest.mark.ci
 def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
     Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n", "utf-8")
-    with saying("yes"):
+    with saying("leave it out", "yes"):
         assert "--refused refused.xlsx" in town.refused("import t.csv", "Karimov")
-    with saying("no", "none"):
+    with saying("no", "none: stop"):
         screen = town.refused("import t.csv", "Karimov")
     assert 'region = "Place"' in screen
     assert "Every agency will read it." in screen  # though nothing came to be signed
@@ -83,11 +82,11 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_vague_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
+def test_unknown_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
     rows = "10.03.2026,Termez,heroin,120 g,75 A 111 AA,Aliyev Vali\n13.03,Boysun,marihuana,300,,\n"
     Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows, "utf-8")
     assert "left out: Car, Name" in town.refused("import t.csv --yes --dry-run", "Karimov")
-    with saying("yes", "no, leave it out", "yes"):
+    with saying("it is one of", "vehicles", "leave it out", "yes"):
         screen = town.refused("import t.csv", "Karimov")
     assert (written(town, "vehicles"), written(town, "suspects")) == ({"Termez": ["75A111AA"]}, {"Termez": None})
     assert screen.count('line 3: the amount "300" has no unit, such as g or kg; the date "13.03" has no year') == 1

@@ -41,6 +41,7 @@ BY_FIELD = {
     "vin": ["wma06xzz4cp123456", "I"],
     "hs_code": ["2939 11"],
     "record_type": ["phone"],
+    "own": ['{"shift": "night"}', '{"a=b": "c"}'],
     "counts": ['{"seizures": "3"}'],
     "period": ['{"from": "01.02.2025 00:00", "to": "08.02.2025 00:00"}'],
     "area": ['{"point": {"latitude": "41.3", "longitude": "69.2"}, "radius_m": "500"}'],

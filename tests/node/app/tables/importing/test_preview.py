@@ -60,9 +60,9 @@ def test_table_laid_out_like_unodcs_goes_in_whole(town: Town) -> None:
                 drug, amount, unit, *countries, "Luggage", rng.choice(("Private road", "Rail", "None")), "Other", "",
                 *rng.choice(PLACES),
             ])  # fmt: skip
-    with saying('write "region unknown"', "yes") as questions:
+    with saying(*["leave"] * 5, 'write "region unknown"', "yes") as questions:
         screen = town.ok("import ids.csv", "Karimov")
-    assert (len(questions), "200 rows: 200 written" in screen) == (2, True)
+    assert (len(questions), "200 rows: 200 written" in screen) == (7, True)
     assert {row["key"]: Decimal(row["mass_g"]) for row in town.json("stats since:2012 until:2012")["rows"]} == grams
     regions = {row["key"] for row in town.json("stats --by region since:2012 until:2012")["rows"]}
     assert regions == {"UZ-SU", "UZ-TO", "UZ-AN", "UZ-FA", "UZ-XX"}
@@ -95,7 +95,7 @@ def test_preview_is_a_value_that_asks_and_writes_nothing(town: Town) -> None:
 def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) -> None:
     Path("g.csv").write_text("Дата рождения;Дата протокола;Вид;Вес, г\n04.03.1985;02.02.2024;героин;250\n", "utf-8")
     assert "several columns may be the field seized_at" in town.refused("import g.csv --yes", "Karimov")
-    with saying("Дата протокола", "yes"):
+    with saying("Дата протокола", "leave it out", "yes"):
         screen = town.ok("import g.csv", "Karimov")
     assert "[a guess]" in screen
     assert town.json("find since:2024 until:2024")["hits"][0]["fields"]["seized_at"].startswith("2024-02-02")

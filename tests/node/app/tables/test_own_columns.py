@@ -1,0 +1,105 @@
+"""A journal comes in with the agency's own columns, and no header is certain unless all its rows are known."""
+
+from pathlib import Path
+
+import pytest
+import xlsxwriter
+
+from node.app.tables.propose_map import proposed
+from node.text.labels import page_lines
+from protocol.field_meanings import texts_holding
+from protocol.schema import record_problems
+from tests.support.clerk import saying
+from tests.support.open_store import store_stays_open as store_stays_open
+from tests.support.sealed_town import Town, town  # noqa: F401
+
+pytestmark = pytest.mark.usefixtures("store_stays_open")
+JOURNAL = "Дата;Место;Вид;Вес, г;КУСП;Дежурный\n02.02.2025;Термез;героин;12;0045;Умаров\n"
+# Each of these would mean something to hamkor as the name of a field or of a column.
+TEMPTING = {"substance": "2025-03-14T08:00:00+05:00", "amount": "1,500", "a.b[0]": "=1+1", "a": "x", "a (2)": "y"}
+
+
+def only_fields(office: Town, query: str = "type:seizure") -> dict:
+    [hit] = office.json(f"find {query}")["hits"]
+    return hit["fields"]
+
+
+@pytest.mark.parametrize(("columns", "reason"), [
+    (["Понятые / Ф.И.О."], "other_meaning"), (["Понятые / Фамилия", "Понятые / Имя"], "other_meaning"),
+    (["Очевидцы / Ф.И.О."], "partial"), (["Задержанный / Ф.И.О.", "Задержанный / телефон"], None),
+])  # fmt: skip
+def test_title_above_a_column_must_be_known_too(columns, reason):
+    guesses = proposed("seizure", ["Дата", "Вид", "Вес, г", *columns]).guesses
+    assert {guess.reason for guess in guesses} == ({reason} if reason else set())
+
+
+@pytest.mark.parametrize(("own", "is_valid"), [
+    (dict.fromkeys(map(str, range(128)), "x"), True), (dict.fromkeys(map(str, range(129)), "x"), False),
+    ({"a=b": "x"}, False), ({"a\nb": "x"}, False), ({"": "x"}, False), ({"a": ["x"]}, False), (TEMPTING, True),
+])  # fmt: skip
+def test_own_fields_are_at_most_128_labels_with_a_text_each(own, is_valid):
+    assert (not record_problems("vehicle", {"plate": "01A123BC", "own": own})) == is_valid
+
+
+def test_own_texts_are_shown_and_compared_as_they_are():
+    assert page_lines("own", TEMPTING).splitlines() == [f"{label}: {text}" for label, text in TEMPTING.items()]
+    assert [text for _field, text in texts_holding({"own": TEMPTING}, "prose")] == [*TEMPTING.values()]
+
+
+def test_nothing_is_kept_without_an_answer_and_an_answer_is_remembered(town):  # noqa: F811
+    Path("t.csv").write_text(JOURNAL, "utf-8")
+    town.ok("import t.csv --yes", "Karimov")
+    assert "own" not in only_fields(town)
+    Path("t.csv").write_text(JOURNAL + "03.02.2025;Термез;опий;7;0046;Саидов\n", "utf-8")
+    with saying("keep it", "leave it out", "yes"):
+        screen = town.ok("import t.csv", "Karimov")
+    assert "1 written, 1 was already imported" in screen
+    assert only_fields(town, "0046")["own"] == {"КУСП": "0046"}
+    Path("u.csv").write_text(JOURNAL.replace("0045", "0047"), "utf-8")
+    with saying():
+        town.ok("import u.csv", "Karimov")
+    assert only_fields(town, "0047")["own"] == {"КУСП": "0047"}
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+@pytest.mark.parametrize("file", ["out.csv", "out.xlsx"])
+def test_own_fields_are_corrected_by_label_and_survive_an_export(town, file):  # noqa: F811
+    words = " ".join(f"'own.{label}={text}'" for label, text in TEMPTING.items())
+    town.ok(f"add vehicle plate=01A123BC {words} own.shift=day", "Karimov")
+    [hit] = town.json("find type:vehicle")["hits"]
+    town.ok(f"fix {hit['id']} own.shift=night", "Karimov")
+    assert only_fields(town, "night")["own"] == TEMPTING | {"shift": "night"}
+    town.ok(f"export {file} type:vehicle")
+    answer = town.json(f"import {file} --yes", "Karimov")
+    assert (answer["written"], answer["known"], answer["changed"]) == (0, 1, [])
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_dialogue_reads_a_drug_and_its_amount_from_one_cell(town):  # noqa: F811
+    Path("t.csv").write_text("Дата;Место;Находка\n02.02.2025;Термез;героин 12 г\n", "utf-8")
+    with saying("it is one of", "drug and amount", "yes"):
+        town.ok("import t.csv", "Karimov")
+    assert [(drug["substance"], drug["amount"]) for drug in only_fields(town)["items"]] == [("heroin", "12")]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_book_without_any_known_column_is_no_dead_end(town):  # noqa: F811
+    Path("t.csv").write_text("Шифр;Что принято;Стеллаж\nВД-17;телефон Nokia;4\n", "utf-8")
+    with saying("exhibit", "it is one of", "exhibit number", "it is one of", "object", "keep it", "yes"):
+        town.ok("import t.csv", "Karimov")
+    fields = only_fields(town, "type:evidence")
+    assert (fields["exhibit_no"], fields["object"], fields["own"]) == ("ВД-17", "телефон Nokia", {"Стеллаж": "4"})
+
+
+def test_conditional_format_that_strikes_text_out_gets_one_warning(town):  # noqa: F811
+    with xlsxwriter.Workbook("t.xlsx") as book:
+        sheet = book.add_worksheet()
+        for line, row in enumerate(JOURNAL.splitlines()):
+            sheet.write_row(line, 0, row.split(";"))
+        struck = book.add_format({"font_strikeout": True})
+        sheet.conditional_format("A2:F9", {"type": "formula", "criteria": '=$F2="x"', "format": struck})
+    warnings = town.json("import t.xlsx --yes", "Karimov")["warnings"]
+    assert sum("struck out" in warning for warning in warnings) == 1
