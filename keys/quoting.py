@@ -1,8 +1,8 @@
 """Cuts the input that an error quotes, so that a refused text of any length gives a message that can be read."""
 
-import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from keys.translatable import TranslatableMessage, translatable
 
 QUOTED_CHARS_MAX: Final = 80  # a line, which is also room for a whole id
@@ -13,8 +13,8 @@ _QUOTING: Final = frozenset({  # the placeholders that may hold what somebody ty
     "title", "type", "type_name", "typed", "unit", "until", "value", "word", "words",
 })  # fmt: skip
 _PATHS: Final = frozenset({"file", "folder", "path"})
-_ENDLESS_FILE_NAME: Final = re.compile(r"[^/]{256,}")
-_ENDLESS_WORD: Final = re.compile(r"[^\s/,]{256,}")  # longer than any name of a file or a host
+_ENDLESS_FILE_NAME: Final = LazyPattern(r"[^/]{256,}")
+_ENDLESS_WORD: Final = LazyPattern(r"[^\s/,]{256,}")  # longer than any name of a file or a host
 
 
 def quoted_line(text: str) -> str:

@@ -6,12 +6,13 @@ returns the English text as a `str`. To translate it, its `template` is looked u
 A value that is itself such a message, or an error, is translated too. Plain text never is.
 """
 
-import re
 from collections.abc import Iterable, Mapping
 from functools import reduce
 from typing import Final
 
-_PLACEHOLDER: Final = re.compile(r"\{(\w+)\}")
+from keys.patterns import LazyPattern
+
+_PLACEHOLDER: Final = LazyPattern(r"\{(\w+)\}")
 _SENTENCE_WITH_ADVICE: Final = "{message} {advice}"
 _CLAUSE_WITH_ADVICE: Final = "{message}; {advice}"
 

@@ -12,11 +12,11 @@
 | `approve` | proposal                                                                                  |
 """
 
-import re
 from dataclasses import dataclass
 from typing import Final, TypeAlias, assert_never
 
 from keys.errors import FormatError
+from keys.patterns import LazyPattern
 from keys.signing import PublicKey, Signature
 from protocol.card import ROLES
 from protocol.charter import Agency
@@ -26,7 +26,7 @@ from protocol.limits import AGENCIES_MAX, BODY_BYTES_MAX, REASON_BYTES_MAX, REGI
 from protocol.shape import code, exactly, fixed_bytes, mapping, number, one_of, public_key, text, texts, written
 
 CERTIFIED_RANKS: Final = ("admin", "node", "officer")
-_REGION: Final = re.compile("[A-Z]{2}-[A-Z0-9]{1,3}")  # ISO 3166-2
+_REGION: Final = LazyPattern("[A-Z]{2}-[A-Z0-9]{1,3}")  # ISO 3166-2
 
 
 @dataclass(frozen=True, slots=True)

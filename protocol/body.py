@@ -13,6 +13,7 @@ from hashlib import sha256
 from typing import Final, cast
 
 from keys.errors import FormatError
+from keys.patterns import LazyPattern
 from keys.signing import SIGNATURE_BYTES, PublicKey, Signature
 from protocol.codec import Value, decode
 from protocol.entry import Entry, EntryId, Facts
@@ -31,7 +32,7 @@ from protocol.limits import (
 )
 from protocol.shape import exactly, fixed_bytes, mapping, number, public_key, text, texts, written
 
-_WORD: Final = re.compile(rf"[a-z][a-z0-9_]{{0,{CODE_CHARS_MAX - 1}}}")
+_WORD: Final = LazyPattern(rf"[a-z][a-z0-9_]{{0,{CODE_CHARS_MAX - 1}}}")
 SALT_BYTES: Final = 16
 _SALT_NAME: Final = b"\xa5_salt\xc4\x10"  # the encoded name, and the prefix of a 16-byte string
 # the encoded name: a body that does not contain it need not be decoded to find its time

@@ -8,12 +8,14 @@ import re
 from datetime import datetime, timedelta, timezone
 from typing import Final
 
+from keys.patterns import LazyPattern
+
 ZONE_OFFSET_S: Final = 5 * 3600
 ZONE: Final = timezone(timedelta(seconds=ZONE_OFFSET_S))
 ZONE_NAME: Final = str(ZONE)  # UTC+05:00
 ZONE_SUFFIX: Final = ZONE_NAME.removeprefix("UTC")  # as RFC 3339 writes it
 _MS_MAX: Final = (253_402_300_800 - ZONE_OFFSET_S) * 1000 - 1  # the last ms of the year 9999 there
-_ISO_TIME: Final = re.compile(
+_ISO_TIME: Final = LazyPattern(
     r"(\d{4}(?:-\d\d-\d\d|\d{4}|-W\d\d(?:-\d)?|W\d\d\d?))"
     r"(?:[Tt ]((?:[01]\d|2[0-3])(?:(?P<colon>:?)\d\d(?:(?P=colon)\d\d(?:[.,]\d+)?)?)?)"
     r"(?: ?(Z|[+-]\d\d(?:(?P<zone_colon>:?)[0-5]\d(?:(?P=zone_colon)[0-5]\d)?)?))?)?",

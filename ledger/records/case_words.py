@@ -1,8 +1,8 @@
 """The names of the steps and of the link by which a case is handed over. `case_handover.py` has their rules."""
 
-import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from protocol.ids import EntryId
 
 TRANSFER: Final = "transfer"
@@ -13,7 +13,7 @@ ANSWERS: Final = (TAKEOVER, REJECT, RECALL)
 CASE_HANDOVER_STEPS: Final = (TRANSFER, *ANSWERS)
 CONTINUES: Final = "continues_case"  # the relation of the link from the receiver's case to the first one
 HANDED_OVER: Final = "handed_over"  # the status of a case that another one continues
-_WHOLE_ID: Final = re.compile("[0-9a-f]{64}")
+_WHOLE_ID: Final = LazyPattern("[0-9a-f]{64}")
 
 
 def parse_id(field: object) -> EntryId | None:

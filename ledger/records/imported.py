@@ -6,12 +6,13 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import Final
 
+from keys.patterns import LazyPattern
 from protocol.codec import Value
 
 DIGEST_BYTES: Final = 16
 IMPORT_FIELDS: Final = frozenset({"import_id", "import_file", "import_key", "import_source"})  # a record's origin
 _NOT_CONTENT: Final = IMPORT_FIELDS | {"links", "tags"}  # these two are changed by steps of their own
-_AUTOMATIC_REASON: Final = re.compile(r"import of .* undone|no longer in the source .*", re.DOTALL)
+_AUTOMATIC_REASON: Final = LazyPattern(r"import of .* undone|no longer in the source .*", re.DOTALL)
 
 
 def row_content(fields: Mapping[str, Value]) -> dict[str, Value]:

@@ -6,10 +6,10 @@ last as long as their value does, also when a version that does not know them co
 Whatever shows or edits values takes them from `with_qualifiers`, and `store_qualifiers` puts them back.
 """
 
-import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final
 
+from keys.patterns import LazyPattern
 from protocol.codec import Value
 
 AS_WRITTEN: Final = "_as_written"  # ends the name of the field that keeps the words given for another one's codes
@@ -18,7 +18,7 @@ _ITEM_WORDS: Final = _ITEMS + AS_WRITTEN
 QUALIFIED_PARTS: Final = {"suspected": "substance", "approximate": "amount", "gross": "amount"}  # of a seized item
 QUALIFIERS: Final = "qualifiers"  # the member that lists them in an item that is shown or edited; never signed
 QUALIFIED_TIMES: Final = ("seized_at", "activity_at", "at")
-_TAG: Final = re.compile(r" \[(suspected|approximate|gross|approximate, gross)\]\Z")
+_TAG: Final = LazyPattern(r" \[(suspected|approximate|gross|approximate, gross)\]\Z")
 _TAG_CHARS_MAX: Final = len(" [approximate, gross]")
 
 

@@ -1,9 +1,9 @@
 """Finds the names, plates, phones and other numbers of a record in another text, in any script and with any blanks."""
 
-import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import coarse
 from ledger.search.language.selectors import phone_key, phones, plate_key, plates
@@ -14,7 +14,7 @@ from protocol.own_fields import OWN
 _NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer", "file_name")
 _NUMBER_FIELDS: Final = fields_holding("plate", "phone", "number")
 _PROSE_FIELDS: Final = fields_holding("prose")
-_WORD: Final = re.compile(r"\+?\w[\w'‘’ʻʼ`]*")
+_WORD: Final = LazyPattern(r"\+?\w[\w'‘’ʻʼ`]*")
 _NUMBER_WORDS_MAX: Final = 6  # +998 90 123 45 67
 _NUMBER_CHARS_MIN: Final = 4  # a permit "12" would take every 12 out of a text
 _LETTERS_MIN: Final = 3

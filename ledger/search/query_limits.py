@@ -3,14 +3,14 @@
 This module loads no dictionaries, so every command can check its words before it does anything else with them.
 """
 
-import re
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from protocol.limits import QUERY_CHARS_MAX, QUERY_WORDS_MAX, WORD_CHARS_MAX
 
-_LONG_WORD: Final = re.compile(rf'[^\s,:"]{{{WORD_CHARS_MAX + 1},}}')  # a filter with a list of values is many words
-_ADDED_FILTER: Final = re.compile(r"(?<!\S)(?:type|since|until):\S+ ?")
+_LONG_WORD: Final = LazyPattern(rf'[^\s,:"]{{{WORD_CHARS_MAX + 1},}}')  # a filter with a list of values is many words
+_ADDED_FILTER: Final = LazyPattern(r"(?<!\S)(?:type|since|until):\S+ ?")
 
 
 def check_query(text: str) -> None:

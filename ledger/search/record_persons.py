@@ -3,11 +3,11 @@
 This file only says where a record names somebody. `compare_persons` decides whether that is the person sought.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language import name_words
 from ledger.search.language.birth_dates import is_certain_birth, list_possible_births
 from ledger.search.language.folding import fold
@@ -24,11 +24,11 @@ from ledger.search.language.person_comparison import (
 from ledger.search.language.same_name import compare_names, compare_words
 from protocol.field_meanings import FieldText, fields_holding, texts_holding
 
-_WORD: Final = re.compile(r"[^\W_]+")
-_DATE: Final = re.compile(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
+_WORD: Final = LazyPattern(r"[^\W_]+")
+_DATE: Final = LazyPattern(r"\d{4}(?:-\d\d){0,2}")  # a peer may have written anything
 _SUREST: Final = PersonVerdict(Sameness.SAME, is_spelt_alike=True, is_dated=True)
 _CHILD_WORDS: Final = name_words.SON | name_words.DAUGHTER
-_BEFORE_FATHER: Final = re.compile(r"\b(?:[sd] o|(?:son|daughter) of|bin|bint|ibn|[vw]aladi?)$")  # "s/o" is two words
+_BEFORE_FATHER: Final = LazyPattern(r"\b(?:[sd] o|(?:son|daughter) of|bin|bint|ibn|[vw]aladi?)$")  # "s/o" is two words
 _NAME_WORDS_MAX: Final = 5  # that are looked for in a text
 _BIRTH_CHARS: Final = 60  # after a name in a text, in which its date of birth may stand
 

@@ -24,6 +24,7 @@ from itertools import takewhile
 from string import ascii_lowercase
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.document_numbers import DECLARATION, isolate_document, latinize_series, separate_numbers
 from ledger.search.language.folding import Remembered, fold, words_of
@@ -77,15 +78,15 @@ from protocol.field_meanings import FieldText, texts_holding
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
 WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country", "characters"]
 
-_MAY_HAVE_NUMBER: Final = re.compile(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
-_MAY_HAVE_LONG_NUMBER: Final = re.compile(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
-_SOLID_NUMBER: Final = re.compile(
+_MAY_HAVE_NUMBER: Final = LazyPattern(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
+_MAY_HAVE_LONG_NUMBER: Final = LazyPattern(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
+_SOLID_NUMBER: Final = LazyPattern(
     r"(?<![\w+])(?:[A-Za-z]{0,3}\d{7,20}|(?=[A-Za-z]*\d)[A-Za-z\d]{10,24})(?!\w)", re.ASCII
 )
 _NEIGHBOURS_CODES: Final = ("+992", "+996", "+93")  # their national numbers are as long as ours
-_IMEI_LABEL: Final = re.compile("imei|име[йи]", re.IGNORECASE)
-_CONTAINER_WITHOUT_CHECK_DIGIT: Final = re.compile(r"^[A-Z]{3}U\d{6}(?=\d$)")
-_BARE_DIGITS: Final = re.compile(r"\d\d ?\d{7,12}")
+_IMEI_LABEL: Final = LazyPattern("imei|име[йи]", re.IGNORECASE)
+_CONTAINER_WITHOUT_CHECK_DIGIT: Final = LazyPattern(r"^[A-Z]{3}U\d{6}(?=\d$)")
+_BARE_DIGITS: Final = LazyPattern(r"\d\d ?\d{7,12}")
 PART_CHARS_MIN: Final = 5  # of a number that is compared as a part of others
 _STRONG, _WEAK = "+", "~"  # before a run in the value of a `Sought`
 _RUNS_PER_SOUGHT: Final = 18  # they fit into _PACKED_CHARS_MAX

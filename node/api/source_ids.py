@@ -1,9 +1,9 @@
 """Says from which other records a record is made. It takes their marks, and their limits on sharing."""
 
-import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.case_words import CONTINUES
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
@@ -14,7 +14,7 @@ from node.api.request import as_value
 from protocol.codec import Value
 
 _SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
-_ID: Final = re.compile("[0-9a-f]{7,64}")
+_ID: Final = LazyPattern("[0-9a-f]{7,64}")
 
 
 def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:

@@ -6,22 +6,22 @@ import errno
 import gc
 import io
 import os
-import re
 import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 from itertools import pairwise
 from typing import Final
 
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.search.sqlite.process import claim_process
 from node.cli.toplevel.errors import fail
 from node.cli.toplevel.parser import command_in, parse
 from node.text.i18n import translate, use
 
-_ENDS_WITH_DAY: Final = re.compile(r"(?:^|[:=])\d{4}-\d\d-\d\d$")
+_ENDS_WITH_DAY: Final = LazyPattern(r"(?:^|[:=])\d{4}-\d\d-\d\d$")
 _GC_OBJECTS: Final = 50_000  # new objects between two garbage collections, as in the daemon
-_HOUR: Final = re.compile(r"\d\d:\d\d(?::\d\d)?")
+_HOUR: Final = LazyPattern(r"\d\d:\d\d(?::\d\d)?")
 
 
 def main(argv: Sequence[str] | None = None) -> int:

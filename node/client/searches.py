@@ -3,11 +3,12 @@
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.match_order import rank_match
 from node.api.calls.search import FindAnswer, FindRequest
 from node.api.request import Purpose, RequestTarget, send
 
-_MAY_BE_PHRASE: Final = re.compile(  # a word, a year, a date, or a part of a year; most plates and phones have none
+_MAY_BE_PHRASE: Final = LazyPattern(  # a word, a year, a date, or a part of a year; most plates and phones have none
     r"[^\W\d]{3}|(?<!\d)(?:19|20)\d\d(?!\d)|\d\.\d|\b(?:[qh]\d|\d ?(?:m|кв|oy|ой))\b", re.IGNORECASE
 )
 

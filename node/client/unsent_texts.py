@@ -12,11 +12,12 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.files import delete_durably, replace_file
+from keys.patterns import LazyPattern
 from node.api.request import send
 from node.client.connection import Node
 
 BASED_ON: Final = ":based on"  # a key in a saved correction that cannot be the name of a field
-_ID: Final = re.compile(r"\b[0-9a-f]{64}\b")
+_ID: Final = LazyPattern(r"\b[0-9a-f]{64}\b")
 
 
 def forget_unsent(node: Node, key_path: Path) -> None:

@@ -33,6 +33,7 @@ import trio
 from keys.entropy import Entropy, system_entropy
 from keys.errors import HomeError, HomeInUseError, StoreDamagedError
 from keys.files import discard_durably
+from keys.patterns import compile_patterns
 from keys.signing import SigningKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
@@ -78,6 +79,7 @@ async def run(
     """
     configure_log(home)
     load_program()
+    compile_patterns()  # so that the first look-up does not wait for them
     try:
         storage, ledger = await _open_ledger(home)
     except StoreDamagedError:  # LMDB noticed it; if the disk does, a signal arrives instead (`node/home/restart.py`)

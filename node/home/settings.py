@@ -1,6 +1,5 @@
 """The settings of a node: what they are, and how `hamkor.toml` is checked and written."""
 
-import re
 import tomllib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -9,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, NoReturn
 
 from keys.errors import HomeError, UsageError
+from keys.patterns import LazyPattern
 from protocol.limits import ADDRESS_BYTES_MAX, FILE_BYTES_MAX
 
 if TYPE_CHECKING:
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 FETCH_ALL_KIB: Final = FILE_BYTES_MAX // 1024  # the value of `fetch_kib_max` that leaves no file out
 _MIB: Final = 1024 * 1024
-_GROUP: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}")  # as groupadd makes them
+_GROUP: Final = LazyPattern(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}")  # as groupadd makes them
 _TEMPLATE: Final = """\
 # hamkor: settings of this node. Restart the node after a change.
 

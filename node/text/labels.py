@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, Final
 
+from keys.patterns import LazyPattern
 from ledger.records.exhibit_accounts import MISSING
 from ledger.records.qualifiers import QUALIFIERS, listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import has_calculated_mass
@@ -220,15 +221,15 @@ GIST: Final = (  # the fields that say what a record is about, in the order in w
     "suspects",
     "vehicles",
 )
-_PATH_PART: Final = re.compile(r"([^.\[]+)(?:\[([0-9]{0,9})\])?\.?")  # of "items[1].amount"
-_AMOUNT: Final = re.compile(
+_PATH_PART: Final = LazyPattern(r"([^.\[]+)(?:\[([0-9]{0,9})\])?\.?")  # of "items[1].amount"
+_AMOUNT: Final = LazyPattern(
     r"(?<![^ ])([a-z0-9_-]+) ([0-9.]+) ([a-z]+)(?: \(([a-z, ]+)\))?(?=,|$)"
 )  # a drug in a summary
-_APPROXIMATE_TIME: Final = re.compile(r"(\d{4}-\d\d-\d\d(?:T\S+)?) \[approximate\]")  # from `with_qualifiers`
-_LIKE_THOUSANDS: Final = re.compile(r"([1-9][0-9]{0,2})\.([0-9]{3})")
+_APPROXIMATE_TIME: Final = LazyPattern(r"(\d{4}-\d\d-\d\d(?:T\S+)?) \[approximate\]")  # from `with_qualifiers`
+_LIKE_THOUSANDS: Final = LazyPattern(r"([1-9][0-9]{0,2})\.([0-9]{3})")
 THOUSANDTHS: Final = {"kg": "g", "g": "mg", "l": "ml"}
 _PLURALS: Final = {"tablet": "tablets", "package": "packages"}  # Russian abbreviates them, and Uzbek counts without
-_UNTITLED: Final = re.compile("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
+_UNTITLED: Final = LazyPattern("[a-z_]+=.*, [a-z_]+=")  # the summary of a record without a title lists all its fields
 _QUALIFIER_NAMES: Final = (noted("suspected"), noted("approximate"), noted("gross"))
 MAIN_PARTS: Final = frozenset(
     {"substance", "form", "amount", "unit", QUALIFIERS}

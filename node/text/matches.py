@@ -1,17 +1,17 @@
 """Where a record has what somebody looked for, if its line in a list does not show that."""
 
-import re
 from collections.abc import Mapping
 from typing import Any, Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.same_name import compare_words
 from node.text.field_lines import lines_of
 from node.text.labels import is_bookkeeping, label
 
-_SELECTOR: Final = re.compile(r"\b(?:plate|phone|name|text|place):|\b[a-z]+:\S+")
-_SENTENCE_END: Final = re.compile(r"(?<=\w\w[.!?])\s+|\n")
+_SELECTOR: Final = LazyPattern(r"\b(?:plate|phone|name|text|place):|\b[a-z]+:\S+")
+_SENTENCE_END: Final = LazyPattern(r"(?<=\w\w[.!?])\s+|\n")
 _PHONE_DIGITS: Final = 9  # without the country code
 _LETTERS_MIN: Final = 4
 _CODED: Final = frozenset({"items", "region", "regions", "links", "handling"})  # these hold codes, not text

@@ -22,12 +22,14 @@ from tests.bench.daily import daily
 from tests.bench.files import files
 from tests.bench.growth import growth
 from tests.bench.hits import hits
+from tests.bench.indexing import indexing
 from tests.bench.library import library
 from tests.bench.lived import lived, slow_link
 from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.page import page
 from tests.bench.sealed import elsewhere, sealed
+from tests.bench.startup import startup
 from tests.bench.station import station
 from tests.bench.stick import stick
 from tests.bench.table import Table, timed
@@ -42,7 +44,7 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
     "daily": daily, "lived": lived, "slow-link": slow_link, "library": library, "aged": aged,
-    "updates": updates, "wanted": wanted,
+    "updates": updates, "wanted": wanted, "startup": startup, "indexing": indexing,
 }  # fmt: skip
 
 

@@ -249,7 +249,8 @@ def test_form_takes_the_phones_position_and_spells_out_a_time(officer: Officer, 
     assert officer.value("[name='position.accuracy_m']") == ""
     officer.fill("[name=activity_at]", "yesterday 23:47")
     officer.do("press", "Tab")
-    until(lambda: officer.value("[name=activity_at]").startswith("20"), HANGS_S, "the day is spelt out")
+    officer.see("[name=activity_at] ~ .reading", "23:47")
+    assert officer.value("[name=activity_at]") == "yesterday 23:47"
 
 
 def test_restart_of_the_station_loses_no_text_reader_or_photo(

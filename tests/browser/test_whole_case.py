@@ -187,7 +187,7 @@ def test_laboratory_takes_the_exhibit_and_reports(players: Players) -> None:
     laboratory.type("[id^=exhibit] [name=seal_no]", "A 4411")
     laboratory.type("[id^=exhibit] [name=net_mass_g]", "24350")
     laboratory.follow("[id^=exhibit] button", laboratory.translate("Take over"))
-    laboratory.follow("main li a", "героин 24,35 кг")
+    laboratory.follow("main li a", "героин")
     laboratory.open_menu()
     laboratory.tap("[data-opens=step-result]")
     laboratory.fill_step("result", substance="geroin", net_mass_g="24345", used_g="5", report_no="X-1717")

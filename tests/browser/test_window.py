@@ -22,7 +22,7 @@ pytestmark = pytest.mark.browser
 Scene = Callable[..., Any]
 TASKS = {  # clicks, and keys beside the words that are typed
     "is this plate known": (0, 2), "what needs me": (0, 0), "acknowledge": (1, 0), "answer": (1, 1),
-    "write a seizure": (0, 9), "ask a unit": (3, 0), "a record's history": (1, 0), "correct mine": (3, 1),
+    "write a seizure": (0, 9), "ask a unit": (3, 0), "a record's history": (1, 0), "correct mine": (3, 2),
     "send an alert, see who read it": (3, 0), "how much was seized where": (1, 0),
 }  # fmt: skip
 

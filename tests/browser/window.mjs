@@ -44,12 +44,20 @@ async function search(words) {
   await arrive(() => press("Enter"));
 }
 
-async function typeSeizure() {
+async function typeSeizure(drug) {
   await arrive(() => press("F4"));
   await see("[name=items]:focus");
-  await type("geroin 24,35 kg");
+  await type(drug);
   await press("Enter");
-  await see("[data-choice]:focus");
+}
+
+const READING_MS = 700; // a summary ignores the keys and taps that come sooner
+
+async function signWithSummary() {
+  await press("Control+Enter");
+  await see("dialog[open] .summary");
+  await page.waitForTimeout(READING_MS);
+  await arrive(() => press("Enter"));
 }
 
 async function address(kind, field, text) {
@@ -77,15 +85,14 @@ const TASKS = {
     await arrive(() => press("Enter"));
   }),
   async "write a seizure"() {
-    await typeSeizure();
-    await press("Enter");
+    await typeSeizure("geroin 24,35 kg");
     await see(".line + .line > [name=items]:focus");
     for (const line of ["", "Сариосиё пости", "", "01 b 204 ca", ""]) {
       if (line) await type(line);
       await press("Enter");
     }
     await type("Saidov Rustam");
-    await arrive(() => press("Control+Enter"));
+    await signWithSummary();
     await see("h1:has-text('24.35')");
     mine = new URL(page.url()).pathname;
   },
@@ -97,7 +104,7 @@ const TASKS = {
     await follow("#correct");
     await use("[name=items]", null, { clickCount: 3 });
     await type("geroin 24,41 kg kukun");
-    await arrive(() => press("Control+Enter"));
+    await signWithSummary();
     await see("#history li:nth-child(2):has-text('24.41')");
     await shoot("corrected");
   },
@@ -154,7 +161,8 @@ const SCENES = {
       await open(`/${path}`);
       await check(path.replace("/", "-") || "now");
     }
-    await typeSeizure();
+    await typeSeizure("geroin 1.020 kg");
+    await see("[data-choice]:focus");
     await check("seizure");
     await search("01B204CA");
     await check("found");
@@ -226,6 +234,8 @@ const SCENES = {
     await press("Escape");
     seen.keptText = await page.inputValue("[name=names]");
     await page.click("#writing:not([aria-busy]) .primary");
+    await see("dialog[open]");
+    await page.waitForTimeout(READING_MS);
     await follow("dialog button:text-is('Sign it as shown')");
     seen.photoWidth = await page.locator(".photo").evaluate(photo => photo.decode().then(() => photo.naturalWidth));
     await shoot("sealed");

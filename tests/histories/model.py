@@ -118,8 +118,11 @@ class View:
 
     @cached_property
     def current_words(self):
-        """The words that records say now, on any side of a conflict."""
-        return {word for record in self.shown for word in record.words}
+        """The words that records say now, on any side of a conflict. An exhibit's chain has its comments too."""
+        exhibits = [record for record in self.shown if record.type == "evidence"]
+        comments = [event for record in exhibits for event in record.all_events if event.slot == "comment"]
+        commented = {word for event in comments for word in words_in(event.value)}
+        return {word for record in self.shown for word in record.words} | commented
 
     @cached_property
     def allowed_words(self):

@@ -42,6 +42,7 @@ class Task:
 
 
 SEND_BUTTON = "Send it?"  # where the terminal asks this, the page has the button of its form
+SUMMARY_QUESTION = "Is this right?"
 DECLINED = "(the officer said no)"
 SEIZURE = {"seized_at": "14.03.2025 22:40", "place": "Termiz", "items": "geroin 2 kg kukun"}
 INTEL = {"narrative": "Lochin says Friday", "report_no": "7", "source_grade": "A", "info_grade": "1"}
@@ -221,14 +222,14 @@ class Officer(Prompter):
         return True
 
     def notify(self, notice: Notice) -> None:
-        self.shown += notice.text.splitlines()
+        self.shown += [] if notice.kind == "summary" else notice.text.splitlines()
 
     def choose(self, question: str, options: Sequence[str]) -> int:
         self.shown.append(question)
         return options.index(self.pick(options))
 
     def agree(self, question: str, *, default: bool) -> bool:
-        return question == SEND_BUTTON or self.choose(question, ("Yes", "No")) == 0
+        return question in (SEND_BUTTON, SUMMARY_QUESTION) or self.choose(question, ("Yes", "No")) == 0
 
     def pick(self, options: Sequence[str]) -> str:
         assert self.answers, f"an unexpected question: {self.shown} {options}"
@@ -254,7 +255,11 @@ def at_the_terminal(units: Units, task: Task, ids: list[str], officer: Officer) 
 def on_the_page(window: Window, task: Task, ids: list[str], officer: Officer) -> None:
     form: dict[str, Any] = {name: text.format(*ids) for name, text in task.form.items()} | {":answer": []}
     while "dialog" in (reply := window.post(task.address.format(*ids), form).json):
-        officer.shown += paragraphs(reply["dialog"], r'<p (?:id="asked"|class="text)')
+        shown = paragraphs(reply["dialog"], r'<p (?:id="asked"|class="text(?! summary))')
+        if shown[-1:] == [SUMMARY_QUESTION]:  # the screen that follows repeats what stood above it
+            form[":answer"] += buttons(reply["dialog"]).values()
+            continue
+        officer.shown += shown
         if not (tokens := buttons(reply["dialog"])):
             return
         options = [*tokens]

@@ -427,7 +427,7 @@ def test_careless_step_is_refused_or_warned_of_alike_in_every_way(title: str, pa
         if case.refusal:
             continue
         assert case.says in "\n".join(outcome.texts), name
-        assert name.startswith("page") or outcome.kinds == case.kinds, name
+        assert name.startswith("page") or outcome.kinds - {"summary"} == case.kinds, name
         first_alike = next(other for other in outcomes if other.endswith("person") == name.endswith("person"))
         assert outcome.texts == outcomes[first_alike].texts, (name, first_alike)
 

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.search.language.date_words import date_parts, month_number
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import MONTH, MONTH_OR_GIVEN_NAME
@@ -19,42 +20,42 @@ _BORN_WORD: Final = (
     r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
 )
 _GIVEN_NAME: Final = rf"(?:{MONTH_OR_GIVEN_NAME.pattern}) \d{{4}}"  # «Иванова Марта 1985» has no month
-_DATE: Final = re.compile(
+_DATE: Final = LazyPattern(
     rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)"
     rf"|{_YEAR}[./-](?:\d\d[./-]\d\d|0\d|1[0-2])"  # 1985-86 is a range
     rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z])(?!{_GIVEN_NAME}))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
     rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
     rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
 )
-_NAMED_MONTH_AND_SHORT_YEAR: Final = re.compile(
+_NAMED_MONTH_AND_SHORT_YEAR: Final = LazyPattern(
     rf"(\d\d?)[ -]([a-z]+)\.?[ -](\d\d) ?(?:{_YEAR_WORD})? ?(?:{_BORN_WORD})?"
 )
-_AFTER: Final = re.compile(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r\.|gr(?![a-z])\.?)|{_YEAR_WORD})")
-_BEFORE: Final = re.compile(
+_AFTER: Final = LazyPattern(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r\.|gr(?![a-z])\.?)|{_YEAR_WORD})")
+_BEFORE: Final = LazyPattern(
     rf"(?<![a-z])(?:(?:data|god|date of|year of) )?{_BORN_WORD}(?: (?:sanasi|yili|in|on|v))?[ :-]*$"
 )
-_OTHER_EVENT_BEFORE: Final = re.compile(  # «в розыске с 2024», «паспорт выдан 12.03.2019»
+_OTHER_EVENT_BEFORE: Final = LazyPattern(  # «в розыске с 2024», «паспорт выдан 12.03.2019»
     r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from|(?:vidan[ao]?|vidachi|issued(?: on)?|berilgan(?: sana\w*)?):?) $"
 )
-_OTHER_EVENT_AFTER: Final = re.compile(r"[ -]*(?:yil)?(?:dan|gacha|da berilgan)(?![a-z])")
-_ROUGH_BEFORE: Final = re.compile(  # «примерно 1980», or the end of «1980-1985»
+_OTHER_EVENT_AFTER: Final = LazyPattern(r"[ -]*(?:yil)?(?:dan|gacha|da berilgan)(?![a-z])")
+_ROUGH_BEFORE: Final = LazyPattern(  # «примерно 1980», or the end of «1980-1985»
     rf"(?:(?<![a-z])(?:primerno|priblizitelno|predpolojitelno|okolo|prim|ok|taxminan|about|approx|around|circa|ca?)\.?|~"
     rf"|{_YEAR} ?(?:[-–—/]|ili|yoki|or))[ (]*$"
 )
-_ROUGH_AFTER: Final = re.compile(
+_ROUGH_AFTER: Final = LazyPattern(
     r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida)"
     rf"|[(,] ?(?:ili|yoki|or|po (?:pasportu|dokumentam)|(?:pasport|hujjat)\w*(?: boyicha)?) {_YEAR}(?!\d)"
     rf"|\({_YEAR}[ )])"
 )
-_FURTHER_WORD: Final = re.compile(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
+_FURTHER_WORD: Final = LazyPattern(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
     r"[ /]*(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b|t\.? ?[+\d])[a-z](?!-?\d)"
 )
-_RELATIVE_BEFORE: Final = re.compile(  # «с дочерью 2020 г.р.»
+_RELATIVE_BEFORE: Final = LazyPattern(  # «с дочерью 2020 г.р.»
     r"(?<![a-z])(?:sin|doch|reben|rebyon|det|jen|muj|brat|sestr|suprug|vnu[kc]|child|wife|bolasi|xotini|farzandi)"
     r"(?:om|[ey]*ryu|ok|kom|i|mi|a|oy|em|ka|koy)?(?![a-z])[^,;\d]*$"
 )
-_RELATIVE_AFTER: Final = re.compile(r" *(?:ogli|qizi|kizi|(?:bola|aka|uka|opa)si|xotini|farzandi|singlisi)(?![a-z])")
-_BIRTH_WORD: Final = re.compile(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
+_RELATIVE_AFTER: Final = LazyPattern(r" *(?:ogli|qizi|kizi|(?:bola|aka|uka|opa)si|xotini|farzandi|singlisi)(?![a-z])")
+_BIRTH_WORD: Final = LazyPattern(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
 

@@ -4,16 +4,16 @@ Nothing says whether a word is declined: «Турсунова» is a woman, and 
 cut off for good, as a stemmer would. The word stays, and its possible plain forms are compared as well.
 """
 
-import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.name_words import is_given_name
 
 _LETTERS_MIN: Final = 3  # of a word and of its plain form
 _LETTERS_MAX: Final = 40
 _LAST_LETTERS: Final = ("a", "e", "i", "o", "u", "m", "y", "x", "ning", "dan", "lar")  # spares most words the rules
 _RULES: Final = tuple(  # on folded words: (the declined form, its plain forms)
-    (re.compile(declined), plain.split())
+    (LazyPattern(declined), plain.split())
     for declined, plain in (
         # Russian surnames. Adjectives in -ский need no rule, since `sounds` drops their endings.
         (r"(.+(?:[oe]v|in))(?:im|imi|ix|i)", "{0}"),  # Каримовым, Каримовых
@@ -37,7 +37,7 @@ _RULES: Final = tuple(  # on folded words: (the declined form, its plain forms)
         (r"(.+(?:[oe]va?|ina?|vich|vna))lar(?:ning|ni|ga|dan|da)?", "{0}"),  # Karimovlar, as Каримовы above
     )
 )
-_ADJECTIVE: Final = re.compile(r"(.{3,})(?<![oe]v)(?:im|om|(?<=[hj])em)")  # Белым, Толстом; but not Карим
+_ADJECTIVE: Final = LazyPattern(r"(.{3,})(?<![oe]v)(?:im|om|(?<=[hj])em)")  # Белым, Толстом; but not Карим
 
 
 def plain_forms(word: str) -> list[str]:

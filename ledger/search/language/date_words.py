@@ -7,6 +7,7 @@ import re
 from datetime import timedelta
 from typing import Final, NamedTuple, TypeAlias
 
+from keys.patterns import LazyPattern
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import empty_words_pattern
@@ -71,11 +72,11 @@ _MINUTES_IN: Final = {
     }.items()
     for word in words.split()
 }
-_DISTANCE: Final = re.compile(
+_DISTANCE: Final = LazyPattern(
     r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
     r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
 )
-_HOURS_AND_MINUTES: Final = re.compile(
+_HOURS_AND_MINUTES: Final = LazyPattern(
     r"(cherez |in |)([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?)\.? ([0-5]?[0-9]) ?(?:min[a-z]*\.?|daqiqa)"
 )
 _PARTS_OF_HOUR: Final = {  # in minutes
@@ -86,36 +87,36 @@ _PARTS_OF_HOUR: Final = {  # in minutes
     "sorok minut|qirq (?:daqiqa|minut)|forty minutes": 40,
     "pyatdesyat minut|ellik (?:daqiqa|minut)|fifty minutes": 50,
 }
-_UNIT_FIRST: Final = re.compile(r"^(minuti?|chasa|chasov|dnya|dney) (\S+)(?= nazad$)")  # «минут 20 назад» is about 20
-_DAYS_AGO: Final = re.compile(r"(\d\d?|[a-z]+) (?:den|dnya|dney|kun|days?) (?:nazad|oldin|avval|ago)(?=,? \S)")
-_LAST_NIGHT: Final = re.compile(r"^(?:(?:proshloy|minuvshey) nochyu|otgan tunda)\b")
-_ONE_O_CLOCK: Final = re.compile(r"\b(v|at|okolo) chas[au]?(?= (?:nochi|dnya))")
+_UNIT_FIRST: Final = LazyPattern(r"^(minuti?|chasa|chasov|dnya|dney) (\S+)(?= nazad$)")  # «минут 20 назад» is about 20
+_DAYS_AGO: Final = LazyPattern(r"(\d\d?|[a-z]+) (?:den|dnya|dney|kun|days?) (?:nazad|oldin|avval|ago)(?=,? \S)")
+_LAST_NIGHT: Final = LazyPattern(r"^(?:(?:proshloy|minuvshey) nochyu|otgan tunda)\b")
+_ONE_O_CLOCK: Final = LazyPattern(r"\b(v|at|okolo) chas[au]?(?= (?:nochi|dnya))")
 _CLOCK_OR_HOUR: Final = r"\d\d?(?:[:.]\d\d)?"
-_SPAN_OF_HOURS: Final = re.compile(
+_SPAN_OF_HOURS: Final = LazyPattern(
     rf"(?<![\d:t])\d\d?:\d\d ?[-–—] ?\d\d?:\d\d|\b(?:s|mejdu|from|between) {_CLOCK_OR_HOUR} (?:do|i|to|and) \d"
     rf"|\d ?dan {_CLOCK_OR_HOUR} ?gacha"
 )
 END_OF_DAY: Final = (24, 0)  # as a time of day
-_FILLERS: Final = re.compile(
+_FILLERS: Final = LazyPattern(
     rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
     r'|[,«»"“”()|]|(?<= )/(?= )'
 )
-_LOCAL_TIME: Final = re.compile(
+_LOCAL_TIME: Final = LazyPattern(
     r"po (?:mestnomu|tashkentskomu) vremeni|(?:ma[hx]alliy|toshkent) vaqti? bilan|(?:local|tashkent) time"
 )
 _ABOUT: Final = rf"(?<![a-z])(?:{kinds.ABOUT})(?![a-z])\.?"
 _DAY_PART: Final = (
     "(?<![a-z])(?:" + "|".join(f"(?P<{part}>{words})" for part, words in kinds.DAY_PARTS.items()) + ")(?![a-z])"
 )
-_NEAR_YEAR: Final = re.compile(
+_NEAR_YEAR: Final = LazyPattern(
     rf"(?<![a-z])(?:(?:{kinds.THIS}|(?P<last>{kinds.LAST})) (?:year|god[au]?|g|yil(?:ning|da|gi)?)|[ts]\. ?g|j\. ?y)"
     r"(?![a-z])\.?"
 )
-_NIGHT_BEFORE: Final = re.compile(  # it leaves the day that the night leads to
+_NIGHT_BEFORE: Final = LazyPattern(  # it leaves the day that the night leads to
     r"v noch (?:so? \d\d?(?: [a-z]+)? )?na |(?:\d\d?[ -]?[a-z]*dan )?(?P<day>\d\d?[ -][a-z]+?)ga otar (?:kechasi|tunda)"
 )
 _HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
-_UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
+_UZBEK_HOUR: Final = LazyPattern(  # "kecha kechqurun 8 da"
     r"\b(kecha|bugun|ertaga|kuni|kech[qk]urun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda"
     r"|tushdan keyin)"
     r" (?=\d\d? ?(?:lar)?da\b)"
@@ -123,9 +124,9 @@ _UZBEK_HOUR: Final = re.compile(  # "kecha kechqurun 8 da"
 _COMING_HOURS: Final = fold(  # «в половине второго» is 1:30
     "второго третьего четвертого пятого шестого седьмого восьмого девятого десятого одиннадцатого двенадцатого"
 ).split()
-_HALF_PAST: Final = re.compile(rf"\b(?:soat ([1-9]|1[01]) yarimda|v polovine ({'|'.join(_COMING_HOURS)}))\b")
+_HALF_PAST: Final = LazyPattern(rf"\b(?:soat ([1-9]|1[01]) yarimda|v polovine ({'|'.join(_COMING_HOURS)}))\b")
 _AT: Final = r"(?<!\S)(?:v|at|soat) "
-_NOON: Final = re.compile(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
+_NOON: Final = LazyPattern(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
 _CLOCKS: Final = (  # the first that matches counts. Few commands read a time in words, so they are compiled late
     r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
     r"(?<![^\s,(])(?P<hour>\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(?P<minute>\d\d?) ?m(?:in[a-z]*)?(?![a-z])\.?",
@@ -142,15 +143,15 @@ _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»
     rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
 )
 _HOUR_AFTER_DAY_PART: Final = rf"{_AT}(?P<hour>\d{{1,2}})$"  # «вчера вечером в 8»
-_NOT_ONE_DAY: Final = re.compile(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
+_NOT_ONE_DAY: Final = LazyPattern(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
     r"^\D+ \d\d ?(?:g|god[au]?|y|-?yil)\b"
     r"|\d.* (?:v|at|soat) \d{4}$"  # «30 декабря в 2015» may be at 20:15
     r"|(?:\d\.\d\d(?:\.\d+)? ?[-–—]|^\d\d?\.\d\d,) ?\d\d?\.(?:0[1-9]|1[0-2])$"
 )
-_SHORT_YEAR: Final = re.compile(r"(\d\W{0,2}[a-z]{3,9}\.? )([0-2]\d ?(?:g|goda|y|-?yil)\b)")  # «12 марта 26 г.»
-_CLOCK_LIKE_DAY: Final = re.compile(r"\S (\d\d?)[.-](0[1-9]|1[0-2])$")
-_LAST_CLOCK: Final = re.compile(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
-_DOTTED_CLOCK: Final = re.compile(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
+_SHORT_YEAR: Final = LazyPattern(r"(\d\W{0,2}[a-z]{3,9}\.? )([0-2]\d ?(?:g|goda|y|-?yil)\b)")  # «12 марта 26 г.»
+_CLOCK_LIKE_DAY: Final = LazyPattern(r"\S (\d\d?)[.-](0[1-9]|1[0-2])$")
+_LAST_CLOCK: Final = LazyPattern(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
+_DOTTED_CLOCK: Final = LazyPattern(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
 _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may also be meant 12 hours later
     "morning": range(1, 12),
     "day": range(10, 19),
@@ -159,7 +160,7 @@ _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may als
 }
 _DAYS: Final = tuple(
     map(
-        re.compile,
+        LazyPattern,
         (
             r"(?P<day>\d{1,2})\.(?P<month>\d\d)\.?",
             r"(?P<day>\d{1,2})\.(?P<month>\d{1,2})\.(?P<year>\d{4}|\d\d)",
@@ -171,10 +172,10 @@ _DAYS: Final = tuple(
         ),
     )
 )
-_SHORT_DAY: Final = re.compile(r"(?P<day>\d{1,2})\.(?P<month>\d)\.?")  # without an hour, 2.5 is an amount
+_SHORT_DAY: Final = LazyPattern(r"(?P<day>\d{1,2})\.(?P<month>\d)\.?")  # without an hour, 2.5 is an amount
 _SLASHED_DAYS: Final = (  # without an hour, `moments` reads them
-    re.compile(r"(?P<day>\d{1,2})[/-](?P<month>\d{1,2})[/-](?P<year>\d{4})"),
-    re.compile(r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})"),
+    LazyPattern(r"(?P<day>\d{1,2})[/-](?P<month>\d{1,2})[/-](?P<year>\d{4})"),
+    LazyPattern(r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})"),
 )
 _CHARS_MAX: Final = 120
 _Clock: TypeAlias = tuple[int, int]

@@ -3,46 +3,47 @@
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold
 from ledger.search.language.labels import cut_before_labels
 from ledger.search.language.name_words import COUNTRY, MONTH
 from ledger.search.language.selectors import CASE_ENDING
 
-_LINE_NUMBER: Final = re.compile(r"(?:[№#] ?)?\d{1,4} ?(?:[.)]{1,2} (?!.*\d\. )|[.)](?=[^\W\d]))")
+_LINE_NUMBER: Final = LazyPattern(r"(?:[№#] ?)?\d{1,4} ?(?:[.)]{1,2} (?!.*\d\. )|[.)](?=[^\W\d]))")
 _DAY, _MONTH, _YEAR = r"(?:0?[1-9]|[12]\d|3[01])", "(?:0[1-9]|1[0-2])", r"(?:19|20)\d\d"
-_DATE: Final = re.compile(
+_DATE: Final = LazyPattern(
     rf"\b\d\d[./]\d\d[./]{_YEAR}\b"
     # With hyphens or spaces, the same digits may be groups of a longer number.
     rf"|(?<![\w+-])(?:{_DAY}-{_MONTH}-{_YEAR}|{_YEAR}-{_MONTH}-{_DAY})(?!-?\d)"
     rf"|(?<![\w+-])(?<![\d)] )(?:{_DAY} {_MONTH} {_YEAR}|{_YEAR} {_MONTH} {_DAY})(?![ -]?\d)"
     rf"|\b{_DAY}[ -](?i:{MONTH.pattern})[ -]{_YEAR}\b"  # as a passport has it: 14 FEB 1987
 )
-_WORD: Final = re.compile(r"[^\W_]+(?:['‘’ʻʼ`][^\W_]+)*")
+_WORD: Final = LazyPattern(r"[^\W_]+(?:['‘’ʻʼ`][^\W_]+)*")
 _WORDS_MAX: Final = 12
 _CODES: Final = "uzb|kaz|kgz|tjk|tkm|rus|afg|pak|irn|tur|chn|aze|ukr|blr|ind"
-_BESIDE: Final = re.compile(  # a folded word that is no part of the number
+_BESIDE: Final = LazyPattern(  # a folded word that is no part of the number
     rf"{_CODES}|uz|kz|kg|tj|tm|ru|af|ruz|rf|rk|rt|kr|p|gr|ot|vidan|berilgan|issued|of|no|nr|id|karta|kartasi|card"
     r"|(?:zagran|bio)?pass?port\w{0,4}|(?:zagranichn|biometri|xorij|respubli|grajdan|fuqaro|udostoveren|lichnost)\w*"
     r"|do[ck]ument\w?|hujjat\w?|guvohnoma\w{0,2}|seri\w{1,5}|nomer|raqami?|number"
 )
-_WITH_SERIES: Final = re.compile(r"[A-Z]{1,2}\d{7,8}")
-_WITHOUT_SERIES: Final = re.compile(r"\d{7,14}")
-_JOINED_CODE: Final = re.compile(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
-_APART: Final = re.compile(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
-_SLOT: Final = re.compile(r"\b(?:imei|име[йи]|sim|сим)[ -]?[12](?=[\s:])", re.IGNORECASE)  # of a phone with two cards
+_WITH_SERIES: Final = LazyPattern(r"[A-Z]{1,2}\d{7,8}")
+_WITHOUT_SERIES: Final = LazyPattern(r"\d{7,14}")
+_JOINED_CODE: Final = LazyPattern(rf"\b({_CODES})(?=[a-z]{{2}}\d{{7}}\b)", re.IGNORECASE)
+_APART: Final = LazyPattern(rf"{_DATE.pattern}|(?<![\w-])(?:{_CODES}|от)(?![\w-])", re.IGNORECASE)
+_SLOT: Final = LazyPattern(r"\b(?:imei|име[йи]|sim|сим)[ -]?[12](?=[\s:])", re.IGNORECASE)  # of a phone with two cards
 # An IMEI, a VIN, a parcel or a container. It is whole as it stands, so nothing beside it is its series.
-LONG_NUMBER: Final = re.compile(
+LONG_NUMBER: Final = LazyPattern(
     r"(?<![\w+/-])(?:(?=(?:[A-Z]{0,12}\d){5})[A-Z\d]{13,24}|[A-Z]{3}U ?\d{7})(?![\w/-])", re.ASCII
 )
-_BETWEEN_SOLID: Final = re.compile(r"(?<=\d{9}) (?=\d{9})")
-_ENDING: Final = re.compile(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
-_AFTER_SERIES: Final = re.compile(
+_BETWEEN_SOLID: Final = LazyPattern(r"(?<=\d{9}) (?=\d{9})")
+_ENDING: Final = LazyPattern(rf"(?<=\d{{7}})(?:{CASE_ENDING})\b")
+_AFTER_SERIES: Final = LazyPattern(
     r"(?<=\b[A-ZА-Я]{2})(?i:,? ?(?:№|номер|nomer|raqami|number)| (?:seriya|серия)\w{0,2},?(?: №| raqami)?) ?(?=\d{7}\b)"
 )
-_CYRILLIC_SERIES: Final = re.compile(r"\b(?:[А-Я]{2}(?=[ -]?(?:№ ?)?\d{7}\b)|[а-я]{2}(?=\d{7}\b))")
+_CYRILLIC_SERIES: Final = LazyPattern(r"\b(?:[А-Я]{2}(?=[ -]?(?:№ ?)?\d{7}\b)|[а-я]{2}(?=\d{7}\b))")
 # A customs declaration: the post, the date, and a number that begins anew every year.
-DECLARATION: Final = re.compile(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2} ?/ ?\d{6,7}(?!\d)")
+DECLARATION: Final = LazyPattern(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2} ?/ ?\d{6,7}(?!\d)")
 
 
 def separate_numbers(text: str) -> str:

@@ -3,24 +3,25 @@
 import re
 from typing import Final, Literal, TypeAlias
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
 
 Finding: TypeAlias = Literal["named", "none", "unclear"]
 
 # All patterns are for folded words.
 _NEGATIVE: Final = r"negative|otri(?:t?s)atel\w*|manfiy|salbiy"
-_DENIAL: Final = re.compile(
+_DENIAL: Final = LazyPattern(
     rf"no|not|none|nothing|nil|absent|undetected|ne|net|netu|bez|nichego|otsut?stv\w*|{_NEGATIVE}"
     r"|ne(?:obnaruj|viyavl|nayden|narkot)\w*|yoq|emas|hech|(?:topil|aniqlan|hisoblan|kir|bol)ma(?:di|gan|ydi)"
 )
-_OTHER_DENIAL: Final = re.compile(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov|prigod)\w*")
-_DRUG: Final = re.compile(
+_OTHER_DENIAL: Final = LazyPattern(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov|prigod)\w*")
+_DRUG: Final = LazyPattern(
     r"drugs?|narcotics?|controlled|psychotropic|narkot\w*|psixotrop\w*|prekursor\w*|zapreshen\w*|kontrolir\w*"
     r"|podkontroln\w*|giyo[hx]vand\w*"
 )
-_SUBSTANCE: Final = re.compile(r"substances?|sredstv\w*|veshestv\w*|modda\w*|vosita\w*")
-_RESULT: Final = re.compile(r"result|rezultat|natija\w*")
-_GENERAL: Final = re.compile(
+_SUBSTANCE: Final = LazyPattern(r"substances?|sredstv\w*|veshestv\w*|modda\w*|vosita\w*")
+_RESULT: Final = LazyPattern(r"result|rezultat|natija\w*")
+_GENERAL: Final = LazyPattern(
     r"found|detected|present|was|were|is|are|a|any|or|and|obnaruj\w*|viyavl\w*|nayden\w*|yavlya\w*|soderj\w*"
     r"|otnosi\w*|sled\w*|i|ili|k|ix|mavjud|narsa|va|yoki|tarkibida"
 )

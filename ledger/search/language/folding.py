@@ -10,9 +10,11 @@ from collections.abc import Callable
 from typing import Final, Generic, TypeVar
 from unicodedata import normalize
 
+from keys.patterns import LazyPattern
+
 # Apostrophes are part of a letter, as in o‘, and are dropped.
-_APOSTROPHES: Final = re.compile("['\u2018\u2019\u02bb\u02bc`\u02bd]")
-_WORDS: Final = re.compile(r"[^\W_]+").findall
+_APOSTROPHES: Final = LazyPattern("['\u2018\u2019\u02bb\u02bc`\u02bd]")
+_WORDS: Final = LazyPattern(r"[^\W_]+").findall
 # Turns everything that separates ASCII words into spaces.
 _SEPARATORS_TO_SPACES: Final = bytes(code if chr(code).isalnum() else 32 for code in range(128)).ljust(256)
 _CYRILLIC: Final = {
@@ -29,13 +31,13 @@ _LATIN: Final = dict(zip("áâäāəçčéëǵğíîīıńňñóöōşșšúûü
 _LETTERS: Final = str.maketrans(_CYRILLIC | _LATIN) | _STRESS
 _QWERTY: Final = "qwertyuiop[]asdfghjkl;'zxcvbnm,.`QWERTYUIOP{}ASDFGHJKL:ZXCVBNM<>~"
 _JCUKEN: Final = "йцукенгшщзхъфывапролджэячсмитьбюёЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЯЧСМИТЬБЮЁ"
-_YE: Final = re.compile(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the start of a word and after a vowel or a sign
+_YE: Final = LazyPattern(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the start of a word and after a vowel or a sign
 _LATIN_TWINS, _CYRILLIC_TWINS = "ABCEHKMOPTXYËƏaceopxykëə", "АВСЕНКМОРТХУЁӘасеорхукёә"  # they look the same
 _TO_CYRILLIC: Final = str.maketrans(_LATIN_TWINS, _CYRILLIC_TWINS)
 _TO_LATIN: Final = str.maketrans(_CYRILLIC_TWINS, _LATIN_TWINS)
-_LETTER_RUN: Final = re.compile(r"[^\W\d_]+")
-CYRILLIC_LETTER: Final = re.compile("[\u0400-\u052f]")
-_HARD_SIGN: Final = re.compile(r"""(?<!\S)([A-Za-z']+)"(?=[A-Za-z']+[,.]?(?!\S))""")
+_LETTER_RUN: Final = LazyPattern(r"[^\W\d_]+")
+CYRILLIC_LETTER: Final = LazyPattern("[\u0400-\u052f]")
+_HARD_SIGN: Final = LazyPattern(r"""(?<!\S)([A-Za-z']+)"(?=[A-Za-z']+[,.]?(?!\S))""")
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
 REMEMBERED_MAX: Final = 64  # the longest cached key: letters of a word, or bytes of a text
 _FOLDED_MAX: Final = 1 << 14  # cached words
@@ -59,7 +61,7 @@ _CONFUSED: Final = (
     ("ch", "C"),  # which stays ch: a lone c is a k
 )
 _COARSE: Final = str.maketrans({"x": "h", "q": "k", "w": "v", "o": "a", "y": "i", "c": "k", "C": "ch"})
-_DOUBLED: Final = re.compile(r"(.)\1+", re.DOTALL)
+_DOUBLED: Final = LazyPattern(r"(.)\1+", re.DOTALL)
 
 
 _Word = TypeVar("_Word", bound=str | bytes)

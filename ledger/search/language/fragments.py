@@ -13,23 +13,24 @@ KIND is `p`, `t` or `n`, as in `ledger/search/index_terms.py`. In these tokens t
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import Remembered, coarse, fold
 from ledger.search.language.selectors import phone_written, plates
 from ledger.search.language.sounds import passport_sound, sounds
 
-_TAIL_START: Final = re.compile(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=.{3})")
+_TAIL_START: Final = LazyPattern(r"(?:(?<=\d)(?=\D)|(?<=\D)(?=\d))(?=.{3})")
 _TO_SHAPE: Final = bytes.maketrans(b"023456789bcdefghijklmnopqrstuvwxyz", b"1" * 9 + b"a" * 25)
 _CAPITAL: Final = "[A-ZА-ЯЁЎҚҒҲ]"
 _SURNAME: Final = rf"{_CAPITAL}(?:[^\W\d_]|['`‘’ʻʼ]){{2,30}}"
 _INITIAL: Final = rf"{_CAPITAL}[hHaouж'`‘’ʻʼ]?"
-_ANY_INITIAL: Final = re.compile(rf"{_CAPITAL}(?<!\w.).?(?:\.|$)")
+_ANY_INITIAL: Final = LazyPattern(rf"{_CAPITAL}(?<!\w.).?(?:\.|$)")
 _INITIALS: Final = (
-    re.compile(rf"\b(?P<surname>{_SURNAME}),?\s(?P<initial>{_INITIAL})(?:\.|$)"),
-    re.compile(rf"\b(?P<initial>{_INITIAL})\.\s?(?:{_INITIAL}\.\s?)?(?P<surname>{_SURNAME})"),
+    LazyPattern(rf"\b(?P<surname>{_SURNAME}),?\s(?P<initial>{_INITIAL})(?:\.|$)"),
+    LazyPattern(rf"\b(?P<initial>{_INITIAL})\.\s?(?:{_INITIAL}\.\s?)?(?P<surname>{_SURNAME})"),
 )
-_GROUP: Final = re.compile(r"\d+|\D+")
-_PART: Final = re.compile(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
+_GROUP: Final = LazyPattern(r"\d+|\D+")
+_PART: Final = LazyPattern(r"(?=.*\d)[a-z\d]{3,20}", re.ASCII)
 
 
 def _find_tail_starts(shape: bytes) -> list[int]:

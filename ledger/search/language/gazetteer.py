@@ -10,12 +10,12 @@ district and a post, in any language, become one word each; Russian adjectives l
 """
 
 import json
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any, Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import Remembered, coarse, fold, words_of
 from protocol.country import COUNTRY, LANGUAGE_NAMES
@@ -24,7 +24,7 @@ _WORDS_MAX: Final = 5  # in one name
 _WORD_MIN: Final = 4  # shorter words are not searched for an ending
 _FORMS_MAX: Final = 1 << 16  # words whose form is cached
 _COARSE_MIN: Final = 5  # shorter names are not compared coarsely
-_DERIVED: Final = re.compile(r"(.{4,})lik|(.{5,})ov")  # termizlik, опиатов
+_DERIVED: Final = LazyPattern(r"(.{4,})lik|(.{5,})ov")  # termizlik, опиатов
 _ADJECTIVE: Final = tuple(
     "sk" + ending for ending in ("aya", "iy", "oy", "uyu", "ogo", "omu", "om", "im", "oye", "oe", "iye", "ie", "ix")
 )
@@ -45,8 +45,8 @@ _UNKNOWN_REGION_NAMES: Final = {"en": "region unknown", "uz": "hududi noma’lum
 _UNKNOWN_REGION_WORDS: Final = frozenset(
     map(fold, (UNKNOWN_REGION, "unknown", "noma’lum", "неизвестно", "неизвестен", *_UNKNOWN_REGION_NAMES.values()))
 )
-SHORT_REGION: Final = re.compile(r"\b([a-z]{3,7}?)\.? ?(?:obl(?:ast[iy]?)?|vil(?:oyati)?)\b\.?")  # in folded text
-_PLACE_ENDING: Final = re.compile(r"(?:in|i)?sk(?:ii?|aia|ai?|aga)?$|[aeiu]+$")  # of a coarse word
+SHORT_REGION: Final = LazyPattern(r"\b([a-z]{3,7}?)\.? ?(?:obl(?:ast[iy]?)?|vil(?:oyati)?)\b\.?")  # in folded text
+_PLACE_ENDING: Final = LazyPattern(r"(?:in|i)?sk(?:ii?|aia|ai?|aga)?$|[aeiu]+$")  # of a coarse word
 
 
 @cache

@@ -1,8 +1,8 @@
 """Finds the words that may be the ids of records."""
 
-import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.imported import IMPORT_FIELDS
 from ledger.search.language.selectors import plates
 from protocol.codec import Value
@@ -11,7 +11,7 @@ ID_DIGITS: Final = 64
 _SHORT_ID_DIGITS: Final = 7  # no output shows fewer
 _HASH_FIELDS: Final = IMPORT_FIELDS | {"sha256", "chunks", "key"}  # they look like ids, and are none
 # Any ending may follow, as in "6406020ga". The first letters of some pass for digits: "6406020da", "6406020dek".
-_ID_IN_TEXT: Final = re.compile(r"(?<![+0-9A-Za-z])[0-9a-fA-F]{7,67}(?![0-9a-fA-F])")  # + begins a phone number
+_ID_IN_TEXT: Final = LazyPattern(r"(?<![+0-9A-Za-z])[0-9a-fA-F]{7,67}(?![0-9a-fA-F])")  # + begins a phone number
 _ENDING_LETTERS: Final = 3
 
 

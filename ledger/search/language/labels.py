@@ -5,6 +5,8 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from keys.patterns import LazyPattern
+
 LabelKind: TypeAlias = Literal["phone", "plate", "number", "person", ""]
 
 _LABELS: Final[dict[str, str]] = {  # the name of each is a `LabelKind`, or "any" if it does not say what follows
@@ -17,14 +19,14 @@ _LABELS: Final[dict[str, str]] = {  # the name of each is a `LabelKind`, or "any
     "any": r"номер|рақами?|raqami?|number|no(?=\.)|nr|№",
 }
 _ANY_LABEL: Final = "|".join(f"(?P<{kind}>{pattern})" for kind, pattern in _LABELS.items())
-_LEADING: Final = re.compile(rf"\s*(?:{_ANY_LABEL})(?:[\s:.#№=-]+|(?=[\d+(]))(?=\S)", re.IGNORECASE)
-_INNER: Final = re.compile(rf"(?<=\s)(?:{_LABELS['any']})[\s:.]+(?=\d)", re.IGNORECASE)  # серия AA номер 1234567
-_BEFORE_NEXT: Final = re.compile(
+_LEADING: Final = LazyPattern(rf"\s*(?:{_ANY_LABEL})(?:[\s:.#№=-]+|(?=[\d+(]))(?=\S)", re.IGNORECASE)
+_INNER: Final = LazyPattern(rf"(?<=\s)(?:{_LABELS['any']})[\s:.]+(?=\d)", re.IGNORECASE)  # серия AA номер 1234567
+_BEFORE_NEXT: Final = LazyPattern(
     rf"(?<=\d) (?=(?:{_LABELS['phone']}|{_LABELS['number']})\b)(?<=[\d -]{{8}})", re.IGNORECASE
 )
 _LABELS_MAX: Final = 3  # паспорт серии №
 _VALUE_WORDS_MAX: Final = 6  # +998 90 123 45 67
-_VALUE_START: Final = re.compile(r"(?:[^\W\d]{1,3} )?\S*\d")
+_VALUE_START: Final = LazyPattern(r"(?:[^\W\d]{1,3} )?\S*\d")
 _VALUE_DIGITS_MIN: Final = 5  # "телефон 2" and "паспорт 2026" are searched for as they are
 
 

@@ -11,6 +11,7 @@ from datetime import date, datetime, timedelta
 from typing import Final, Literal, TypeAlias
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.date_words import (
     END_OF_DAY,
     DateParts,
@@ -22,7 +23,7 @@ from ledger.search.language.date_words import (
 )
 from protocol.zone import ZONE, ZONE_SUFFIX, local, parse_iso
 
-_MOMENT: Final = re.compile(
+_MOMENT: Final = LazyPattern(
     r"(?:(?P<first>\d{4})(?P<mark>[./-])(?P<month>\d{1,2})(?P=mark)(?P<last>\d{1,2})"
     r"|(?P<one>\d{1,2})(?P<between>[./-])(?P<two>\d{1,2})(?P=between)(?P<year>\d{4}|(?<=\.)\d{2})"
     r"|(?P<day>\d{1,2})[ -]+(?P<name>[^\W\d_]{3,9})\.?,?[ -]+(?P<of>\d{4}))(?: ?(?:yil|йил|года|г)\b\.?)?"
@@ -30,9 +31,9 @@ _MOMENT: Final = re.compile(
     r"(?: ?(?P<zone>Z|[+-]\d{2}(?::?\d{2})?))?)?",
     re.IGNORECASE,
 )
-_USUAL: Final = re.compile(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
+_USUAL: Final = LazyPattern(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
 Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
-_SECOND: Final = re.compile(r":\d\d:\d\d")
+_SECOND: Final = LazyPattern(r":\d\d:\d\d")
 _NEW_YEAR_SLACK: Final = timedelta(days=31)  # a corrected date may cross the new year if it moves no further
 _NAMED_DAY_SLACK: Final = timedelta(days=1)  # after midnight, people mistake the date
 _RECENT_DAY_SLACK: Final = timedelta(days=31)

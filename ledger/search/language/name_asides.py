@@ -6,12 +6,13 @@ The lists need not be complete. `person_text.py` also passes over unknown words 
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language import name_words
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import is_kind, named
 
-_CLAUSE_END: Final = re.compile(r"[,;()]| [-–—] | (?:на|из|from) |\b\w*\d\w*")
-_VEHICLE: Final = re.compile(  # folded. Lada, Mercedes and Ford are left out, because people are called so
+_CLAUSE_END: Final = LazyPattern(r"[,;()]| [-–—] | (?:на|из|from) |\b\w*\d\w*")
+_VEHICLE: Final = LazyPattern(  # folded. Lada, Mercedes and Ford are left out, because people are called so
     r"(?:ne(?:ks|x)i(?:y?a|i|yu)|[ck]obalte?|la[cs]etti|d?[gj]entr[aeu]|matize?|damase?|sparke?|malibu|[ck]aptiv[aeu]"
     r"|tracker|treker|oni(?:x|ks)|chevrolet|shevrole|daewoo|toyot[aeu]|[ck]amr[iy]|hyundai|volvo|s[ck]aniy?a|kamaze?"
     r"|isuzu|jiguli)(?:da)?"

@@ -6,6 +6,7 @@ The lists need not be complete. A word that is in none of them may be a surname 
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import Remembered, coarse, fold
 
 _KEYS_MAX: Final = 4096  # cached words
@@ -61,27 +62,29 @@ SECOND_HALVES: Final = _folded(
 
 # What parts two names in a running text.
 CONJUNCTIONS: Final = frozenset({"va", "hamda", "bilan", "i", "s", "and", "with"})
-CLAUSE_END: Final = re.compile(r"[,;:()/\n]|(?<=\w\w)[.!?]")
+CLAUSE_END: Final = LazyPattern(r"[,;:()/\n]|(?<=\w\w)[.!?]")
 
-COUNTRY: Final = re.compile(
+COUNTRY: Final = LazyPattern(
     r"(?:[ou]zbek|t[ao](?:d?j|dzh)ik|[kq][ao]z[ao](?:kh|[xqgk])|[kq][iy]rg[iy]z|turkmen|afgh?[ao]n|p[ao]k)i?st[ao]n\w{0,4}"
     r"|rossi(?:y\w{0,4}|[aei])|russian?|kirgizi\w|kyrgyz|turkmeni[iy]a?|(?:ir|er)[ao]na|tur[sk]i(?:y[aeu]?|[aei]|sh)"
     r"|kitaya|xitoy|federa[ts]\w+|afghan|tajik|uzbek|kazakh"
 )
-MONTH: Final = re.compile(
+MONTH: Final = LazyPattern(
     r"(?:yanvar|fevral|mart|aprel|may|iyun|iyul|avgust|senty?abr|okty?abr|noyabr|dekabr)(?:ya|a|da)?"
     r"|jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|june?|july?|aug(?:ust)?|sep(?:t|tember)?|oct(?:ober)?"
     r"|nov(?:ember)?|dec(?:ember)?"
 )
-MONTH_OR_GIVEN_NAME: Final = re.compile("marta|mayy?a|avgusta|april|june")
-POLITE_ENDING: Final = re.compile(r"(?<=...)(?:(?:d?j|d?zh)[ao]n|bek|b[ao][iy]|(?:x|k?h)[ao]n|oy|bonu|(?:x|k?h)od?ja)$")
-PATRONYMIC: Final = re.compile(r"(.{2,}?)(?:(?:o|y?e)[vw](?:ich|ic|na)|i?nichna)|(il)ich")
-JOINED_FATHER: Final = re.compile(  # on the word as typed, since Rasuli is a surname and Gurbanguly a given name
+MONTH_OR_GIVEN_NAME: Final = LazyPattern("marta|mayy?a|avgusta|april|june")
+POLITE_ENDING: Final = LazyPattern(
+    r"(?<=...)(?:(?:d?j|d?zh)[ao]n|bek|b[ao][iy]|(?:x|k?h)[ao]n|oy|bonu|(?:x|k?h)od?ja)$"
+)
+PATRONYMIC: Final = LazyPattern(r"(.{2,}?)(?:(?:o|y?e)[vw](?:ich|ic|na)|i?nichna)|(il)ich")
+JOINED_FATHER: Final = LazyPattern(  # on the word as typed, since Rasuli is a surname and Gurbanguly a given name
     r"(.{3,}?)(?:(?P<son>uulu|уулу|ұлы|ūly|o\W?g\W?l[iy]|ўғли|угли|оглы|(?:(?<![gqkгқк])|(?<=[eiеиі][kк]))(?:uly|улы))"
     r"|[qk][iy]z[iy]|[қк][иы]з[иы])",
     re.IGNORECASE,
 )
-_SURNAME: Final = re.compile(r".{2,}(?:[oe][vw]a?|off|z[ao]d(?:a|eh?)|z[ao][iy]|sk(?:i|iy|y|aya)|enko|chuk|[kx]h?el)")
+_SURNAME: Final = LazyPattern(r".{2,}(?:[oe][vw]a?|off|z[ao]d(?:a|eh?)|z[ao][iy]|sk(?:i|iy|y|aya)|enko|chuk|[kx]h?el)")
 _GIVEN_NAMES: Final = frozenset(
     map(
         _name_key,

@@ -19,11 +19,12 @@ from itertools import pairwise
 from string import ascii_uppercase
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.date_words import month_number
 
 _CASE_ENDINGS: Final = ("ning", "ni", "ga", "dan", "da", "нинг", "ни", "га", "дан", "да")
-_PHRASE_END: Final = re.compile(
+_PHRASE_END: Final = LazyPattern(
     r"""
     (?<![\d.-]) (?: \d\d?[./-][01]?\d[./-]\d\d(?:\d\d)? | \d{4}-[01]\d-[0-3]\d ) (?![.-]?\d)  # 12.03.2027
     | (?<![\d.]) \d+ [.:] \d+ (?::\d\d)? (?!\.?\d)  # 14:55, or 2.5
@@ -32,7 +33,7 @@ _PHRASE_END: Final = re.compile(
     """,
     re.VERBOSE,
 )
-_GROUP: Final = re.compile(r"\b[A-Z\d]{17}\b|\d+|[^\W\d_]+")  # a VIN is one group, since its beginning is a model's
+_GROUP: Final = LazyPattern(r"\b[A-Z\d]{17}\b|\d+|[^\W\d_]+")  # a VIN is one group, since its beginning is a model's
 _GROUPS_MAX: Final = 8
 _CHARS_MAX: Final = 24
 _LETTERS_MAX: Final = 4  # of one group, as in a container's number

@@ -1,8 +1,8 @@
 """Splits a text that names several people."""
 
-import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language import name_words
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.fragments import find_initials
@@ -10,11 +10,13 @@ from ledger.search.language.name_asides import is_aside, split_clauses
 from ledger.search.language.person_comparison import describe_person, describe_suspect
 from ledger.search.language.person_names import is_other_surname
 
-BETWEEN_NAMES: Final = re.compile(r" (?:и|va|ва|and|hamda|ҳамда|bilan|билан|со?|with|[+&]) ")
-_BETWEEN_PEOPLE: Final = re.compile(BETWEEN_NAMES.pattern + r"|[,;\n]|(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
-_AFTER_BIRTH: Final = re.compile(r"(?<=\b(?:19|20)\d\d) (?=[A-ZА-ЯЁЎҚҒҲ]|\d[.)] )|(?<=г\.р\.) (?=[А-ЯЁЎҚҒҲ])")
-_SHORT_NAME: Final = re.compile(r" ?[A-ZА-ЯЁ][^\W\d]+ [A-ZА-ЯЁ]\.")  # Ким В.
-_COMPANION: Final = re.compile(r"(?:[а-я]+ )?[А-ЯЁ]\w+[оеё]в(?:ым|ой) [А-ЯЁ]\w+[ое][мй]\b")  # с братом Каримовым Олимом
+BETWEEN_NAMES: Final = LazyPattern(r" (?:и|va|ва|and|hamda|ҳамда|bilan|билан|со?|with|[+&]) ")
+_BETWEEN_PEOPLE: Final = LazyPattern(BETWEEN_NAMES.pattern + r"|[,;\n]|(?=\()|(?<=\w{3}) ?/ ?(?=[^\W\d]{3})")
+_AFTER_BIRTH: Final = LazyPattern(r"(?<=\b(?:19|20)\d\d) (?=[A-ZА-ЯЁЎҚҒҲ]|\d[.)] )|(?<=г\.р\.) (?=[А-ЯЁЎҚҒҲ])")
+_SHORT_NAME: Final = LazyPattern(r" ?[A-ZА-ЯЁ][^\W\d]+ [A-ZА-ЯЁ]\.")  # Ким В.
+_COMPANION: Final = LazyPattern(
+    r"(?:[а-я]+ )?[А-ЯЁ]\w+[оеё]в(?:ым|ой) [А-ЯЁ]\w+[ое][мй]\b"
+)  # с братом Каримовым Олимом
 
 
 def split_people(text: str) -> list[str]:

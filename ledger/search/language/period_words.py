@@ -1,10 +1,10 @@
 """Finds the period among the words of a query, and tells it from a name, an address or a year of birth."""
 
-import re
 from collections.abc import Sequence
 from datetime import date
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import region_of, substance_of
 from ledger.search.language.periods import Days, find_calendar_period, parse_last_hours, parse_period
@@ -14,9 +14,9 @@ from protocol.zone import local
 
 _PERIOD_WORDS_MAX: Final = 10
 _AGE_YEARS_MIN: Final = 14  # an older date beside a name is taken for that of a birth
-_REPORTING: Final = re.compile(r"(?:za|for|during) .+|.+ (?:uchun|davomida)")  # folded words that are no birth
-_BOUNDING: Final = re.compile(r"(?:do|posle|so?|po|before|after|since|until|from) .+|.+(?:gacha|dan [a-z]+)")
-_PLACING: Final = re.compile(r"(?:vo?|in) .+|.+da")
+_REPORTING: Final = LazyPattern(r"(?:za|for|during) .+|.+ (?:uchun|davomida)")  # folded words that are no birth
+_BOUNDING: Final = LazyPattern(r"(?:do|posle|so?|po|before|after|since|until|from) .+|.+(?:gacha|dan [a-z]+)")
+_PLACING: Final = LazyPattern(r"(?:vo?|in) .+|.+da")
 
 
 def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | None:

@@ -14,6 +14,7 @@ from datetime import date, timedelta
 from typing import Final, TypeAlias
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.date_words import date_parts
 from ledger.search.language.folding import fold
 from ledger.search.language.moments import is_time, span
@@ -35,21 +36,21 @@ _UNITS: Final = {
 _UNIT: Final = "(?:" + "|".join(f"(?P<{name}>{words})" for name, words in _UNITS.items()) + r")\.?"
 MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}  # the periods by which figures are browsed
 _MONTHS_IN: Final = MONTHS_IN | {"half": 6}
-_LAST_HOURS: Final = re.compile(  # «сутки» are 24 hours, whenever they begin
+_LAST_HOURS: Final = LazyPattern(  # «сутки» are 24 hours, whenever they begin
     r"(?:(?:za|for|in|over|during) )?(?:the )?(?P<last>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?"
     r"(?P<elapsed>(?:proshedsh|istek|minuvsh)[a-z]+ |[ou]tgan )?(?:(?P<count>[1-9]\d?\d?|[a-z]+) ?)??"
     rf"(?:(?P<days>sutki|sutok|sutka{_UZBEK})|hours?|h|chas(?:a|ov)?|soat{_UZBEK})(?: (?:ichida|davomida|mobaynida))?"
 )
-_CALENDAR: Final = re.compile(f"(?:(?P<this>{THIS})|{LAST}) {_UNIT}")
-_RECENT: Final = re.compile(rf"(?P<recent>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?(?P<count>[1-9]\d?\d? )?{_UNIT}")
+_CALENDAR: Final = LazyPattern(f"(?:(?P<this>{THIS})|{LAST}) {_UNIT}")
+_RECENT: Final = LazyPattern(rf"(?P<recent>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?(?P<count>[1-9]\d?\d? )?{_UNIT}")
 _YEAR: Final = (
     rf"(?:(?P<number>(?:19|20)\d\d)(?:[ -]?(?:{_UNITS['year']})\.?)?"
     rf"|(?:(?P<this>{THIS})|{LAST}) (?:{_UNITS['year']})|(?P<short>[ts]\. ?g\.?))"
 )
 _WITH_YEAR: Final = (
-    re.compile(f"{_YEAR}(?:[ ,/-]+(?P<rest>.+))?"),
-    re.compile(f"(?P<rest>.+?)[ ,/-]+(?:of )?{_YEAR}"),
-    re.compile(rf"(?P<rest>\d\d)\.{_YEAR}"),
+    LazyPattern(f"{_YEAR}(?:[ ,/-]+(?P<rest>.+))?"),
+    LazyPattern(f"(?P<rest>.+?)[ ,/-]+(?:of )?{_YEAR}"),
+    LazyPattern(rf"(?P<rest>\d\d)\.{_YEAR}"),
 )
 _NUMBER_WORDS: Final = {  # what may stand for a number before the name of a unit
     "1": "i|first|perv(?:iy|oy?e|om|ogo)|birinchi|one|odin|bir",
@@ -65,10 +66,10 @@ _NUMBER_WORDS: Final = {  # what may stand for a number before the name of a uni
     "11": "eleven|odinnad[sc]at",
     "12": "twelve|dvenad[sc]at",
 }
-_NUMBER_WORD: Final = re.compile(
+_NUMBER_WORD: Final = LazyPattern(
     r"\b(?:" + "|".join(f"(?P<n{number}>{words})" for number, words in _NUMBER_WORDS.items()) + r")\b"
 )
-_PART_OF_YEAR: Final = re.compile(
+_PART_OF_YEAR: Final = LazyPattern(
     rf"(?:(?:1 |perviye |dastlabki )?(?P<number>\d\d?)(?P<ordinal>st|nd|rd|th|-?(?:y|y?e|oye|m|go))?[ -]?)?{_UNIT}"
     r"(?: of the year| goda)?"
 )
@@ -86,29 +87,29 @@ _SHORT_FORMS: Final = (
     (rf"^(?:(?:{empty_words_pattern('period')}) )+", ""),
     (rf"(?: (?:{empty_words_pattern('after period')}))+$", ""),
 )
-_INCLUSIVE: Final = re.compile(r",? (?:vklyuchitelno|inclusive)$")
-_ELAPSED: Final = re.compile(
+_INCLUSIVE: Final = LazyPattern(r",? (?:vklyuchitelno|inclusive)$")
+_ELAPSED: Final = LazyPattern(
     r"(?:(?:istek|proshedsh)[a-z]+ period|so far(?: in)?|elapsed (?:part|period) of) (.+)"
     r"|(.+) (?:so far|[ou]tgan davri?(?:da)?)"
 )
-_BEFORE: Final = re.compile(
+_BEFORE: Final = LazyPattern(
     r"(?:before|prior to|earlier than|do|raneye|ranshe) (.+)"
     r"|(.+?) ?(?:dan (?:oldin|avval|ilgari)(?:gi)?|gacha|ga qadar)"
 )
-_THROUGH: Final = re.compile(
+_THROUGH: Final = LazyPattern(
     r"(?:(?:up )?(?:to|until|till)|through|as of|not? later than|ne pozdneye|ne pozje|po sostoyaniyu na|po) (.+)"
     r"|(.+) [hx]olatiga"
 )
-_AFTER: Final = re.compile(r"(?:after|later than|posle|pozje|pozdneye) (.+)|(.+?) ?dan (?:keyin|song)(?:gi)?")
-_RANGE_START: Final = re.compile("(?:from|since|between|so?|ot) ")
-_RANGE_MIDDLE: Final = re.compile(r" (?:to|until|till|through|and|po|do) | ?(?:[-–—]|\.\.) ?| ?dan (?=.*gacha$)")
-_OPEN_RANGE: Final = re.compile(r"(?:since|from|so?) (.+)|(.+?) ?dan(?: beri| buyon| boshlab)?")
-_EDGE: Final = re.compile(
+_AFTER: Final = LazyPattern(r"(?:after|later than|posle|pozje|pozdneye) (.+)|(.+?) ?dan (?:keyin|song)(?:gi)?")
+_RANGE_START: Final = LazyPattern("(?:from|since|between|so?|ot) ")
+_RANGE_MIDDLE: Final = LazyPattern(r" (?:to|until|till|through|and|po|do) | ?(?:[-–—]|\.\.) ?| ?dan (?=.*gacha$)")
+_OPEN_RANGE: Final = LazyPattern(r"(?:since|from|so?) (.+)|(.+?) ?dan(?: beri| buyon| boshlab)?")
+_EDGE: Final = LazyPattern(
     r"(?:(?:the )?(?:start|beginning|end) of (?:the )?|nachala |kon[sc]a )(.+)|(.+) (?:boshi|oxiri)"
 )
-_END_WORD: Final = re.compile(r"(?:the )?end |kon[sc]a |.* oxiri$")
+_END_WORD: Final = LazyPattern(r"(?:the )?end |kon[sc]a |.* oxiri$")
 _DAY: Final = timedelta(days=1)
-_MONTH_WORD: Final = re.compile(f"(?<=[a-z]) (?:{_UNITS['month']}|{_UNITS['day']})$")  # "dekabr oyi", «декабрь месяц»
+_MONTH_WORD: Final = LazyPattern(f"(?<=[a-z]) (?:{_UNITS['month']}|{_UNITS['day']})$")  # "dekabr oyi", «декабрь месяц»
 _CHARS_MAX: Final = 80
 
 

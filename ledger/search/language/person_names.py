@@ -14,23 +14,24 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import Final, Literal, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.search.language import name_words
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold, mend_hard_signs
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.sounds import passport_sound, respellings, sounds, spell_hard_signs, without_russian_g
 
-_YEAR: Final = re.compile(r"(?<!\d)(?:19|20)\d\d(?!\d)")
-_DAY: Final = re.compile(r"[0-2]?\d|3[01]")
-_DAY_AND_YEAR: Final = re.compile(rf"(?:{_DAY.pattern}) {_YEAR.pattern}")
+_YEAR: Final = LazyPattern(r"(?<!\d)(?:19|20)\d\d(?!\d)")
+_DAY: Final = LazyPattern(r"[0-2]?\d|3[01]")
+_DAY_AND_YEAR: Final = LazyPattern(rf"(?:{_DAY.pattern}) {_YEAR.pattern}")
 _APOSTROPHE: Final = "['`´‘’ʻʼʽ]"
-_TOKEN: Final = re.compile(rf"(?i:[sd]/o\b)|(?:[^\W_]|[\u0300-\u036f]|(?<=\w){_APOSTROPHE})+|[();]")
-_O_WITH_MARK: Final = re.compile(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
-_INITIAL: Final = re.compile(r".|y[aoue]|[^aeiouy]{2}|dzh")
-_PERSIAN_SPELLING: Final = re.compile("oo|^moh.m|hoss")
-_ARTICLE: Final = re.compile(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
-_DECLINED_PATRONYMIC: Final = re.compile(r"ich.|[vw]n.")  # spares most words the rules for case endings
-_OTHER_SURNAME: Final = re.compile(  # alone in brackets, or after a word for a former name
+_TOKEN: Final = LazyPattern(rf"(?i:[sd]/o\b)|(?:[^\W_]|[\u0300-\u036f]|(?<=\w){_APOSTROPHE})+|[();]")
+_O_WITH_MARK: Final = LazyPattern(rf"o{_APOSTROPHE}|ў", re.IGNORECASE)
+_INITIAL: Final = LazyPattern(r".|y[aoue]|[^aeiouy]{2}|dzh")
+_PERSIAN_SPELLING: Final = LazyPattern("oo|^moh.m|hoss")
+_ARTICLE: Final = LazyPattern(r"^abd[ueo]l(?=[^aeiouyl])")  # Abdulrahman is pronounced, and often written, Abdurahman
+_DECLINED_PATRONYMIC: Final = LazyPattern(r"ich.|[vw]n.")  # spares most words the rules for case endings
+_OTHER_SURNAME: Final = LazyPattern(  # alone in brackets, or after a word for a former name
     rf"(?:\((?=[^\s()]+\))|\b(?:девичья(?: фамилия)?|в девичестве|урожд\w*|ранее|бывш\w*|по мужу|она? же|n[eé]e|aka"
     rf"|formerly|qizlik familiyasi|avvalgi familiyasi)[.:]?\s)((?:[^\W\d_]|{_APOSTROPHE})+)",
     re.IGNORECASE,

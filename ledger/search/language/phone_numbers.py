@@ -11,12 +11,13 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.search.language.labels import split_label
 
 HOME_CODE: Final = "998"  # Uzbekistan's
 NATIONAL_DIGITS: Final = 9  # in Uzbekistan, Tajikistan, Kyrgyzstan and Afghanistan
 _DIGITS_MIN, _DIGITS_MAX = 7, 18  # the longest is dialled with 8 10
-_OPERATORS: Final = re.compile(  # mobile operators and the regions' area codes in Uzbekistan
+_OPERATORS: Final = LazyPattern(  # mobile operators and the regions' area codes in Uzbekistan
     r"20|33|50|55|6[1-25-79]|7[0-9]|8[078]|9[0-57-9]"
 )
 _LENGTHS: Final = {  # of a country's numbers, with its code
@@ -24,15 +25,15 @@ _LENGTHS: Final = {  # of a country's numbers, with its code
     **dict.fromkeys(("993", "93", "7"), 11),
     "86": 13,
 }
-_CODE: Final = re.compile("|".join(_LENGTHS))
+_CODE: Final = LazyPattern("|".join(_LENGTHS))
 _NINE_DIGIT_NEIGHBOURS: Final = {"TJ": "992", "KG": "996", "AF": "93"}
 _NINE_DIGIT_CODES: Final = (HOME_CODE, *_NINE_DIGIT_NEIGHBOURS.values())
-_FORMER_AREA_CODE: Final = re.compile(r"8?(?:3(6[125679]|7[1-6])|436)(\d{7})")  # 371 is 71 now, and 436 is 79
-_FULL_RANGES: Final = re.compile(rf"\+{HOME_CODE}(?:20|33|50|55|7[0178]|8[078]|9[0-57-9])\d{{7}}")  # all are assigned
-_NEW_HOME_NUMBER: Final = re.compile(r"8?([2-9]\d{8})")
-_NO_OPERATOR: Final = re.compile(rf"\+(?:1|{_CODE.pattern})0")  # 0 is dialled before a code, and begins none
-_DECIMAL: Final = re.compile(r"\d+[.,]0+")  # as a spreadsheet writes a number
-_PHONE_ALONE: Final = re.compile(r"[\W\d_]+")
+_FORMER_AREA_CODE: Final = LazyPattern(r"8?(?:3(6[125679]|7[1-6])|436)(\d{7})")  # 371 is 71 now, and 436 is 79
+_FULL_RANGES: Final = LazyPattern(rf"\+{HOME_CODE}(?:20|33|50|55|7[0178]|8[078]|9[0-57-9])\d{{7}}")  # all are assigned
+_NEW_HOME_NUMBER: Final = LazyPattern(r"8?([2-9]\d{8})")
+_NO_OPERATOR: Final = LazyPattern(rf"\+(?:1|{_CODE.pattern})0")  # 0 is dialled before a code, and begins none
+_DECIMAL: Final = LazyPattern(r"\d+[.,]0+")  # as a spreadsheet writes a number
+_PHONE_ALONE: Final = LazyPattern(r"[\W\d_]+")
 
 
 class _Dialling(NamedTuple):

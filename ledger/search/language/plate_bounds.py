@@ -3,36 +3,37 @@
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.plate_numbers import latinize_plates
 from ledger.search.language.selectors import AMOUNT_AND_DATE_WORDS, CASE_ENDING, UZBEK_REGION, phones, plates
 
 _NEIGHBOUR_CHARS: Final = 24  # enough for a plate or phone
 _TURKISH_PLATE: Final = r"\d\d ?[A-Z]{1,3} ?\d{2,4}\b"
-_TRUCK_BEFORE_TRAILER: Final = re.compile(rf"\b({_TURKISH_PLATE})(?: | ?[-–—] ?)(?={_TURKISH_PLATE})")
+_TRUCK_BEFORE_TRAILER: Final = LazyPattern(rf"\b({_TURKISH_PLATE})(?: | ?[-–—] ?)(?={_TURKISH_PLATE})")
 # These look too much like other numbers to be indexed as plates, but their ends are plain.
-NUMBER_LIKE_PLATE: Final = re.compile(
+NUMBER_LIKE_PLATE: Final = LazyPattern(
     rf"(?<!\w)(?<!\d[.:/-])(?:(?P<uzbek>{UZBEK_REGION}[ -]?(?i:[HMНМ])[ -]?\d{{6}})"  # a foreigner's: 01 H 123456
     rf"|\d\d[ -]?(?!(?:{'|'.join(sorted(AMOUNT_AND_DATE_WORDS))})(?![A-Z]))"
     r"(?:[A-Z]{2}[ -]?\d{3}|[A-Z]{3}[ -]?\d{2,3}))(?!\w)"  # Turkey and the Caucasus: 34 KRS 226
 )
-_SHORT_MAKE: Final = re.compile(
+_SHORT_MAKE: Final = LazyPattern(
     r"(?<!\d )(?<![\w-])(?i:daf|man|bmw|kia|byd|jac|faw|howo|ford|audi|opel|lada|[gvum]az|zil"
     r"|даф|киа|ман|бмв|[гвум]аз|зил) "
     r"(?=\d{2,4} ?[^\W\d]{1,3}[ -]?\d|[A-Z]{1,3}[ -]?\d{3})"
 )
 _SIGN: Final = r" ?[/|.]? ?"
-_PLATE_WITH_SIGNS: Final = re.compile(  # 30/K548MA, and «г/н50H731XA»
+_PLATE_WITH_SIGNS: Final = LazyPattern(  # 30/K548MA, and «г/н50H731XA»
     rf"(?:(?<![\w/.])|(?<=[гГ]/[нН])){UZBEK_REGION}{_SIGN}"
     rf"(?:[^\W\d]{_SIGN}\d{{3}}{_SIGN}[^\W\d]{{2}}|(?<!\.)\d{{3}}{_SIGN}[A-ZА-Я]{{3}})\b"
     r"(?! \d{2,3}\b)"  # 123 ABC 01 / 456 DEF 01 are two Kazakh plates
 )
-_PLATE_BEFORE_WORD: Final = re.compile(
+_PLATE_BEFORE_WORD: Final = LazyPattern(
     r"((?P<foreigner>(?i:[hmнм])[ -]?\d{6})|[A-ZА-Я][ -]?\d{3,6}|\d{3}[ -]?[A-ZА-Я]{1,3})"  # the end of a plate
     rf"(?:(?:{CASE_ENDING})\b"  # "30H007788ni"
     r"|(?= [вксу] [а-яА-Я]{3}| \d{1,3}(?:[.,]\d+)? ?(?:kg|кг)\b))"  # «AG 1234 BH с грузом», "AG 1234 BH 5 kg"
 )
-_UNDERSCORE_AT_WORD: Final = re.compile(r"(?<=[^\W\d_]{4})_(?=\d\d)|(?<=[\dA-Z]{2})_(?=[^\W\d_]{4})")
+_UNDERSCORE_AT_WORD: Final = LazyPattern(r"(?<=[^\W\d_]{4})_(?=\d\d)|(?<=[\dA-Z]{2})_(?=[^\W\d_]{4})")
 
 
 def set_plates_apart(text: str) -> str:

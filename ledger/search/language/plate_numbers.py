@@ -4,15 +4,16 @@ import re
 from itertools import combinations, product
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.labels import split_label
 from ledger.search.language.selectors import CASE_ENDING, has_plate_shape, plates
 
 _COUNTRY: Final = "UZB?|KZ|KAZ|KGZ?|TJK?|TM|TKM|RUS?|AFG?"
-_WITH_COUNTRY: Final = (re.compile(rf"(?:{_COUNTRY})(.+)"), re.compile(r"(.+?)(?:" + _COUNTRY + ")"))
-_MASS: Final = re.compile(r" \d ?kg\W{0,3}$", re.IGNORECASE)
-_KYRGYZ: Final = re.compile(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
-_UZBEK: Final = re.compile(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
+_WITH_COUNTRY: Final = (LazyPattern(rf"(?:{_COUNTRY})(.+)"), LazyPattern(r"(.+?)(?:" + _COUNTRY + ")"))
+_MASS: Final = LazyPattern(r" \d ?kg\W{0,3}$", re.IGNORECASE)
+_KYRGYZ: Final = LazyPattern(r"(0[1-9])(KG)?(\d{3}[A-Z]{2,3})")  # its regions are 01 to 09
+_UZBEK: Final = LazyPattern(r"\d\d(?:[A-Z]\d{3}[A-Z]{2}|\d{3}[A-Z]{3})")
 _AFTER_AMOUNT: Final = (  # «20 500 сум» is no plate, although «20 500 СУМ» may be one
     "сум|сом|дол|усд|тыс|млн|грн|евр|тнг|кап|амп|пач|шту|гра|мин|сек|час|дня|лет|год|йил|кун|раз|чел|дан|тон"
     "|для|при|под|над|без|или|это|был|его|как|что|все|уже|тел|дом|бор|эди"
@@ -22,7 +23,7 @@ _OTHER_SHAPES: Final = (  # a trailer, a Kazakh plate and a Tajik one. In small 
     rf"(?:01|[1-9][05])[ -]?\d{{4}}[ -]?{_LETTER}{{2}}"
     rf"|\d{{3}}[ -]?{_LETTER}{{3}}[ -]?[0-2]\d|\d{{4}}[ -]?{_LETTER}{{2}}[ -]?0\d"
 )
-_IN_CYRILLIC: Final = re.compile(
+_IN_CYRILLIC: Final = LazyPattern(
     rf"\b(?:(?:01|[1-9][05])[ -]?(?:{_LETTER}[ -]?\d{{3}}[ -]?{_LETTER}{{2}}"
     rf"|\d{{3}}(?! (?-i:{_AFTER_AMOUNT}))[ -]?{_LETTER}{{3}})"
     rf"|(?-i:{_OTHER_SHAPES})|^(?:{_OTHER_SHAPES})$)(?=(?-i:{CASE_ENDING})?\b)",

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from functools import cache
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import WordReading, accept_reading, changes_meaning, judge
@@ -16,7 +17,7 @@ _PREPOSITIONS: Final = frozenset(
 )
 _POSTPOSITIONS: Final = frozenset(fold("bilan uchun haqida bo‘yicha orqali yaqinida yonida").split())
 _UZBEK_LIMITS: Final = frozenset(fold("emas tashqari gacha qadar oldin avval keyin so‘ng yaqinida atrofida").split())
-_TOKEN: Final = re.compile(r'(?:[^\s"]|"[^"]*"?)+')
+_TOKEN: Final = LazyPattern(r'(?:[^\s"]|"[^"]*"?)+')
 _TYPE_NAMES: Final = {  # the index has the code of each record's type among its words
     "alert": "оповещение оповещения ориентировка ориентировки ogohlantirish alerts",
     "asset": "оборудование jihoz equipment",

@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.folding import Remembered
 from ledger.search.language.phone_numbers import (
@@ -39,7 +40,7 @@ _GAPS: Final = str.maketrans(
 _LATIN_MAX: Final = 1 << 14  # cached words
 _DIGITS_MIN: Final = 4
 _GAP_MAX: Final = 7  # between two of the digits: " KG ", or " ABC " with a hyphen at each side
-_SOME_DIGITS: Final = re.compile(rf"\d(?:\D{{0,{_GAP_MAX}}}\d){{{_DIGITS_MIN - 1}}}")
+_SOME_DIGITS: Final = LazyPattern(rf"\d(?:\D{{0,{_GAP_MAX}}}\d){{{_DIGITS_MIN - 1}}}")
 
 # Uzbek writes a case ending directly after a plate or a number: "01A777BCni", «901234567дан».
 _ENDINGS: Final = "ning ni ga ka qa gacha da dagi dan нинг ни га ка қа гача да даги дан"
@@ -47,30 +48,30 @@ CASE_ENDING: Final = "|".join(_ENDINGS.split())
 _LATIN_ENDING: Final = CASE_ENDING.translate(LOOKALIKES)  # as it is in a text whose lookalikes have been replaced
 
 _SEPARATORS: Final = r" ()\u00a0\u2009\u202f\u2011\u2013-"
-_RUN: Final = re.compile(  # a digit comes first, so that a search goes from one to the next
+_RUN: Final = LazyPattern(  # a digit comes first, so that a search goes from one to the next
     rf"\d(?<!\w\d)(?:[{_SEPARATORS}]{{0,3}}\+?\d){{8,}}(?=(?i:{CASE_ENDING})?(?!\w))"
 )
-_PLUS: Final = re.compile(rf"\+[{_SEPARATORS}]{{0,2}}\Z")  # before a run
-_STORED_PHONE: Final = re.compile(rf"\+{HOME_CODE}[0-9]{{{NATIONAL_DIGITS}}}")  # the usual value; it needs no parsing
-_GROUP: Final = re.compile(r"\+?\d+")
+_PLUS: Final = LazyPattern(rf"\+[{_SEPARATORS}]{{0,2}}\Z")  # before a run
+_STORED_PHONE: Final = LazyPattern(rf"\+{HOME_CODE}[0-9]{{{NATIONAL_DIGITS}}}")  # the usual value; it needs no parsing
+_GROUP: Final = LazyPattern(r"\+?\d+")
 _GROUPS_MAX: Final = 8  # 8 10 998 90 123 45 67 has seven
-_CUT_BEFORE: Final = re.compile(r"\d[.:/]|\w-")  # a run that goes on from a time, a date or the number of a paper
-_CUT_AFTER: Final = re.compile(r"[:/.]\d|,\d{1,6}(?!\d)")
-_PAPER: Final = re.compile(  # words before a number that is no phone
+_CUT_BEFORE: Final = LazyPattern(r"\d[.:/]|\w-")  # a run that goes on from a time, a date or the number of a paper
+_CUT_AFTER: Final = LazyPattern(r"[:/.]\d|,\d{1,6}(?!\d)")
+_PAPER: Final = LazyPattern(  # words before a number that is no phone
     r"(?:инн|стир|inn|stir|пинфл|жшшир|pinfl|jshshir|па[сc]порт\w*|pasport\w*|passport|деклараци\w*|deklara[tc]siya\w*"
     r"|declaration|гтд|бюд|byud|imei|imsi|vin|№|\bno\.?|\bid)[\s:.#№-]*$",
     re.IGNORECASE,
 )
-_CALLED: Final = re.compile(  # after these words, a number is a phone after all
+_CALLED: Final = LazyPattern(  # after these words, a number is a phone after all
     r"\b(?:тел|tel|моб|mob)|phone", re.IGNORECASE
 )
 _LOOK_BACK: Final = 24  # characters
-AMOUNT_UNIT: Final = re.compile(  # words after a number that is no phone
+AMOUNT_UNIT: Final = LazyPattern(  # words after a number that is no phone
     r"\s{0,2}(?:[$€%]|(?:so.{0,2}m|sum|сум|сўм|usd|uzs|долл|dollar|руб|тенге|тонн|tonna|kg|кг|gramm?|грамм?|g|г|dona|дона"
     r"|ta|та|шт)(?![^\W\d]))",
     re.IGNORECASE,
 )
-_DOTTED: Final = re.compile(r"\+\d{1,3}(?:\.\d{2,4}){3,5}(?!\d)")  # without the plus it may be an IP address
+_DOTTED: Final = LazyPattern(r"\+\d{1,3}(?:\.\d{2,4}){3,5}(?!\d)")  # without the plus it may be an IP address
 _NATIONAL: Final = frozenset(  # 90 123 45 67, with any of the spaces left out, and 90 12 34 567
     {(9,), (2, 7), (5, 4), (7, 2), (2, 3, 4), (2, 5, 2), (5, 2, 2), (2, 3, 2, 2), (2, 2, 2, 3)}
 )
@@ -84,10 +85,10 @@ _PLATE_END: Final = rf"(?=(?:{_LATIN_ENDING.upper()})?(?!\w))"
 _NO_REGION: Final = r"(?![ -]?\d{2,3}\b(?![ .,:-]?\d| ?(?:KG|KГ)))"  # a phone, a date or a mass may follow
 # A model or a colour looks like a foreign plate, together with the region of the next one: "2015 oq 01 A 777 BC".
 _NO_PERSONS_PLATE: Final = rf"(?! {_PERSONS_PLATE}{_PLATE_END}{_NO_REGION})"
-_PLATE_AFTER_MODEL: Final = re.compile(  # here either may be meant. 123 ABC 01 456 DEF 01 are two Kazakh plates
+_PLATE_AFTER_MODEL: Final = LazyPattern(  # here either may be meant. 123 ABC 01 456 DEF 01 are two Kazakh plates
     rf"(?<=[A-Z] ){UZBEK_REGION}[ -]?(?:\d{{3}}[ -]?[A-Z]{{3}}|\d{{4}}[ -]?[A-Z]{{2}}){_PLATE_END}{_NO_REGION}"
 )
-_PLATE: Final = re.compile(  # first those that begin with a digit: so each place is tried for half of them
+_PLATE: Final = LazyPattern(  # first those that begin with a digit: so each place is tried for half of them
     r"(?<!\w)(?:(?=\d)(?:"
     rf"{_PERSONS_PLATE}"  # Uzbekistan, a person's: 01 A 777 BC
     r"|\d\d[ -]?\d{3}[ -]?[A-Z]{3}"  # Uzbekistan, a company's: 01 777 ABC
@@ -104,15 +105,15 @@ _PLATE: Final = re.compile(  # first those that begin with a digit: so each plac
     r"|[DTX][ -]?\d{3}[ -]?\d{3}|C\d{6}|CMD[ -]?\d\d-?\d\d|UN[ -]?\d{4}"  # diplomatic
     rf")){_PLATE_END}"
 )
-_LETTERS: Final = re.compile("[A-Z]+")
-_GROUPED: Final = re.compile(  # capitals and digits, some of them digits; no date. Six groups span 107 characters
+_LETTERS: Final = LazyPattern("[A-Z]+")
+_GROUPED: Final = LazyPattern(  # capitals and digits, some of them digits; no date. Six groups span 107 characters
     r"(?<![\w-])(?!\d{4}-\d\d-\d\d)(?=[A-Z -]{0,107}\d)[A-Z\d]{1,17}(?:[ \u00a0-][A-Z\d]{1,17}){1,5}"
     rf"(?=(?:{_LATIN_ENDING})?(?![\w-]))"
 )
-_SOLID: Final = re.compile(  # or a VIN
+_SOLID: Final = LazyPattern(  # or a VIN
     r"(?<![\w+.,])(?:[A-Z]{0,3}\d{7,17}|(?=[A-Z\d]{13}\d{4})[A-Z\d]{17})" rf"(?=(?:{_LATIN_ENDING})?(?!\w))"
 )
-_FOUR_DIGITS: Final = re.compile(r"\d{4}")
+_FOUR_DIGITS: Final = LazyPattern(r"\d{4}")
 _NUMBER_MIN, _NUMBER_MAX = 7, 20  # letters and digits
 _UNITS: Final = frozenset(
     {"KG", "GR", "MG", "ML", "KM", "CM", "MM", "MB", "GB", "TA", "USD", "UZS", "SUM", "SOM", "RUB", "EUR", "KZT", "PCS"}
@@ -121,7 +122,7 @@ AMOUNT_AND_DATE_WORDS: Final = _UNITS | {  # the only letters in an amount or a 
     "OF", "IN", "AT", "TO", "ON", "BY", "OR", "NO", "AND", "FOR", "THE", "HA", "OT", "CO", "HE", "JAN",
     "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC",
 }  # fmt: skip
-_COMPANY_PLATE: Final = re.compile(rf"(?<!\d[.:/-])(?:0\d|{UZBEK_REGION})[ -]?\d{{3}}[ -]?(?P<letters>[A-Z]{{3}})")
+_COMPANY_PLATE: Final = LazyPattern(rf"(?<!\d[.:/-])(?:0\d|{UZBEK_REGION})[ -]?\d{{3}}[ -]?(?P<letters>[A-Z]{{3}})")
 
 
 def plain_gaps(text: str) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, Literal, NamedTuple, TypeAlias
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import LOOKALIKES, compact_number
 from ledger.search.language.document_numbers import (
     DECLARATION,
@@ -29,19 +30,19 @@ from ledger.search.language.unknown_plates import SHORT_MAKES, find_unknown_plat
 NumberKind: TypeAlias = Literal["plate", "phone", "number"]
 TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
 
-_CLAUSE_END: Final = re.compile(r"[,;()]")
-_BETWEEN_NUMBERS: Final = re.compile(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")
-_LETTER_O: Final = re.compile("[oOоО]")
-_KYRGYZ_LETTERS: Final = re.compile(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
-_SHORT_KYRGYZ: Final = re.compile(r"\b0[1-9][ -]?\d{3}[ -]?[^\W\d]{2}\b")  # 01 123 AB, typed without its KG
-_WORD: Final = re.compile(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
-_NAME_WORD: Final = re.compile(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
-_ADJECTIVE: Final = re.compile("[а-яё]+ск(?:ий|ая|ое|ие)")  # with a capital, it may be a surname
-_WORD_LIKE_SERIES: Final = re.compile(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -]?\d)")  # «г/н AG 1234 BH» is not HAG1234BH
-_SERIES: Final = re.compile(r"[A-Z]{2}\d+")
-_PASSPORT: Final = re.compile(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
-_SOFTWARE_VERSION: Final = re.compile(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
-_COMMON_FIGURES: Final = re.compile(
+_CLAUSE_END: Final = LazyPattern(r"[,;()]")
+_BETWEEN_NUMBERS: Final = LazyPattern(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")
+_LETTER_O: Final = LazyPattern("[oOоО]")
+_KYRGYZ_LETTERS: Final = LazyPattern(r"\bKGZ?[ -]?(0\d[ -]?\d{3}[ -]?\w{3})\b|\b(0\d[ -]?\d{3}[ -]?\w{3})[ -]?KGZ?\b")
+_SHORT_KYRGYZ: Final = LazyPattern(r"\b0[1-9][ -]?\d{3}[ -]?[^\W\d]{2}\b")  # 01 123 AB, typed without its KG
+_WORD: Final = LazyPattern(r"[^\W\d]{5}")  # no group of a number has so many letters, unless it is a VIN
+_NAME_WORD: Final = LazyPattern(r"\b[^\W\d_]+(?:['‘’`][^\W\d_]+)*\b")
+_ADJECTIVE: Final = LazyPattern("[а-яё]+ск(?:ий|ая|ое|ие)")  # with a capital, it may be a surname
+_WORD_LIKE_SERIES: Final = LazyPattern(r"\b(?:на|[вкнсу])(?= [A-Z]{1,4}[ -]?\d)")  # «г/н AG 1234 BH» is not HAG1234BH
+_SERIES: Final = LazyPattern(r"[A-Z]{2}\d+")
+_PASSPORT: Final = LazyPattern(r"\b(?:[A-ZА-Я]{2}[ -]?|[a-z]{2})\d{7}\b")
+_SOFTWARE_VERSION: Final = LazyPattern(r"(?<=\b\d{15}) ?/ ?\d\d\b(?![ -]\d)")  # after an IMEI, on a handset's screen
+_COMMON_FIGURES: Final = LazyPattern(
     # «1500000 сум». A sum has five digits, unlike the plate 01 777 SUM.
     r"(?i:(?<![\w+])(?:\d{5,}|(?<!\d[ -])\d{1,3}(?:[ .,]\d{3}){2,}|(?<!\d[ -])\d{2,3}[ .,]000)"
     r" ?(?:с[уўо]м(?:ов|а|они)?|so['‘’ʻ`]?m|sum|uzs|usd|eur|долл\w*|dollar\w*|евро|руб(?:л\w+)?|тенге|\$)(?!\w))"
@@ -50,12 +51,12 @@ _COMMON_FIGURES: Final = re.compile(
     r"|\b(?:ст\.? ?|С[тТ]\. ?|[aA]rt\. ?)(?:\d{3}, ?){0,5}\d{2,3}(?:[.-]\d)? (?:УК|CC)\b"
     r"|\b[Рр]ост [12]\d\d ?см\b|\b[Вв]ес \d{2,3} ?кг\b"
 )
-_CONTAINER: Final = re.compile(r"\b[A-Z]{3,4}\d{6,7}\b")
-_SHORT_NAME: Final = re.compile(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
-_YEARS: Final = re.compile(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
-_OTHER_ENDINGS: Final = re.compile(r"(\+?\d(?:[ ()-]{0,2}\d){6,14})((?: ?/ ?\d\d(?![ -]?\d))+)")  # 90 123 45 67/68
-_NINE_DIGITS: Final = re.compile(r"(?<![\w+])(?<!\d[ ()-])(?<!\d[ ()-]{2})\d(?:[ ()-]{0,2}\d){8}(?![ ()-]{0,2}\d|\w)")
-_NEIGHBOUR: Final = re.compile(  # folded. These countries have phones of nine digits too
+_CONTAINER: Final = LazyPattern(r"\b[A-Z]{3,4}\d{6,7}\b")
+_SHORT_NAME: Final = LazyPattern(r"(?:(?:[^\W\d]['‘’`]?){2,3},? ){2,3}(?:19|20)\d\d")  # Kim Yan 1985
+_YEARS: Final = LazyPattern(r"(?:19|20)\d\d(?:(?:19|20)\d\d|YIL[A-Z]*)")  # 1980-1985, 1985-yil
+_OTHER_ENDINGS: Final = LazyPattern(r"(\+?\d(?:[ ()-]{0,2}\d){6,14})((?: ?/ ?\d\d(?![ -]?\d))+)")  # 90 123 45 67/68
+_NINE_DIGITS: Final = LazyPattern(r"(?<![\w+])(?<!\d[ ()-])(?<!\d[ ()-]{2})\d(?:[ ()-]{0,2}\d){8}(?![ ()-]{0,2}\d|\w)")
+_NEIGHBOUR: Final = LazyPattern(  # folded. These countries have phones of nine digits too
     r"\+ ?(?:99[26]|93)|\b(?:t[ao]d?jik|[kq][iy]rg[iy]z|afg|dushanbe|[xh][ou]d?jand|bishkek|(?:rt|kr|tjk?|kgz?|osh)\b)"
 )
 IMEI_DIGITS: Final = 14  # without the check digit

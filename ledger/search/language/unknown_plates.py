@@ -4,16 +4,17 @@ import re
 from itertools import groupby
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.search.language.labels import split_label
 from ledger.search.language.selectors import AMOUNT_AND_DATE_WORDS
 
-_THREE_DIGITS: Final = re.compile(r"\d{3}")
-_PIECE: Final = re.compile(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # an amount or a date, a word, or a sign
-_GROUP: Final = re.compile(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
-_YEAR: Final = re.compile(r"(?:19|20)\d\d\D*")
-_NUMBERED_MODEL: Final = re.compile(r"(?:[GMUV]AZ|KAMAZ|ZIL)\d{3,8}")  # other makes have none: KIA 4821 is a plate
-_MODEL: Final = re.compile(  # LX570 or 313CDI, but neither a passport nor a container
+_THREE_DIGITS: Final = LazyPattern(r"\d{3}")
+_PIECE: Final = LazyPattern(r"\d+(?:[.,:/]\d+)+|[\w'‘’ʻʼ`]+|[^\w\s-]")  # an amount or a date, a word, or a sign
+_GROUP: Final = LazyPattern(r"(?:[A-Z]{1,3}(?![A-Z])|[0-9]{1,6}(?![0-9]))+")
+_YEAR: Final = LazyPattern(r"(?:19|20)\d\d\D*")
+_NUMBERED_MODEL: Final = LazyPattern(r"(?:[GMUV]AZ|KAMAZ|ZIL)\d{3,8}")  # other makes have none: KIA 4821 is a plate
+_MODEL: Final = LazyPattern(  # LX570 or 313CDI, but neither a passport nor a container
     r"(?![A-Z]{1,2}\d{7}|[A-Z]{3}U\d)[A-Z][A-Z\d]{3,11}|\d{3,4}[A-Z]{1,3}"
 )
 SHORT_MAKES: Final = ("BMW", "BYD", "DAF", "FAW", "GAZ", "JAC", "KIA", "MAN", "MAH", "MAZ", "UAZ", "VAZ", "ZIL")

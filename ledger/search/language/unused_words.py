@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Final, Generic, Literal, NamedTuple, TypeAlias, TypeVar
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
@@ -95,7 +96,7 @@ _BOUNDS: Final = (
     r"|predpolojitelno|vozmojno|vozle|bliz|pod|before|after|until|till|since|near|early|late|mid|end|start|beginning"
     r"|possibly|suspected|qadar|keyin|song|oldin|avval|beri|yaqin(?:ida)?|boshi(?:da)?|oxiri(?:da)?"
 )
-_MULTIPLYING_REMARK: Final = re.compile(r"\b(?:x ?\d|\d+ ?x\b|za (?:1|odin|odnu|sht|yed))|\* ?\d")  # «х3», «за 1 шт»
+_MULTIPLYING_REMARK: Final = LazyPattern(r"\b(?:x ?\d|\d+ ?x\b|za (?:1|odin|odnu|sht|yed))|\* ?\d")  # «х3», «за 1 шт»
 SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
 _PUNCTUATION: Final = '.,;:()«»"“”„-–— '
 _WORDS_MAX: Final = 12  # of a text in which `read_among_words` looks for a value

@@ -3,6 +3,8 @@
 import re
 from typing import Final
 
+from keys.patterns import LazyPattern
+
 _WITHOUT_OWN_LETTERS: Final = str.maketrans("ўқғҳ", "укгх")
 _STEMS: Final = {  # no usual Russian word begins like one of these
     stem.translate(_WITHOUT_OWN_LETTERS): stem
@@ -11,8 +13,8 @@ _STEMS: Final = {  # no usual Russian word begins like one of these
         "ортиқ", "қадоқ", "қадоғ", "ўрам", "қути", "миқдор", "ўттиз", "қирқ", "тўқсон", "тўққиз", "тўрт",
     )
 }  # fmt: skip
-_STEM: Final = re.compile(rf"\b(?:{'|'.join(_STEMS)})", re.IGNORECASE)
-_TEN: Final = re.compile(r"\bун(?=(?:та|лаб)?\b)", re.IGNORECASE)
+_STEM: Final = LazyPattern(rf"\b(?:{'|'.join(_STEMS)})", re.IGNORECASE)
+_TEN: Final = LazyPattern(r"\bун(?=(?:та|лаб)?\b)", re.IGNORECASE)
 
 
 def restore_uzbek_letters(text: str) -> str:

@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar, cast
 
+from keys.patterns import LazyPattern
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
 from node.api.calls.states import StateRow
@@ -25,10 +26,10 @@ if TYPE_CHECKING:
 
 _Listing = TypeVar("_Listing")
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
-_FILTER: Final = re.compile(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
-_MAY_BE_NAME: Final = re.compile(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
+_FILTER: Final = LazyPattern(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
+_MAY_BE_NAME: Final = LazyPattern(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
 _NUMBER_DIGITS_MIN: Final = 3  # of any plate, phone or number that the wanted list compares
-_TWO_WORDS: Final = re.compile(r"[^\W\d]+ [^\W\d]+")
+_TWO_WORDS: Final = LazyPattern(r"[^\W\d]+ [^\W\d]+")
 
 
 class MatchList(NamedTuple, Generic[_Listing]):

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Final, Literal, NamedTuple
 
-from ledger.records.workflow import position
+from ledger.records.field_values import position
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import means_region, region_name
 from node.api.arguments import MATCHES_MAX

@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Final
 
-from ledger.records.workflow import distance_m, position
+from ledger.records.field_values import position
+from ledger.records.workflow import distance_m
 from ledger.search.language.gazetteer import region_of
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.row_state import is_standing

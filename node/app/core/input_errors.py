@@ -1,14 +1,14 @@
 """Reports what a person typed wrongly as a UsageError."""
 
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
 from keys.errors import FormatError, UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 
-_ID: Final = re.compile(r"[0-9a-f]{1,64}")
+_ID: Final = LazyPattern(r"[0-9a-f]{1,64}")
 
 
 @contextmanager

@@ -6,6 +6,7 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.field_values import decimal
 from ledger.records.seized_items import GRAMS
@@ -34,21 +35,21 @@ from node.text.labels import amount_text
 from protocol.codec import Value
 
 _EXAMPLE: Final = translatable("pregabalin 4 packages; or: 4 bags of heroin, in total 300 g")
-_NAMED_STRENGTH: Final = re.compile(  # a number of tablets is not written so
+_NAMED_STRENGTH: Final = LazyPattern(  # a number of tablets is not written so
     r"(?<=[^\W\d]-)(\d+)(?![\d.,]*\d| \d{3})"
     r"|(?<![\d.,])(\d+)(?=\W*$|, ?[^\W\d]| (?:таблетк[аи]|капсул[аы]|упаковка|пачка|в |in |"
     r"[^\W\d]+(?:si|lar|lari|da|си|лар|лари|да)\b))",
     re.IGNORECASE,
 )
-_AGREEING_COUNT: Final = re.compile(r"(?<![1-])[1-4] (?:таблетк|капсул|упаковк|пачк)", re.IGNORECASE)  # «2 таблетки»
-_GRAMS_AND_STRENGTH: Final = re.compile(r"\d ?g[a-z]*\W+\d+ ?mg")  # folded: «прегабалин 42 г 300 мг»
-_PACK_SIZE: Final = re.compile(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
-_COUNT_IN_NAME: Final = re.compile(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
-_EACH_IN_NAME: Final = re.compile(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
-_COUNTING_FORM: Final = re.compile(  # folded. «таблетки» and «в пакете» say what was weighed; «таблеток» counts
+_AGREEING_COUNT: Final = LazyPattern(r"(?<![1-])[1-4] (?:таблетк|капсул|упаковк|пачк)", re.IGNORECASE)  # «2 таблетки»
+_GRAMS_AND_STRENGTH: Final = LazyPattern(r"\d ?g[a-z]*\W+\d+ ?mg")  # folded: «прегабалин 42 г 300 мг»
+_PACK_SIZE: Final = LazyPattern(r"(?:№|\bN) ?\d+\D*$")  # as a box says it: «таблетки №20»
+_COUNT_IN_NAME: Final = LazyPattern(r"(?<![\w-])\d+ ?[^\W\d]{2}")  # «30 флаконов», but not JWH-018 or 5F-ADB
+_EACH_IN_NAME: Final = LazyPattern(r"\b(?:kajd[a-z]+|each|apiece|[hx]ar bir[a-z]*|po\W*$)")  # for folded text
+_COUNTING_FORM: Final = LazyPattern(  # folded. «таблетки» and «в пакете» say what was weighed; «таблеток» counts
     r"(?:^(?:tabl?|tup|upa?k?|amp|fl|kaps|kust[ai]?)|ov|etok|ovok|ek|ul|eniy)\.?$"
 )
-_OTHER_THING: Final = re.compile(r"\+|\bвес(?:ы|ах|ами)\b", re.IGNORECASE)  # «героин + пакет 50 г»; scales
+_OTHER_THING: Final = LazyPattern(r"\+|\bвес(?:ы|ах|ами)\b", re.IGNORECASE)  # «героин + пакет 50 г»; scales
 _LEAST_NET_SHARE: Final = Decimal("0.7")  # of a gross mass; heavier packaging is asked about
 _STRONGEST_TABLET_G: Final = Decimal("0.8")
 

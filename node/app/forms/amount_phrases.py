@@ -6,6 +6,7 @@ from functools import cache, lru_cache
 from itertools import takewhile
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.records.seized_items import GRAMS
 from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
@@ -13,17 +14,19 @@ from ledger.search.language.gazetteer import concepts, substance_of
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
 from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 
-_TOKEN: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)")
-_UZBEK_SUFFIX: Final = re.compile(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
-_EMPTY_BRACKETS: Final = re.compile(r"\([\s,;]*\)")
-_COMMA_AT_BRACKET: Final = re.compile(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
-_AND_A_HALF: Final = re.compile(  # "2 yarim kg"
+_TOKEN: Final = LazyPattern(
+    r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)"
+)
+_UZBEK_SUFFIX: Final = LazyPattern(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
+_EMPTY_BRACKETS: Final = LazyPattern(r"\([\s,;]*\)")
+_COMMA_AT_BRACKET: Final = LazyPattern(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
+_AND_A_HALF: Final = LazyPattern(  # "2 yarim kg"
     r"(?<!\S)(\d{1,3}) (?:yarim|ярим|с половиной)"
     r"(?= (?:kg|kilo|gr|(?:kilo)?gramm|кг|кило|гр|(?:кило)?грамма?)\b(?!.?(?:lik|лик)))",
     re.IGNORECASE,
 )
-_HALF_KILO: Final = re.compile(r"(?<!\S)пол[ -]?кило(?:грамма)?(?!\S)", re.IGNORECASE)
-_SHORT_QUANTITY: Final = re.compile(r"(?<=\bв )кол-ве\b", re.IGNORECASE)
+_HALF_KILO: Final = LazyPattern(r"(?<!\S)пол[ -]?кило(?:грамма)?(?!\S)", re.IGNORECASE)
+_SHORT_QUANTITY: Final = LazyPattern(r"(?<=\bв )кол-ве\b", re.IGNORECASE)
 _FIRST_OF_TWO_UNITS: Final = r"\d+ (?:kg|kilo[a-z]*|(?:gr?|gram[a-z]*)(?= \d+ mg))"
 _MASS: Final = rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
 _PATTERNS: Final = {  # for folded tokens with a space between them

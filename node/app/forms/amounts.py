@@ -6,6 +6,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import unit_of
@@ -15,10 +16,10 @@ from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 from node.text.labels import THOUSANDTHS, amount_text
 
-NUMBER: Final = re.compile(  # a point after a word, as in «гер.5 г», ends the word
+NUMBER: Final = LazyPattern(  # a point after a word, as in «гер.5 г», ends the word
     r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|(?:(?<![\w.,)])[.,])?\d+(?:[.,]\d+)*"
 )
-LIKE_THOUSANDS: Final = re.compile(r"[1-9]\d{0,2}\.\d{3}")  # a stored fraction whose point may have meant thousands
+LIKE_THOUSANDS: Final = LazyPattern(r"[1-9]\d{0,2}\.\d{3}")  # a stored fraction whose point may have meant thousands
 COUNTED: Final = ("tablet", "plant", "package")
 PIECES: Final = "piece"  # in place of a unit's code, until it is known what is counted
 _PIECE_WORDS: Final = frozenset(  # `unit_of` takes most of these for tablets, but they may count anything
@@ -35,13 +36,13 @@ _KILOGRAMS: Final = {  # units of mass that a record cannot have, by their folde
     }.items()
     for word in words.split()
 }
-_TOO_PRECISE: Final = re.compile(r"\d{1,12}\.\d{7,40}", re.ASCII)  # a record has at most six decimals
+_TOO_PRECISE: Final = LazyPattern(r"\d{1,12}\.\d{7,40}", re.ASCII)  # a record has at most six decimals
 _DIGITS_MAX: Final = 60
 
-_TWO_UNITS: Final = re.compile(
+_TWO_UNITS: Final = LazyPattern(
     r"(?<![\d.,])(\d{1,9}) ?([^\W\d]+)[.,]? ?(?:(?:и|va|and) )?(\d{1,3})(?:[.,](\d{1,2}))? ?([^\W\d]+)\.?"
 )
-_WORD: Final = re.compile(rf"[{SIGNS}]|[^\s.,;{SIGNS}]+")
+_WORD: Final = LazyPattern(rf"[{SIGNS}]|[^\s.,;{SIGNS}]+")
 
 
 class WrittenUnit(NamedTuple):

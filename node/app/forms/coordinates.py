@@ -6,6 +6,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from node.app.forms.stray_numbers import check_numbers
 
 _NUMBER: Final = r"[0-9]{1,3}(?:[.,][0-9]{1,20})?"
@@ -49,8 +50,8 @@ _LINKS: Final = {
 _VIEW_PATH: Final = r"(?:/maps?(?:/[0-9]+/[\w-]+)?)?(?:/@[^/]+(?:/data=!3m1!1e[0-9])?)?/?"
 _CITY_PATH: Final = r"(?:/[\w-]+)?/?"  # of 2GIS
 _VIEW_PARAMETERS: Final = frozenset({"ll", "m", "z", "zoom", "spn", "l", "t", "layers", "hl", "lang", "entry", "g_ep"})
-_LINK: Final = re.compile(r"geo:|(?:https?://)?(?P<host>[a-z0-9.-]+\.[a-z]{2,})/", re.IGNORECASE)
-_ROUTE: Final = re.compile(r"/dir(?:ections)?[/?]|[?&](?:rtext|daddr|route)=|[?&]pt=[^&]*~")
+_LINK: Final = LazyPattern(r"geo:|(?:https?://)?(?P<host>[a-z0-9.-]+\.[a-z]{2,})/", re.IGNORECASE)
+_ROUTE: Final = LazyPattern(r"/dir(?:ections)?[/?]|[?&](?:rtext|daddr|route)=|[?&]pt=[^&]*~")
 _EXAMPLE: Final = "38.41, 67.96"
 _DECIMALS_MAX: Final = 9  # that the schema allows
 _CHARS_MAX: Final = 2000

@@ -7,12 +7,13 @@ from functools import cache
 from typing import Final
 from unicodedata import combining, normalize
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import country_of
 from protocol.country import TRANSLATIONS
 
 _NAME_CHARS_MAX: Final = 120
-_PART_OF_NAME: Final = re.compile(  # any other bracket may doubt or deny the country, and its field keeps no words
+_PART_OF_NAME: Final = LazyPattern(  # any other bracket may doubt or deny the country, and its field keeps no words
     r"\((?:[A-Z]{2,3}|England and Wales|Scotland|Northern Ireland|[\w ]*(?:Republic|States?|Kingdom) of(?: the)?)\)"
 )
 _SMALL_WORDS: Final = frozenset({"of", "the", "and", "i", "va"})

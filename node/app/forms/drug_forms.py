@@ -4,6 +4,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.word_kinds import CONTAINER, FORM_WORDS, RESIN
 from node.text.i18n import noted
@@ -42,7 +43,7 @@ _ONLY_IN_TABLETS: Final = frozenset({
     "phenazepam", "zopiclone", "zolpidem", "zaleplon", "phenobarbital", "lorazepam", "oxazepam", "nitrazepam",
     "flunitrazepam", "oxycodone", "methaqualone",
 })  # fmt: skip
-_HEMP: Final = re.compile(r"\b(?:konopl|kanop)")  # the growing plant, unlike «марихуана», which comes in packages
+_HEMP: Final = LazyPattern(r"\b(?:konopl|kanop)")  # the growing plant, unlike «марихуана», which comes in packages
 
 
 @lru_cache(1 << 10)

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from datetime import timedelta
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.records.field_values import time_ms
 from ledger.search.language.date_words import distance_from_now, month_number, says_about
 from ledger.search.language.folding import fold
@@ -31,21 +32,21 @@ _UNITS: Final = {
     }.items()
     for word in words.split()
 }
-_LEADING_WORDS: Final = re.compile(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
-_UNTIL_HOUR: Final = re.compile(  # «до 18 ч», «к шести часам» and «до 3 дня» are no lengths of time
+_LEADING_WORDS: Final = LazyPattern(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
+_UNTIL_HOUR: Final = LazyPattern(  # «до 18 ч», «к шести часам» and «до 3 дня» are no lengths of time
     rf"\b(?:do|ko?|po|by|until|till) (?:(?P<hour>[01]?\d|2[0-4]|{'|'.join(COUNT_WORDS)}) ?|(?=chas[au]\b))"
     r"(?:(?:ch|chas[a-z]*|h|hours?)\b\.?|(?=utra|dnya|vechera|nochi))"
 )
-_UZBEK_UNTIL_HOUR: Final = re.compile(r"\b((?:kechki|kech[qk]urun|ertalab|kunduzi|tungi|tonggi) \d\d?) ?gacha$")
-_UNTIL_CLOCK: Final = re.compile(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
-_ORDINAL_OR_LENGTH: Final = re.compile(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
-_ENDINGS: Final = re.compile(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
-_LENGTH: Final = re.compile(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
-_ONLY_LENGTH: Final = re.compile(  # what follows these is no time of day
+_UZBEK_UNTIL_HOUR: Final = LazyPattern(r"\b((?:kechki|kech[qk]urun|ertalab|kunduzi|tungi|tonggi) \d\d?) ?gacha$")
+_UNTIL_CLOCK: Final = LazyPattern(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
+_ORDINAL_OR_LENGTH: Final = LazyPattern(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
+_ENDINGS: Final = LazyPattern(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
+_LENGTH: Final = LazyPattern(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
+_ONLY_LENGTH: Final = LazyPattern(  # what follows these is no time of day
     r"^cherez |^(?:v techeniy?e|in|for) \d\d?(?:[ :-]\d| ?(?:ch|h))|^na \d+-\d+ ch"
 )
 _DURING_THE_DAY: Final = ("v techeniye dnya", "kun davomida")
-_PERIOD_END: Final = re.compile(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
+_PERIOD_END: Final = LazyPattern(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
 _PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
     fold(declined): day
     for declined, day in {

@@ -2,7 +2,6 @@
 
 import copy
 import json
-import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
@@ -12,6 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from keys.errors import FormatError, LocalError, UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item, with_qualifiers
 from node.system.encodings import encoding_of
@@ -23,7 +23,7 @@ INPUT_BYTES_MAX: Final = 256 * 1024 * 1024
 _CONTAINERS_MAX: Final = 3_000_000  # objects and lists in a JSON file; each takes 70 bytes of memory or more
 _DEPTH_MAX: Final = 32  # of objects and lists inside each other; no record needs more than 8
 _BLOCK_BYTES: Final = 1 << 20
-_NAME_PART: Final = re.compile(r"([^.\[\]]+)|\[(\d{0,9})\]")
+_NAME_PART: Final = LazyPattern(r"([^.\[\]]+)|\[(\d{0,9})\]")
 _ITEMS_MAX: Final = 1000  # in one array given on the command line
 
 

@@ -6,6 +6,7 @@ from functools import cache, cached_property
 from typing import TYPE_CHECKING, Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from node.api.calls.members import UnitsRequest
 from node.api.request import send
 from node.app.core.interaction import Choose, Unranked, choose, notify
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
     from node.app.forms.unit_lookup import UnitNames
 
 _KINDS: Final = ("agency", "unit", "acting_unit", "position")
-_CODE: Final = re.compile(r"[a-z0-9-]{1,24}")
+_CODE: Final = LazyPattern(r"[a-z0-9-]{1,24}")
 _CHARS_MAX: Final = 2000  # a longer text is no name, and is left to the schema check
 _CACHED_MAX: Final = 1000
 

@@ -1,12 +1,12 @@
 """Asks what the items of one line have to do with each other: one may be a total, or have a word for them all."""
 
-import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import accumulate, pairwise, product
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.gazetteer import substance_codes
 from ledger.search.language.unused_words import meaningful_words
@@ -29,8 +29,8 @@ from node.text.i18n import _
 
 _LINES_MAX: Final = 100  # of a seizure; its schema refuses more
 _CHARS_MAX: Final = 2000
-_WORDS_AFTER_COMMA: Final = re.compile(r",([^\d()]+)$")
-_COUNT_AFTER_COMMA: Final = re.compile(r", ((?:в|in) \d+ [^\W\d]+)$")
+_WORDS_AFTER_COMMA: Final = LazyPattern(r",([^\d()]+)$")
+_COUNT_AFTER_COMMA: Final = LazyPattern(r", ((?:в|in) \d+ [^\W\d]+)$")
 _ROUNDING_SLACK: Final = Decimal("0.03")  # the share by which a total may differ from the sum of its lots
 _ESTIMATE_SLACK: Final = Decimal("0.15")  # the same beside «около»
 _DOUBLE_READINGS_MAX: Final = 6  # of amounts such as "2,410"

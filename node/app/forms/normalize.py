@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.exhibit_accounts import NO_DRUG, RESULT
 from ledger.records.field_values import decimal
@@ -94,19 +95,19 @@ _TENSES: Final[Mapping[str, Tense]] = {  # where a field's time lies if its day 
     **dict.fromkeys(("at", "from", "to", "in_force_from", "window.from", "period.to"), "nearest"),
 }
 _NEED_A_YEAR: Final = ("date_of_birth", "issued", "expires")
-_FROM_NOW: Final = re.compile(r"now|\+\d+[hd]", re.IGNORECASE)  # programs write these into files, too
+_FROM_NOW: Final = LazyPattern(r"now|\+\d+[hd]", re.IGNORECASE)  # programs write these into files, too
 _OWN_UNIT: Final = {"intel": "reporting_unit", "operation": "lead_unit", "sitrep": "unit", "asset": "holder_unit"}
 _CODED: Final = ("substance", "form", "unit")
-_CANONICAL: Final = re.compile(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
-_STORED_CODE: Final = re.compile(r"[a-z][a-z0-9_]+")
-_HAS_WORD: Final = re.compile(r"[^\W\d_]{2}|[~≈<>?]")
-_DASHED_CLOCK: Final = re.compile(r"(?<!\S)\d\d?(?::\d\d ?)?-\d\d(?![\d-])")
-_NUMBER_AND_WORD: Final = re.compile(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
-STORED_TIME: Final = re.compile(r"\d{4}-\d{2}-\d{2}T")
-_WHOLE_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
+_CANONICAL: Final = LazyPattern(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
+_STORED_CODE: Final = LazyPattern(r"[a-z][a-z0-9_]+")
+_HAS_WORD: Final = LazyPattern(r"[^\W\d_]{2}|[~≈<>?]")
+_DASHED_CLOCK: Final = LazyPattern(r"(?<!\S)\d\d?(?::\d\d ?)?-\d\d(?![\d-])")
+_NUMBER_AND_WORD: Final = LazyPattern(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
+STORED_TIME: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}T")
+_WHOLE_DAY: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}")
 # a text is fitted only under these
 _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
-_FRACTION: Final = re.compile(r"\d{4}-.{14}\.\d")
+_FRACTION: Final = LazyPattern(r"\d{4}-.{14}\.\d")
 _TEXTS_MAX: Final = 1000  # distinct texts that are cached for one field
 _PARSED_CHARS_MAX: Final = 2000  # a longer text is no date, number or code, and is left to the schema check
 _PARSED_ITEMS_MAX: Final = 1000  # likewise a longer list

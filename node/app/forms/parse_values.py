@@ -10,6 +10,7 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
 from ledger.search.language.date_words import (
@@ -82,29 +83,29 @@ from protocol.zone import ZONE_SUFFIX, parse_iso
 UNITS: Final = ("g", "kg", "mg", "l", "ml", "tablet", "plant", "package")
 _UNIT_NAMES: Final = (noted("kg"), noted("g"), noted("mg"))  # the others are forms, or words of the report
 _FORM_OF_UNIT: Final = {"tablet": "tablet", "plant": "plant", "l": "liquid", "ml": "liquid"}
-_PARTIAL_DATE: Final = re.compile(
+_PARTIAL_DATE: Final = LazyPattern(
     r"(?:(?P<month>\d{1,2})[./-])?(?P<year>\d{4})(?: ?(?:yil|йил|года?|г|y|й)\b\.?)?(?: ?(?:р|т|t)\.?)?"
 )
 _NUMBERS_MAX: Final = 8  # in the line of one drug
-_NAME_DIGITS: Final = re.compile(  # no amount begins with 0 and another digit, unless it stands for thousands
+_NAME_DIGITS: Final = LazyPattern(  # no amount begins with 0 and another digit, unless it stands for thousands
     r"(?<![\d.,])(?<!\d[ '])0\d+(?=[ ,]+[.,]?\d)|(?<=[^\W\d][-\u2010-\u2015])0\d+"
 )
-_JOINED_NAME: Final = re.compile(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
-_ABBREVIATION: Final = re.compile(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
-_JOINED_COUNT: Final = re.compile(r"\W?\d+[,;]?[^\W\d]{2,}\W*")  # such as «30фл.»
-_HAS_WORD: Final = re.compile(r"[^\W\d_]{2}")
-_RANGE_OF_CLOCKS: Final = re.compile(r" \d\d?:\d\d ?-\d\d:\d\d$")  # unless it is read as a time with its zone
+_JOINED_NAME: Final = LazyPattern(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
+_ABBREVIATION: Final = LazyPattern(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
+_JOINED_COUNT: Final = LazyPattern(r"\W?\d+[,;]?[^\W\d]{2,}\W*")  # such as «30фл.»
+_HAS_WORD: Final = LazyPattern(r"[^\W\d_]{2}")
+_RANGE_OF_CLOCKS: Final = LazyPattern(r" \d\d?:\d\d ?-\d\d:\d\d$")  # unless it is read as a time with its zone
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
-_NUMBERED_LOT: Final = re.compile(  # its number is no part of the amount after it
+_NUMBERED_LOT: Final = LazyPattern(  # its number is no part of the amount after it
     r"\s*(?:[№#] ?\d+|(?:пакет|св[её]рток|объект|paket|bag) \d(?= \d{3}))", re.IGNORECASE
 )
-_LETTER_FOR_DIGIT: Final = re.compile(r"\b(?:[ОоOoЗзlI][.,]?\d+|\d+[.,]?[ОоOoЗз]+)\b")  # «1О г»
-_UNIT_WITHOUT_CODE: Final = re.compile(  # any answer to "in which unit?" would change the amount
+_LETTER_FOR_DIGIT: Final = LazyPattern(r"\b(?:[ОоOoЗзlI][.,]?\d+|\d+[.,]?[ОоOoЗз]+)\b")  # «1О г»
+_UNIT_WITHOUT_CODE: Final = LazyPattern(  # any answer to "in which unit?" would change the amount
     r" (?:мкг|микро|mkg|mcg|[µμu]g|mi[ck]ro|унци|oz|фунт|lb|центн|ц\b|га\b|сот[ок]|soti)", re.IGNORECASE
 )
-_PART_OF_PIECE: Final = re.compile(r"\b(?:list|trav|chast|fragment|kus[ok]|bolak|izmelch|maydalan|leaves|herb)")
-_AND: Final = re.compile(r",|\b(?:и|va|ва|and)\b", re.IGNORECASE)
-_LOST_COMMA: Final = re.compile(r"0\d+")  # «05 г» may be 0,5
+_PART_OF_PIECE: Final = LazyPattern(r"\b(?:list|trav|chast|fragment|kus[ok]|bolak|izmelch|maydalan|leaves|herb)")
+_AND: Final = LazyPattern(r",|\b(?:и|va|ва|and)\b", re.IGNORECASE)
+_LOST_COMMA: Final = LazyPattern(r"0\d+")  # «05 г» may be 0,5
 _AMOUNT_EXAMPLE: Final = translatable("24.35 kg")
 _DOUBTED_KG: Final = 500  # from here on a form asks whether grams were meant
 

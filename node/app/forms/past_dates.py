@@ -5,6 +5,7 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.records.field_values import time_ms
 from ledger.search.language.date_words import date_parts
 from node.app.core.interaction import notify
@@ -17,8 +18,8 @@ _SLACK_MS: Final = 24 * 3_600_000  # for a clock that is behind, or a time zone 
 _ALMOST_A_YEAR_MS: Final = 330 * 24 * 3_600_000  # such a day and month are about to come again, and may be a slip
 _DAY_MS: Final = 24 * 3_600_000
 _FAST_WATCH_MS: Final = 15 * 60_000
-_BARE_CLOCK: Final = re.compile(r"(?:в |soat |at )?\d\d?[:.]\d\d(?: ?da)?")
-_YEAR: Final = re.compile(r"\d{4}(?:-|$)", re.ASCII)
+_BARE_CLOCK: Final = LazyPattern(r"(?:в |soat |at )?\d\d?[:.]\d\d(?: ?da)?")
+_YEAR: Final = LazyPattern(r"\d{4}(?:-|$)", re.ASCII)
 
 
 def possible_date(field: str, date: str, written: str, now_ms: int) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.search.language.case_endings import plain_forms
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import (
@@ -19,11 +20,11 @@ from ledger.search.language.gazetteer import (
 from ledger.search.language.unused_words import denies, is_negation
 
 # All patterns are for folded words.
-_JOURNEY: Final = re.compile(  # beside these, a name says where somebody lives, came from or was going
+_JOURNEY: Final = LazyPattern(  # beside these, a name says where somebody lives, came from or was going
     r"iz|poezd[aeu]?|poyezd[a-z]*|reys[a-z]*|napravleni[a-z]+|soobsheni[a-z]+|yonalish[a-z]*|train|flight|from|towards"
     r"|jitel[a-z]*|urojen[a-z]+|yashovchi[a-z]*|resident"
 )
-_NAMESAKE: Final = re.compile(  # things that are named after a town, a region or a person, wherever they are
+_NAMESAKE: Final = LazyPattern(  # things that are named after a town, a region or a person, wherever they are
     r"ul|ulis[a-z]{1,2}|pr|prospekt[aeu]?|prosp|shosse|trass[aeiu]|(?:avto)?dorog[aeiu]|(?:avto)?magistral[a-z]*"
     r"|pereul(?:ok|k[aeu])|per|proyezd[aeu]?|tupik[aeu]?|bulvar[aeu]?|ploshad[a-z]*|rin(?:ok|k[aeu])|bazar[aeu]?"
     r"|metro[a-z]*|massiv[a-z]*|mkr|mikrorayon[aeu]?|kvartal[a-z]*|ma[hx]all[a-z]+|mfy|msg|ssg|qfy|park[aeu]?"
@@ -35,13 +36,13 @@ _NAMESAKE: Final = re.compile(  # things that are named after a town, a region o
     r"|bereg[a-z]*|poym[aei]|most[aeu]?|qirgo[gq][a-z]*|so[hx]il[a-z]*|boyi(?:da)?|kopri[gk][a-z]*"
     r"|street|st|avenue|road|highway|market|bazaar|subway|square|hotel|cafe|restaurant|theatre|stadium|canal|river"
 )
-_POST: Final = re.compile(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*|p?tp|chbp")
-_INLAND: Final = re.compile(  # such a post may be in the town whose name a border post bears: «пост ГАИ Навои»
+_POST: Final = LazyPattern(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*|p?tp|chbp")
+_INLAND: Final = LazyPattern(  # such a post may be in the town whose name a border post bears: «пост ГАИ Навои»
     r"gai|dps|gsbdd|y[ph]?[hx]+b?|ppx|pps|iib|ovd|ved|tif|jd|railway|police|traffic|airport"
     r"|(?:aero|avia|vokzal|jelezn|milis|milits|polis|polits|patrul|blok)[a-z]*"
 )
 _ALSO_ELSEWHERE: Final = ("/yangiobod", "/boz", "/dostlik")  # districts with a town or post of that name far away
-_OF_A_TOWN: Final = re.compile(  # they leave a region's bare name the name of its capital: «в аэропорту Самарканда»
+_OF_A_TOWN: Final = LazyPattern(  # they leave a region's bare name the name of its capital: «в аэропорту Самарканда»
     r"vo?|na|u|po|pri|i|va|gor|bliz|vblizi|vozle|okolo|sentr[aeu]?|okrain[aeu]|territori[a-z]+|prigorod[aeu]?|star[a-z]+"
     r"|mejdunarodn[a-z]+|aeroport[a-z]*|(?:avto)?vokzal[a-z]*|(?:avto)?stansi[a-z]+|jeleznodorojn[a-z]+|jd|j|d|port[a-z]*"
     r"|v[iy]*ezd[aeu]?|respublik[a-z]*|uzbekist[a-z]+|ozbekist[a-z]+|ruz|uz|uvd|ovd|guvd|iib|iibb|gruzov[a-z]+|ved|tif"
@@ -49,26 +50,26 @@ _OF_A_TOWN: Final = re.compile(  # they leave a region's bare name the name of i
     r"|in|at|on|of|the|near|centre|center|outskirts|international|airport|railway|bus|station|town|republic"
 )
 _AT: Final = ("v", "vo", "na", "u", "in", "at", "the")
-_NEAR: Final = re.compile(r"vozle|okolo|bliz|vblizi|near|yaqinida|yonida|oldida")
-_TO_OR_FROM: Final = re.compile(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
-_HOUSE: Final = re.compile(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
-_DISTANCE_FROM: Final = re.compile(  # as written: «в 40 км от Ташкента» may lie in another region
+_NEAR: Final = LazyPattern(r"vozle|okolo|bliz|vblizi|near|yaqinida|yonida|oldida")
+_TO_OR_FROM: Final = LazyPattern(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
+_HOUSE: Final = LazyPattern(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
+_DISTANCE_FROM: Final = LazyPattern(  # as written: «в 40 км от Ташкента» may lie in another region
     r"(?:км|километр\w*|km)\.? (?:к \w+ |\w+ )?(?:от|from|of) .*|\b(?:севернее|южнее|западнее|восточнее) .*"
 )
-_NEIGHBOUR: Final = re.compile(  # as written: the region or district on the other side of a border
+_NEIGHBOUR: Final = LazyPattern(  # as written: the region or district on the other side of a border
     r"\b(?:границ\w+|border) (?:со?|with) \S+ (?:обл|район|region)\w*|\bграниц\w+ с Каракалпак\w+"
     r"|(?<!\S)\S+ (?:(?:viloyati|tumani|вилояти|тумани) )?(?:bilan|билан) (?=chegara|чегара)",
     re.IGNORECASE,
 )
 _REWORDED: Final = (  # into what the gazetteer and these rules know
-    (re.compile(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
-    (re.compile(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
-    (re.compile(r"^ ?s\. ?"), "selo "),
-    (re.compile(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)|^ ?(?=amudarya$)"), "reka "),
-    (re.compile(r"\ba/d\b"), "avtodoroga"),
-    (re.compile(r"\b(?:po puti|(?:posilk|otpravk|dostavk|sledova)[a-z]*) (?:vo?|do)\b"), "towards"),
-    (re.compile(r"\br-n[aeu]?\b"), "rayon"),
-    (re.compile(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
+    (LazyPattern(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
+    (LazyPattern(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
+    (LazyPattern(r"^ ?s\. ?"), "selo "),
+    (LazyPattern(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)|^ ?(?=amudarya$)"), "reka "),
+    (LazyPattern(r"\ba/d\b"), "avtodoroga"),
+    (LazyPattern(r"\b(?:po puti|(?:posilk|otpravk|dostavk|sledova)[a-z]*) (?:vo?|do)\b"), "towards"),
+    (LazyPattern(r"\br-n[aeu]?\b"), "rayon"),
+    (LazyPattern(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
 )
 
 

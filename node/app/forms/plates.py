@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
@@ -20,29 +21,29 @@ from node.app.forms.split_answers import list_answers
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
-_USUAL_PLATE: Final = re.compile(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
-_LETTERS: Final = re.compile(r"[^\W\d_]+")
-_MAKE: Final = re.compile(  # folded. No plate has a word of five letters, so only the shorter makes are listed
+_USUAL_PLATE: Final = LazyPattern(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
+_LETTERS: Final = LazyPattern(r"[^\W\d_]+")
+_MAKE: Final = LazyPattern(  # folded. No plate has a word of five letters, so only the shorter makes are listed
     r"[a-z]{5,}|man|daf|bmw|bmv|kia|byd|jac|faw|gmc|audi|ford|opel|fiat|jeep|howo|xovo|lada|niva|tico|tiko|labo|onix"
     r"|benz|rav|[gvumzlp]az|liaz|kraz|ural|zil|mtz|ttz|reno|pejo|fura|oka"
 )
-_SEPARATOR: Final = re.compile(
+_SEPARATOR: Final = LazyPattern(
     r"(,(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+/]) )", re.IGNORECASE
 )
-_NO_DENIAL: Final = re.compile(  # folded. These deny something else than the plate
+_NO_DENIAL: Final = LazyPattern(  # folded. These deny something else than the plate
     r"\b(?:(?:bez|without|no) [a-z]+|no|ne (?:ostanov|podchin|zaregistr|rastamoj)[a-z]+|not stop[a-z]*|toxtama[a-z]+"
     r"|(?:voditel|vladeles|vladelets) ne (?:ustanov|zaderj)[a-z]+|(?:haydovchi|egasi)[a-z]* aniqlanma[a-z]+)\b"
 )
-_ROLE: Final = re.compile(  # of a vehicle in a road train
+_ROLE: Final = LazyPattern(  # of a vehicle in a road train
     r"(?<= )(?:с |with |yarim )?(?:(?:полу|п/)?прицеп|п/п|тягач|тиркама|tirkama|prit?sep|shatakchi|(?:semi-?)?trailer)",
     re.IGNORECASE,
 )
 _OR: Final = ("ili", "libo", "yoki", "or")
-_DOUBT_BEFORE: Final = re.compile(rf"\b(?:{'|'.join(_OR)}|poxoj[a-z]* na|similar to)$")  # folded
-_YEAR: Final = re.compile(r"\s*(?:19|20)\d\d\s*")
-_WORD: Final = re.compile(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
-_TOKEN: Final = re.compile(r"[^\s,:/()«»\"]+?(?:(?<=[^\W\d_]{4})[-–—](?=\d)|(?=[\s,:/()«»\"]|$))")  # "Nexia-01A123BC"
-_OTHER_NUMBER: Final = re.compile(  # a phone, a date or an amount
+_DOUBT_BEFORE: Final = LazyPattern(rf"\b(?:{'|'.join(_OR)}|poxoj[a-z]* na|similar to)$")  # folded
+_YEAR: Final = LazyPattern(r"\s*(?:19|20)\d\d\s*")
+_WORD: Final = LazyPattern(r"[^\W\d_]{3}|\b(?:oq|оқ|ок)\b", re.IGNORECASE)  # fewer letters may be part of the plate
+_TOKEN: Final = LazyPattern(r"[^\s,:/()«»\"]+?(?:(?<=[^\W\d_]{4})[-–—](?=\d)|(?=[\s,:/()«»\"]|$))")  # "Nexia-01A123BC"
+_OTHER_NUMBER: Final = LazyPattern(  # a phone, a date or an amount
     rf" \d{{1,3}}(?:[ .,:-]\d|{AMOUNT_UNIT.pattern})", re.IGNORECASE
 )
 _PLATE_WORDS_MAX: Final = 5

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import (
     UNKNOWN_REGION,
@@ -22,25 +23,27 @@ from node.text.i18n import _, language
 from protocol.codec import Value
 from protocol.country import COUNTRY
 
-_REGION_CODE: Final = re.compile(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
+_REGION_CODE: Final = LazyPattern(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
 _SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ", "ЮКО", "ГБАО", "TJ", "KG", "KZ", "TM", "AF"))
-_ABBREVIATED_COUNTRY: Final = re.compile(
+_ABBREVIATED_COUNTRY: Final = LazyPattern(
     r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
 )
-_BESIDE_A_COUNTRY: Final = re.compile(  # a border, a road or a street that bears its name; folded
+_BESIDE_A_COUNTRY: Final = LazyPattern(  # a border, a road or a street that bears its name; folded
     "grani|chegara|border|yol|trass|dorog|road|kocha|ulis|ulits|street|fuqaro|citizen|tomon|yonalish|bozor|mahall"
 )
-_BEFORE_A_COUNTRY: Final = re.compile(  # where somebody comes from or goes; folded
+_BEFORE_A_COUNTRY: Final = LazyPattern(  # where somebody comes from or goes; folded
     "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
 )
-_PROVINCE: Final = re.compile(
+_PROVINCE: Final = LazyPattern(
     r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| vil(?:oyati(?:da|ning)?)?| velayat)\b"
     r"|(?<=\bprovinsiya )[a-z]+|(?<=\bprovinsii )[a-z]+"
 )
-_DISTRICT: Final = re.compile(r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b")  # both folded
-_OPPOSITE: Final = re.compile(r"(?i)\b(?:напротив|opposite) (?:г\. ?)?[\w-]+(?: (?:района|области))?")  # may be abroad
+_DISTRICT: Final = LazyPattern(
+    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b"
+)  # both folded
+_OPPOSITE: Final = LazyPattern(r"(?i)\b(?:напротив|opposite) (?:г\. ?)?[\w-]+(?: (?:района|области))?")  # may be abroad
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
-_OF_A_COUNTRY: Final = re.compile("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
+_OF_A_COUNTRY: Final = LazyPattern("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
 
 def find_regions(place: str) -> list[str]:
@@ -134,7 +137,7 @@ def _ends_with_country(words: list[str]) -> bool:
     return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(_NOT_THERE)
 
 
-def _has_unknown_area(place: str, kind: re.Pattern[str]) -> bool:
+def _has_unknown_area(place: str, kind: LazyPattern) -> bool:
     """Return whether a text names a province or a district that this country does not have."""
     return any(_is_unknown_area(area[0]) for area in kind.finditer(fold(place)))
 

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.birth_dates import find_birth, is_birth_word
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
@@ -18,27 +19,27 @@ from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
 PEOPLE_FIELDS: Final = tuple(name for name, field in fields_holding("person").items() if field.is_list)
-_SEPARATOR: Final = re.compile(  # a comma between digits is a decimal separator
+_SEPARATOR: Final = LazyPattern(  # a comma between digits is a decimal separator
     r"((?:,(?!\d)|(?<!\d),)(?: ?(?:and|va|hamda|и|ва|ҳамда) )?| (?:and|va|hamda|и|ва|ҳамда|[&+]) )", re.IGNORECASE
 )
-_WORD: Final = re.compile(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
-_NUMBER_IN_LIST: Final = re.compile(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
-_NAME_WITH_INITIALS: Final = re.compile(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
+_WORD: Final = LazyPattern(r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`-])+")
+_NUMBER_IN_LIST: Final = LazyPattern(r"(?<!\S)(\d\d?)[.)] ?(?=[^\W\d])")
+_NAME_WITH_INITIALS: Final = LazyPattern(r"(?<!\S)[^\s\d.,]{3,}(?: ?\b[A-ZА-ЯЁЎҚҒҲ]h?\.){1,2}")
 _SOMEBODY: Final = (  # not any word, since «Неизвестный Эрнст» is a name
     r"(?:лиц[оа]|личность|владелец|водитель|shaxs(?:i|lar)?|шахс(?:и|лар)?|egasi|эгаси|haydovchi|[ҳх]айдовчи"
     r"|мужчина|женщина|пассажир|отправитель|получатель|курьер|гражданин|erkak|ayol|kishi|fuqaro|эркак|аёл|persons?|man)"
 )
-NOBODY: Final = re.compile(  # in place of a name
+NOBODY: Final = LazyPattern(  # in place of a name
     rf"(?:{_SOMEBODY} )?(?:не ?(?:задержан|установлен|выявлен|извест)\w*|устанавлива\w+|скрыл(?:ся|ась|ось|ись)"
     r"|бесхоз\w*|не имеет|(?:aniqlan|ushlan)m(?:adi|agan|oqda)|noma.?lum|egasiz|qochgan"
     r"|(?:ани[қк]лан|ушлан)м(?:ади|аган|о[қк]да)|нома.?лум|эгасиз"
     rf"|nobody|unidentified|unknown)(?: {_SOMEBODY})?\.?",
     re.IGNORECASE,
 )
-_SLASH_BETWEEN_PHONES: Final = re.compile(r"((?:\d[ ()-]{0,2}){9})/(?=[ +(]{0,3}(?:\d[ ()-]{0,2}){9})")
-_HEADING: Final = re.compile(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
-_SURNAME: Final = re.compile(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
-_DESCRIPTION: Final = re.compile(  # folded words that say where somebody is from or works, and are part of no name
+_SLASH_BETWEEN_PHONES: Final = LazyPattern(r"((?:\d[ ()-]{0,2}){9})/(?=[ +(]{0,3}(?:\d[ ()-]{0,2}){9})")
+_HEADING: Final = LazyPattern(r"[^\d;:]{1,100}:")  # «брутто: героин 5 г; опий 3 г»
+_SURNAME: Final = LazyPattern(r"..(?:[oe]va?|zoda|enko|skiy|skaya)$")
+_DESCRIPTION: Final = LazyPattern(  # folded words that say where somebody is from or works, and are part of no name
     r"grajdan(?:in|ka|stvo)|urojen(?:es|ka)|jitel(?:nisa)?|projiva[a-z]+|respublik[a-z]*|federa[sc]i[a-z]*|oblast[a-z]*"
     r"|rayon[a-z]*|fuqaro[a-z]*|viloyat[a-z]*|tuman[a-z]*|citizen|national|resident|native|republic|federation|region"
     r"|ooo|mchj|llc"

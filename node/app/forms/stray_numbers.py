@@ -3,16 +3,16 @@
 A number is the value, a part of it, or plainly something else. A reader only says which numbers it accounts for.
 """
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold
 from ledger.search.language.word_kinds import COUNT_WORDS
 
-_TOKEN: Final = re.compile(r"\d+|[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*")
+_TOKEN: Final = LazyPattern(r"\d+|[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*")
 
 
 class StrayNumberError(UsageError):

@@ -8,6 +8,7 @@ from hashlib import sha256
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.lookalikes import LOOKALIKES
 from ledger.search.language.findings import read_finding
@@ -26,30 +27,32 @@ _OFFERED_SIMILARITY_MIN: Final = 0.6  # a form offers these names too
 _NAME_CHARS_MAX: Final = 200
 _SLIP_CHARS_MIN: Final = 5  # shorter names that differ in one letter are different drugs, such as MDA and MDMA
 _CODE_CHARS_MAX: Final = 40  # the schema's limit
-_CODE: Final = re.compile(r"[a-z][a-z0-9_]{1,39}")
+_CODE: Final = LazyPattern(r"[a-z][a-z0-9_]{1,39}")
 _GREEK: Final = str.maketrans({"α": "alpha", "β": "beta", "γ": "gamma", "δ": "delta"})
-_BRACKETED: Final = re.compile(r"([^()]+)\(([^()]+)\)")
-_WORD: Final = re.compile(rf"[{SIGNS}]|(?i:не указано|non[- ]specified)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*")
+_BRACKETED: Final = LazyPattern(r"([^()]+)\(([^()]+)\)")
+_WORD: Final = LazyPattern(rf"[{SIGNS}]|(?i:не указано|non[- ]specified)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*")
 STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
-_CONJUNCTION: Final = re.compile(r"[,;+&/\n]| (?:and|va|и|ва) ")
-_UZBEK_CASE: Final = re.compile("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
-_NEGATIVE_SIGN: Final = re.compile(r'[(\[«"] ?[-–—−] ?[)\]»"]|[≠✗✘❌]')  # a test's result: «героин (-)»
-_BUSHES: Final = re.compile(r"^куст(?:ы|ов)?(?= (?:конопли|каннабиса|марихуаны|мака)\b)", re.IGNORECASE)
-_NUMBERED_ABBREVIATION: Final = re.compile(r"\b\d-?[^\W\d]{1,4}(?:-[^\W\d]{1,4})?\b")
+_CONJUNCTION: Final = LazyPattern(r"[,;+&/\n]| (?:and|va|и|ва) ")
+_UZBEK_CASE: Final = LazyPattern("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
+_NEGATIVE_SIGN: Final = LazyPattern(r'[(\[«"] ?[-–—−] ?[)\]»"]|[≠✗✘❌]')  # a test's result: «героин (-)»
+_BUSHES: Final = LazyPattern(r"^куст(?:ы|ов)?(?= (?:конопли|каннабиса|марихуаны|мака)\b)", re.IGNORECASE)
+_NUMBERED_ABBREVIATION: Final = LazyPattern(r"\b\d-?[^\W\d]{1,4}(?:-[^\W\d]{1,4})?\b")
 _NAME_WORDS_MAX: Final = 4
 # The patterns below are for folded words.
-_ENDING: Final = re.compile(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
-_CHEMICAL: Final = re.compile(  # the parts of a longer chemical name
+_ENDING: Final = LazyPattern(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
+_CHEMICAL: Final = LazyPattern(  # the parts of a longer chemical name
     r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
     r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
 )
-_LIKE_A_CHEMICAL: Final = re.compile(  # by its ending, as a code, or as an abbreviation such as JWH
+_LIKE_A_CHEMICAL: Final = LazyPattern(  # by its ending, as a code, or as an abbreviation such as JWH
     r"[a-z]{4}(?:in|[iyoa]l|on|am|id|at|[zf]en)[ae]?\b|kislot|acid|_|\b[a-z]?[b-df-hj-np-tv-xz]{2,}\b"
 )
-_DERIVED: Final = re.compile(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
-_BESIDE: Final = re.compile(rf"\b(?:so?|vo?(?! vide| forme)|in|with|ichida(?:gi)?|{CONTAINER})\b")
-_WITH_OR_IN: Final = re.compile("(?:li|ли|da|да|dagi|даги|ами)$", re.IGNORECASE)  # as written: «смолы» folds to -li
-_NO_NAME: Final = re.compile("(?:nayden|obnaruj|nenarko|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*")
+_DERIVED: Final = LazyPattern(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
+_BESIDE: Final = LazyPattern(rf"\b(?:so?|vo?(?! vide| forme)|in|with|ichida(?:gi)?|{CONTAINER})\b")
+_WITH_OR_IN: Final = LazyPattern("(?:li|ли|da|да|dagi|даги|ами)$", re.IGNORECASE)  # as written: «смолы» folds to -li
+_NO_NAME: Final = LazyPattern(
+    "(?:nayden|obnaruj|nenarko|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*"
+)
 _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
     ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",
@@ -58,12 +61,12 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
     ("opium", "acetylated"): "acetylated_opium", ("cathinone", "synthetic"): "synthetic_cathinone",
 }  # fmt: skip
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
-_LIKE_OR_NOT: Final = re.compile(
+_LIKE_OR_NOT: Final = LazyPattern(
     r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|(?:mas|siz|dek|day|mi)\b)"
     r"| (?:ili|libo|yoki) "
 )
 _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
-_OF_HERB: Final = re.compile(  # «анаша» is listed as hashish, but many call the herb so
+_OF_HERB: Final = LazyPattern(  # «анаша» is listed as hashish, but many call the herb so
     r"\b(?:trav|(?:ne)?(?:vi)?sush|su[xh]|list|rastit|izmelch|zel[yeo]+n|sosvet"
     r"|quri|quruq|maydalan|barg|yashil|dried|herb)"
 )

@@ -4,10 +4,11 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
 
 AND: Final = frozenset({"and", "и", "va", "ва", "hamda", "ҳамда", "&", "+"})
-_EVERY_UNIT: Final = re.compile(  # folded
+_EVERY_UNIT: Final = LazyPattern(  # folded
     r"(?:to )?(?:all|every(?:one|body)?)(?: units?| teams?)?|vsem?(?: podrazdeleni[a-z]+| grupp[a-z]+)?"
     r"|(?:[hx]amma|barcha)(?:si)?(?:ga)?(?: (?:bolinma|guru[hx])[a-z]*)?"
 )

@@ -6,6 +6,7 @@ from difflib import get_close_matches
 from typing import Final, TypeVar
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.date_words import is_time_word
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import UnusedWordsError, changes_meaning, may_be_confirmed, may_be_number
@@ -15,20 +16,20 @@ from node.text.i18n import _
 
 _Value = TypeVar("_Value")
 _OTHER_DAYS: Final = ("vchera", "pozavchera", "zavtra", "kecha", "ertaga", "yesterday")  # they may be misspelt
-_PLACE: Final = re.compile(  # or an occasion; folded
+_PLACE: Final = LazyPattern(  # or an occasion; folded
     r"^\W*(?:u|pri|vozle|bliz|xode|near|during) "
     r"|^\W*(?:na (?:\S+ )?|[a-z]+ (?=[a-z]+ida\b))?"
     r"(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
-_HIDING_PLACE: Final = re.compile(  # folded
+_HIDING_PLACE: Final = LazyPattern(  # folded
     rf"\b(?:(?:(?:vo?|na|pri|pod|okolo|vozle|iz|u|za|in|under) "
     rf"(?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?{HIDING_PLACE}"
     r"(?: (?:ostida|tagida|ichida)n?)?"
     rf"|(?:so?|vo?) [a-z]+(?:im|om|oy|ey) {CONTAINER}"
     r"|(?:obnaruj|nayden|spryatan|sokrit|topil|yashiril)(?!ma)[a-z]*|found|hidden)\b"
 )
-_CHANGES_AMOUNT: Final = re.compile(rf"\b(?:so?|with) {HIDING_PLACE}|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
+_CHANGES_AMOUNT: Final = LazyPattern(rf"\b(?:so?|with) {HIDING_PLACE}|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
 
 
 def confirm_reading(

@@ -110,7 +110,7 @@ def _doubt_kept_region(place: str, region: str) -> Iterator[str]:
 
 
 def _doubt_point(point: Value, region: Value) -> Iterator[str]:
-    from ledger.records.workflow import position  # imported late: few records have a position
+    from ledger.records.field_values import position  # imported late: few records have a position
     from node.reports.atlas import distance_to_region_km
 
     place = position(point)

@@ -1,10 +1,10 @@
 """Finds a drug that is counted in what it does not come in, such as heroin in tablets or hashish in plants."""
 
-import re
 from collections.abc import Mapping
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import substance_name
@@ -12,7 +12,7 @@ from node.app.forms.drug_forms import is_unlikely_form
 from node.text.i18n import language
 from protocol.codec import Value
 
-_CAPSULE: Final = re.compile(r"[ck]apsul")  # folded
+_CAPSULE: Final = LazyPattern(r"[ck]apsul")  # folded
 # People call a growing plant by its product too: «анаша 20 кустов», «кукнар 20 туп».
 _PLANT_OF: Final = {"hashish": "cannabis", "opium": "poppy", "poppy_straw": "poppy"}
 

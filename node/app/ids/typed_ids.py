@@ -1,14 +1,14 @@
 """Tell an entry's id from words to search for, where an officer may type either."""
 
-import re
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from node.api.calls.checkpoints import ReceiptsRequest
 from node.api.request import send
 from node.app.core.session import Session
 
-_ID_PREFIX: Final = re.compile("[0-9a-f]{7,64}")  # no id is shown with fewer digits
+_ID_PREFIX: Final = LazyPattern("[0-9a-f]{7,64}")  # no id is shown with fewer digits
 
 
 def typed_id(session: Session, words: str) -> str | None:

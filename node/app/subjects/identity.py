@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import substance_of
 from ledger.search.language.name_words import is_given_name, is_surname
@@ -32,8 +33,8 @@ from node.text.field_lines import lines_of
 from node.text.i18n import _
 from protocol.field_meanings import texts_holding
 
-_NUMBER_FILTER: Final = re.compile(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
-_PHONE_LETTERS: Final = re.compile(r"[\d\s()+.-]+")
+_NUMBER_FILTER: Final = LazyPattern(r"(?:(plate|phone):)?([^:]*)", re.IGNORECASE)
+_PHONE_LETTERS: Final = LazyPattern(r"[\d\s()+.-]+")
 
 
 class Likeness(IntEnum):

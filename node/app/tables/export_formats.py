@@ -13,8 +13,8 @@ from typing import IO, Any, Final, NamedTuple
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.field_values import position
 from ledger.records.handling import strictest
-from ledger.records.workflow import position
 from node.app.tables.cells import cell_text
 from node.app.tables.export_i2 import write_i2
 from node.app.tables.export_rows import CASE_HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import IO, Any, Final
 
 from ledger.records.qualifiers import qualifiers_of_item
+from ledger.search.doc_columns import doc_row
 from ledger.search.language.gazetteer import region_name, substance_name
-from ledger.search.sqlite.index_rows import doc_row
 from node.app.forms.countries import english_country, iso_region_name
 from node.app.tables.cells import cell_text
 from node.app.tables.write_workbook import Rows, mark_cell, open_table_writer

@@ -31,7 +31,7 @@ from node.app.tables.wanted_columns import as_alert, is_wanted_list
 from node.text.i18n import _, translate
 from node.text.labels import label
 from protocol.codec import Value
-from protocol.own_fields import OWN
+from protocol.own_fields import OWN, OWN_PREFIX
 
 _HEADER_ROWS_MAX: Final = 50  # the header is looked for among this many rows
 _HEADER_CHARS_MAX: Final = 40  # in a message
@@ -174,7 +174,8 @@ class Table:
 
     def sources(self) -> list[FieldSource]:
         """Return the sources of the fields under all headers."""
-        return [source for columns in self._columns_by_names.values() for source in columns.map.sources]
+        own = [FieldSource(OWN_PREFIX + name, (f"#{index + 1}",)) for index, name in self.columns.own.items()]
+        return [*own, *(source for columns in self._columns_by_names.values() for source in columns.map.sources)]
 
     def unread(self) -> list[int]:
         """Return the indexes of the columns that the map says nothing about; [] if the table has no header."""

@@ -1,11 +1,11 @@
 """Remembers, beside an officer's key, the state in which they were last told of each alert. It holds no text."""
 
-import re
 from collections.abc import Iterable, Mapping
 from hashlib import sha256
 from threading import Lock
 from typing import Final, NamedTuple
 
+from keys.patterns import LazyPattern
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from protocol import list_limits
@@ -16,7 +16,7 @@ ENDED: Final = "ended"
 CANCELLATION: Final = "cancellation"  # it stands, and only ends another alert
 UNKNOWN: Final = ""  # release 0.5.0 remembered only which text was dismissed
 
-_ID: Final = re.compile("[0-9a-f]{64}")
+_ID: Final = LazyPattern("[0-9a-f]{64}")
 _WRITING: Final = Lock()
 
 

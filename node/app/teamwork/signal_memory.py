@@ -3,20 +3,20 @@
 The limit on rings is kept here, so it holds for all of the officer's devices and across restarts.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
 from threading import Lock
 from typing import Final, TypeAlias
 
+from keys.patterns import LazyPattern
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.teamwork.ring_limit import may_ring
 from protocol import list_limits
 from protocol.codec import Value
 
-_NAME: Final = re.compile(r"signal ([0-9a-f]{16})((?: [0-9a-f]{16}:[0-9]{1,18})+)")
+_NAME: Final = LazyPattern(r"signal ([0-9a-f]{16})((?: [0-9a-f]{16}:[0-9]{1,18})+)")
 _WRITING: Final = Lock()
 
 Places: TypeAlias = Mapping[str, int]  # as in `HeardSignal`

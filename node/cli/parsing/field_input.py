@@ -1,18 +1,18 @@
 """Reads the fields that a command is given: on its command line, in a file or on standard input."""
 
-import re
 import sys
 from collections.abc import Iterator
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from node.app.core.interaction import can_ask, choose
 from node.app.forms.amounts import number_written
 from node.app.forms.fields import parse_fields, read_json
 from node.text.i18n import _
 from protocol.codec import Value
 
-_DOTTED_AMOUNT: Final = re.compile(r"(?P<name>[^=]*(?:_g|\.amount))=(?P<number>\d+\.\d{3})")
+_DOTTED_AMOUNT: Final = LazyPattern(r"(?P<name>[^=]*(?:_g|\.amount))=(?P<number>\d+\.\d{3})")
 
 
 def settle_amounts(words: list[str]) -> list[str]:

@@ -17,6 +17,7 @@ from textwrap import wrap
 from typing import TYPE_CHECKING, Final, TextIO
 
 from keys.errors import LocalError
+from keys.patterns import LazyPattern
 from node.system.clock import wall_ms
 from node.text.coverage import command_coverage
 from node.text.formatting import _one_line, bytes_as_hex, fit, safe
@@ -34,7 +35,7 @@ _TEXT_CHARS: Final = 24  # a wider cell is taken to be free text, which may be c
 _PIPE_CHARS: Final = 1000  # the width of a line in a pipe, which scripts search
 # Characters that json.dumps does not escape, although a terminal may act on them or hide them.
 _INVISIBLE: Final = "[\x7f-\x9f\xad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]"
-_STYLES: Final = re.compile("\x1b\\[[0-9]*m")
+_STYLES: Final = LazyPattern("\x1b\\[[0-9]*m")
 _BOLD, _DIM, _RED, _END = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[0m"
 has_printed_json: Final = ContextVar("has_printed_json", default=False)  # a command prints one value at most
 
@@ -193,7 +194,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
     say(_dim(line(head)) + "".join(f"\n{line(row)}" for row in cells))
 
 
-_COMMAND: Final = re.compile(r"hamkor (?:--home \S+ )?[a-z][a-z-]*(?: --?[a-z-]+)*")
+_COMMAND: Final = LazyPattern(r"hamkor (?:--home \S+ )?[a-z][a-z-]*(?: --?[a-z-]+)*")
 
 
 def print_zone_note(*, quiet: bool = False) -> None:

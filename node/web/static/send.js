@@ -22,8 +22,12 @@ export async function post(address, body) {
 function holdForReading(dialog) {
   const shownMs = performance.now();
   dialog.scrollTop = 0;
-  dialog.onkeydown = event => event.repeat && event.key === "Enter" && event.preventDefault();
-  dialog.onclick = event => event.isTrusted && performance.now() - shownMs < STEADY_MS && event.preventDefault();
+  dialog.addEventListener("keydown", event => {
+    if (event.repeat && event.key === "Enter") event.preventDefault();
+  });
+  dialog.addEventListener("click", event => {
+    if (event.isTrusted && performance.now() - shownMs < STEADY_MS) event.preventDefault();
+  });
 }
 
 // Shows a question; gives the fields of its answer, or null.

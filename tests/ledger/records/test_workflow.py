@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from ledger.authority.units import Voices
+from ledger.records.field_values import HOUR_MS, position
 from ledger.records.workflow import (
-    HOUR_MS,
     AlertProgress,
     Area,
     OfficerProgress,
@@ -18,7 +18,6 @@ from ledger.records.workflow import (
     compute_request_progress,
     in_name_of,
     outline,
-    position,
 )
 from tests.support.changing_ledger import ChangingLedger
 from tests.support.record_steps import Record, Writer

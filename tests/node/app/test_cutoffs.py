@@ -237,3 +237,11 @@ def test_a_key_with_a_long_log_does_not_become_an_admins(town, monkeypatch):
     monkeypatch.setattr("node.app.admin.certify._PROMOTED_ENTRIES_MAX", 0)
     town.ok("add case title=Burgut", "Karimov")
     assert "goes into every invitation" in town.refused("certify Karimov --rank admin --yes", "mia")
+
+
+def test_a_single_entry_that_arrives_with_the_passphrase_stops_a_revocation(town, monkeypatch):
+    town.ok("add case title=Burgut", "Saidov")
+    town.carry("mia-hq", "scc-hq")
+    town.ok("add case title=Lochin", "Saidov", "scc-hq")
+    monkeypatch.setattr(revocation, "unlock_certifier", lambda *_: town.carry("scc-hq", "mia-hq"))
+    assert "later entries than were shown" in town.refused(f"{REVOKE} --yes", "mia")

@@ -113,10 +113,10 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
     exhibit = fields(town, sit("evidence", "1", "1", "2", "E-1", "A 004411", "2410,5", "", "", "y"))
-    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium 5 g powder", "2410.5")
+    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure, "opium powder", "2410.5")
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
-    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "", by="Tosheva").err
+    assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "y", "", by="Tosheva").err
     (row,) = town.json("evidence list")["rows"]
     sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]
@@ -129,7 +129,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
 @pytest.mark.ci
 def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "90").replace("Buxoro", "Xorazm"), "Karimov")["ids"][0]
-    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "", "y")
+    sit(f"evidence give {seizure} --to lab", "", "1", "", "C 1", "90 kg", "", "", "", "", "y", "y")
     (move,) = next(row for row in town.json("evidence list")["rows"] if row["seal_no"] == "C 1")["moves"]
     assert (move["give"]["to"], move["give"]["net_mass_g"]) == ("lab", "90000")
 
@@ -168,7 +168,7 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
     assert fields(town, screen)["record"] == last
     exhibit = screen.out.split()[0]
     sit(f"evidence give {exhibit} --to scc-hq --seal D9 --mass 35.5")
-    told = sit(f"--lang ru evidence take {exhibit}", "D9", "35,5", by="Tosheva").err
+    told = sit(f"--lang ru evidence take {exhibit}", "D9", "35,5", "", by="Tosheva").err
     assert "совпадают с переданными: D9, 35,5 г" in told
     assert told.index("ведомств") < told.index("пломбы")
 

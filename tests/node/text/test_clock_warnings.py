@@ -9,7 +9,7 @@ from keys.errors import ClockError, FormatError
 from keys.signing import SigningKey
 from ledger.entries.clock_check import ClockWarning, find_clock_problem
 from ledger.entries.ledger import Ledger, create, load
-from ledger.records.workflow import HOUR_MS
+from ledger.records.field_values import HOUR_MS
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
 from node.requests.handlers.router import RequestRouter

@@ -235,7 +235,7 @@ def test_qualifiers_and_confirmed_words_stay_through_the_form(units: Units, wind
 def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
     seizure = window.send("/new/seizure", SEIZURE | {"vehicles": "30K923EN", "suspects": "Kim Oleg"})
     exhibit = show(units, window.send("/new/evidence", form_inputs(window.follow(f"{seizure}/new/evidence"))))["fields"]
-    assert (exhibit["record"], exhibit["object"], exhibit["net_mass_g"]) == (seizure[3:], "heroin 2 kg powder", "2000")
+    assert (exhibit["record"], exhibit["object"], "net_mass_g" in exhibit) == (seizure[3:], "heroin powder", False)
     form = form_inputs(window.follow(f"{seizure}/new/alert")) | {"to": "oct", "instruction": "The driver is armed"}
     alert = show(units, window.send("/new/alert", form))
     assert (alert["fields"]["targets"], alert["links"][0]["to"]) == (["Kim Oleg", "30K923EN"], seizure[3:])
@@ -248,7 +248,7 @@ def test_next_steps_carry_a_seizure_along(units: Units, window: Window) -> None:
 def test_exhibit_form_offers_the_drugs_of_the_seizure_that_a_plate_names(window: Window) -> None:
     window.send("/new/seizure", SEIZURE | {"vehicles": "40B404BB", "items": ["opiy 5 g kukun", "geroin 3 g kukun"]})
     reading = window.post("/new/evidence/line", {"name": "record", "text": "40 B 404 BB", "finished": "1"}).json["html"]
-    assert re.findall('data-object="([^"]*)"', reading) == ["opium 5 g powder", "heroin 3 g powder"]
+    assert re.findall('data-object="([^"]*)"', reading) == ["opium powder", "heroin powder"]
 
 
 @pytest.mark.slow
@@ -332,7 +332,7 @@ def test_time_counts_from_when_it_was_typed(units: Units, window: Window) -> Non
     assert re.fullmatch(r"[-\d]{10} \d\d:\d\d", form_inputs(window.get("/new/seizure"))["seized_at"][0])
     typed = {"seized_at": "now", ":seized_at": f" @{typed_ms}", "place": "Termiz", "items": "opium 3 kg powder"}
     line = window.post("/new/seizure/line", {"name": "seized_at", "text": "now", "chosen": f"@{typed_ms}"}).json
-    assert line["spelt_out"] == when(typed_ms)
+    assert when(typed_ms) in line["html"]
     owner, address = re.search('data-owner="(.*?)"', window.get("/"))[1], "/new/seizure?draft=12"
     window.post("/typed", {":owner": owner, ":key": address, ":back": address, **typed})
     assert form_inputs(window.get(address))["seized_at"] == [when(typed_ms)]
@@ -390,4 +390,4 @@ def test_next_step_from_a_sealed_seizure_is_sealed_and_leaves_no_draft(units: Un
 def test_line_says_that_a_coming_day_is_read_as_last_years(window: Window) -> None:
     typed = {"name": "seized_at", "text": "15 марта 00:10", "chosen": "@1773500000000"}  # on 14 March 2026
     line = window.post("/new/seizure/line", typed).json
-    assert (line["remarks"], line["spelt_out"]) == (["15 марта 00:10 has no year, and is read as 2025-03-15"], "")
+    assert line["remarks"] == ["15 марта 00:10 has no year, and is read as 2025-03-15"]

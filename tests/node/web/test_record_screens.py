@@ -67,7 +67,7 @@ def test_main_action_of_a_message_follows_its_state_and_the_officers_part(units:
     assert main_action(window, alert) == "Acknowledge"
     units.write("karimov", "alert", "cancel", alert, "Found")
     assert main_action(window, alert) == "Add a remark"
-    assert main_action(window, units.write("tosheva", "alert", "send", "--to=oct", "Look out")) == "Cancel the alert"
+    assert main_action(window, units.write("tosheva", "alert", "send", "--to=oct", "Look out")) == "Update"
 
 
 @pytest.mark.slow

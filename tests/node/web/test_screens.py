@@ -134,11 +134,11 @@ def test_fifty_lines_mean_the_same_as_on_the_terminal(
 @pytest.mark.slow
 @pytest.mark.ci
 def test_line_that_reads_two_ways_is_asked_about(units: Units, window: Window) -> None:
-    form = SEIZURE | {"items": ["opiy 5 g kukun", "geroin 3 kg"]}
+    form = SEIZURE | {"items": ["opiy 5 g kukun", "geroin 1.020 kg kukun"]}
     refusal = window.post("/new/seizure", form).json
     assert refusal["line"] == ["items", 1]
-    address = window.send("/new/seizure", form | {":items": ["", buttons(refusal["html"])["liquid"]]})
-    assert [item["form"] for item in shown(units, address)["fields"]["items"]] == ["powder", "liquid"]
+    address = window.send("/new/seizure", form | {":items": ["", next(iter(buttons(refusal["html"]).values()))]})
+    assert [item["mass_g"] for item in shown(units, address)["fields"]["items"]] == ["5", "1020"]
     assert window.post("/new/seizure", SEIZURE | {"place": ""}).json["line"] == ["place", 0]
     assert "On record" in window.post("/new/seizure/line", {"name": "vehicles", "text": "01 в 204 са"}).json["html"]
 
@@ -212,7 +212,8 @@ def test_alert_is_read_only_when_a_window_says_so_and_its_end_stands_first(units
     assert progress(hidden)["read_ms"] is None
     window.send(f"/r/{seen}/step/ack")
     assert progress(seen)["acknowledged_ms"]
-    own = window.send("/new/alert", {"kind": "alert", "status": "actual", "to": "oct", "instruction": "Stop 60C414DA"})
+    form = {"kind": "alert", "status": "actual", "to": "oct", "targets": "60C414DA", "instruction": "Stop 60C414DA"}
+    own = window.send("/new/alert", form)
     window.send(f"{own}/step/cancel", {"reason": "Child found"})
     for address in (own, window.send("/find", {"words": "60C414DA"})):
         assert re.search("(?s)CANCELLED[^<]*Child found.*Stop 60C414DA", re.sub("</?a[^>]*>", "", window.get(address)))

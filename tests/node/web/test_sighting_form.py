@@ -31,7 +31,7 @@ def test_banner_leads_to_a_form_that_knows_the_target_and_the_stop_joins_its_sto
     alert = send(TOSHEVA, "mia-hq", "01A777BC", plate, readers=readers)
     story = window.send("/find", {"words": plate})
     form = window.get(re.search(f'id="report-{alert[:7]}[^"]*" href="([^"]*)', window.get(story))[1])
-    assert re.findall('name="target" value="([^"]*)" required checked', form) == [plate]
+    assert re.findall('name="target" value="([^"]*)" checked', form) == [plate]
     assert says in form.partition('id="readers"')[2]
     fields = {"outcome": "stopped", "target": plate, "place": "<Boysun>", "position": "38.2, 67.2", ":back": story}
     assert window.send(f"/r/{alert}/step/sighting", fields | {":seen_at": "@1773510000000"}) == story
@@ -83,11 +83,12 @@ def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window)
 def test_stop_is_only_of_that_part_of_a_target_which_was_looked_up(town, window, target, words):
     alert = send(TOSHEVA, "mia-hq", target)
     form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
-    assert re.findall('name="target" value="([^"]*)" required checked', form) == [words]
+    assert re.findall('name="target" value="([^"]*)" checked', form) == [words]
     assert f'value="{target}"' in form
     assert "several targets" in town.refused(f"alert sighting {alert} stopped", "Karimov")
     window.send(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": words})
     assert "ONE OF SEVERAL" in town.ok(f"find {words}", "Karimov")
+    assert f'value="{words}"' in window.follow(f"/r/{alert}/new/seizure")
 
 
 def test_one_report_can_stop_all_targets_of_an_alert(town):
@@ -128,4 +129,4 @@ def test_open_form_does_not_cancel_a_target_that_was_added_meanwhile(town, windo
 def test_what_is_only_possibly_wanted_can_be_reported_as_it_is(town, window, words, choices):
     alert = town.json("alert send --to mia-hq --target 'Aliyev Vali' 'He drives 15E151EE' --yes", "Tosheva")["ids"][0]
     form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
-    assert re.findall('name="target" value="([^"]*)" required>', form) == ["Aliyev Vali", "15E151EE", *choices]
+    assert re.findall('name="target" value="([^"]*)">', form) == ["Aliyev Vali", "15E151EE", *choices]

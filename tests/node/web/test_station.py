@@ -272,7 +272,7 @@ def test_silence_locks_but_keeps_the_typing_and_what_was_signed(
     for draft, fields in enumerate((case, {"title": "Typed offline"})):
         phone.post("/typed", {**fields, ":owner": owner, ":key": f"/new/case?draft={draft}"})
     phone.enter()
-    assert "Signed once" not in phone.get("/new/case?draft=0")
+    assert phone.request("GET", "/new/case?draft=0").status == 303
     assert "Typed offline" in phone.get("/new/case?draft=1")
     assert phone.send("/new/case", case) == address
 

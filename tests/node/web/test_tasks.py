@@ -63,7 +63,9 @@ def test_result_with_another_drug_offers_the_correction_until_it_is_made(town, w
     window.send(f"/r/{exhibit}/step/result", result)
 
     for address in ("/custody", f"/r/{exhibit}", f"/r/{seizure}"):
-        assert "Karimov states: opium, 995 g left, report X-17 declared as used up: 5 g" in read(window.get(address))
+        assert "Karimov states: opium, 995 g left, report X-17 declared as used in analysis: 5 g" in read(
+            window.get(address)
+        )
         assert "Correct the seizure" in window.get(address)
     window.send(f"/r/{seizure}/step/correct-drug", {"position": "0", "stated": "heroin", "found": "opium"})
     assert town.json(f"show {seizure}")["fields"]["items"][0]["substance"] == "opium"

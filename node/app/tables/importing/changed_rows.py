@@ -23,6 +23,7 @@ from node.app.writing.target import Target
 from node.text.field_lines import lines_of
 from protocol.codec import Value
 from protocol.frame import Draft
+from protocol.own_fields import OWN, OWN_PREFIX
 
 _EQUAL_VALUES_MIN: Final = 3  # that a changed row without a key must share with its record
 _FRACTION: Final = re.compile(r"-?\d+\.\d+")
@@ -179,6 +180,9 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
     fields = dict(row.fields)
     for name in facts.imported.keys() - heads:
         fields[name] = facts.imported[name]
+    if OWN in heads and isinstance(imported_own := facts.imported.get(OWN), dict):
+        unread_own = {label: text for label, text in imported_own.items() if OWN_PREFIX + label not in given_fields}
+        fields |= {OWN: unread_own | cast("dict[str, Value]", fields.get(OWN, {}))} if unread_own else {}
     if "narrative" not in heads:
         _renew_kept_lines(fields, str(row.fields.get("narrative", "")))
     _keep_unread_items(fields, facts.imported, sources, given_fields)

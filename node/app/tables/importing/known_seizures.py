@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
+from ledger.search.doc_columns import doc_row
 from ledger.search.likeness import day_number, sum_amounts
-from ledger.search.sqlite.index_rows import doc_row
 from node.api.calls.seizures import SeizureFactsRequest
 from node.api.request import send
 from node.app.tables.column_formats import same_name

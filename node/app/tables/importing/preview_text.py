@@ -51,6 +51,8 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
         yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
         if labels := [*preview.map.own_labels(preview.header).values()]:
             yield Notice(_("kept as own fields: {columns}").format(columns=abbreviate_list(labels, 30)))
+            if preview.counts.known and not preview.map.option("key"):
+                yield Notice(_("rows that were imported before do not get own fields that they lack"))
         unread = [column.name for column in preview.unread if _is_worth_naming(column)]
         if unread:
             yield Notice(_("left out: {columns}").format(columns=abbreviate_list(unread, 30)))

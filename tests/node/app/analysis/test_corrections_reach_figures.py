@@ -72,9 +72,9 @@ def test_a_correction_of_the_second_report_is_offered_to_the_one_that_counts(tow
     )
     town.ok("report -o paper.html")
     assert "but its other report says heroin 4100 g" in Path("paper.html").read_text("utf-8")
-    with answering("yes") as questions:
+    with answering("yes", "yes") as questions:
         town.ok(f"fix {second} items[0].amount=4200", "Tosheva")
-    assert questions == ["Propose this correction to mia?"]
+    assert questions == ["Propose this correction to mia?", "Is this right?"]
     town.ok(f"accept {counted}", "Karimov")
     assert (totals(town), "DISAGREE" in town.ok("stats")) == ([("4200", {})], False)
 

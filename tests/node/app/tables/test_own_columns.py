@@ -103,3 +103,19 @@ def test_conditional_format_that_strikes_text_out_gets_one_warning(town):  # noq
         sheet.conditional_format("A2:F9", {"type": "formula", "criteria": '=$F2="x"', "format": struck})
     warnings = town.json("import t.xlsx --yes", "Karimov")["warnings"]
     assert sum("struck out" in warning for warning in warnings) == 1
+
+
+def test_source_corrects_an_own_field_and_keeps_one_whose_column_is_gone(town):  # noqa: F811
+    for own, row in (('"Пост" = "Пост", "Смена" = "Смена"', "Айритом,ночь"), ('"Пост" = "Пост"', "Яллама,день")):
+        Path("m.toml").write_text(f'[fields]\nplate = "plate"\n[options]\nkey = "no"\nown = {{ {own} }}\n', "utf-8")
+        Path("t.csv").write_text(f"no,plate,Пост,Смена\nB1,01A555BC,{row}\n", "utf-8")
+        town.ok("import t.csv --type vehicle --map m.toml --source register --yes", "Karimov")
+    assert only_fields(town, "type:vehicle")["own"] == {"Пост": "Яллама", "Смена": "ночь"}
+
+
+def test_row_that_differs_only_in_its_own_fields_is_not_taken_for_known(town):  # noqa: F811
+    Path("m.toml").write_text('[options]\nown = { "КУСП" = "КУСП" }\n', "utf-8")
+    for number in ("0045", "0046"):
+        Path("t.csv").write_text(JOURNAL.replace("0045", number), "utf-8")
+        answer = town.json("import t.csv --map m.toml --yes", "Karimov")
+    assert answer["known"] == 0

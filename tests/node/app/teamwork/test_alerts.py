@@ -116,7 +116,7 @@ def test_program_that_gives_no_text_is_refused(standing):
 @pytest.mark.slow
 @pytest.mark.ci
 def test_person_is_asked_for_units_only_for_a_new_alert_and_is_told_how_to_follow_it():
-    sent = send(None, person=Typist("scc-hq", "Stop"))
+    sent = send(None, person=Typist("scc-hq", "", "Stop"))
     assert sent.alert.values == ALERT
     assert sent.notices == [
         "to see who has read it: hamkor alert list",

@@ -201,7 +201,7 @@ def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
     assert "several certificates" in note
     assert "joint team" in note
     assert "not certified by a national authority" in bag.first_page()
-    assert "at the node mia-hq" in bag.first_page()
+    assert "at the node mia-hq" in Path("proof.html").read_text()
 
 
 @pytest.mark.slow
@@ -591,3 +591,10 @@ def test_nobody_types_the_receipt_or_the_unit_that_a_step_of_custody_rests_on(fi
     _refuse_filled_fields(step, {field: "ab"})
     with pytest.raises(UsageError, match="filled in by hamkor"):
         _refuse_filled_fields(step, {field: "cd"})
+
+
+def test_result_that_is_stated_again_after_its_withdrawal_accounts_for_its_use(in_laboratory):
+    bag = in_laboratory
+    bag.town.ok(f"retract {report(bag)} mistake", "Tosheva")
+    report(bag, number="X-2")
+    assert bag.list_alarms() == ["WITHDRAWN by its signer's agency"]

@@ -154,6 +154,7 @@ def test_a_person_gets_the_same_state_and_refusals(town, type_name):
         if not is_same and added[:2] != fixed[:2]
     }
     endings = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL")}  # refused for a new alert; they end an old one
+    endings.add(("targets", BY_KIND["text"][0]))  # only a new alert is offered the plate in its text instead
     assert differences == (endings if type_name == "alert" else set())
 
 

@@ -81,11 +81,14 @@ def test_exhibit_goes_no_further_than_its_seizure_may(town, mark, untying):
     town.ok(f"tell {exhibit} --to Umarov --yes", "Tosheva")
 
 
-def test_update_of_a_foreign_alert_goes_no_further_than_that_alert_may(town):
+@pytest.mark.parametrize("texts", [["Armed"], ["Armed", "Two men"]])
+def test_update_of_a_foreign_alert_goes_no_further_than_that_alert_may(town, texts):
     alert = write(
         town, "add alert kind=alert status=actual to=scc-hq instruction=Stop handling.codes=H1 --to scc-hq --yes"
     )
-    update = write(town, f"alert send --update {alert} Armed --yes --why 'case 7'", "Tosheva")
+    update = alert
+    for text in texts:
+        update = write(town, f"alert send --update {update} {text} --yes --why 'case 7'", "Tosheva")
     assert f"comes from {alert[:7]}" in town.refused(f"tell {update} --to Umarov --yes", "Tosheva")
 
 
@@ -241,7 +244,7 @@ def test_person_can_share_with_a_unit_by_its_usual_name(town, monkeypatch):
 @pytest.mark.parametrize(("answers", "is_sealed"), [(("yes", "yes"), True), (("no",), False)])
 def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town, answers, is_sealed):
     town.ok("alert send --to mia-hq --target 60C444CC Quiet --sealed --yes", "Tosheva")
-    with answering(*answers):
+    with answering(*answers, "yes"):
         town.ok("seizure seized_at=now region=UZ-FA items='opium 2 kg powder' vehicles=60C444CC", "Karimov")
     town.carry("mia-hq", "scc-hq")
     [seizure] = town.json("find type:seizure", "Tosheva", "scc-hq")["hits"]
@@ -262,7 +265,7 @@ def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town, is_c
     alert = write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop")
     if is_cancelled:
         town.ok(f"alert cancel {alert} Stopped --yes", "Karimov")
-    with answering("yes") as questions:
+    with answering("yes", "yes") as questions:
         town.ok("add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB", "Karimov")
     assert "Seal the seizure for mia-hq?" in questions[0]
     assert town.json("find type:seizure 75L604TB", "Karimov")["hits"][0]["sealed"]
@@ -312,7 +315,7 @@ def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town
 def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(town):
     write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Tosheva")
     line = "add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB --to mia-hq"
-    with answering("yes", "yes") as questions:
+    with answering("yes", "yes", "yes") as questions:
         town.ok(line, "Karimov")
     assert "Add scc-hq to its readers?" in questions[0]
     town.carry("mia-hq", "scc-hq")

@@ -192,7 +192,7 @@ def test_answer_back_goes_to_who_answered_and_stands_on_their_first_screen(sit, 
 @pytest.mark.slow
 @pytest.mark.ci
 def test_alert_is_begun_by_questions_and_cancelled_by_its_own_command(sit, office):
-    first = id_in(sit(1, "alert", typed=["unit-0", "Stop 30A111AA"]))
+    first = id_in(sit(1, "alert", typed=["unit-0", "30A111AA", "", "Stop 30A111AA"]))
     assert f"to cancel it: hamkor alert cancel {first}" in sit(1, secrets=())
     office.settled()
     sit(0, "fix", first, "headline=Kamaz")  # which another agency can only propose
@@ -255,7 +255,7 @@ def test_giver_learns_that_less_was_taken(sit, office):
     exhibit = id_in(sit(0, "add", "evidence", "exhibit_no=8", "object=sack"))
     sit(0, "evidence", "give", exhibit, "--to=unit-1", "--seal=A1", "--mass=2350.5")
     office.settled()
-    sit(1, "evidence", "take", exhibit, "--seal=A2", "--mass=2340")
+    sit(1, "evidence", "take", exhibit, "--seal=A2", "--mass=2340", typed=["y"])
     office.settled()
     for words in (("show", exhibit), ("handover",), ("news",)):
         assert "the seal differs: given A1, taken A2 10.5 g LESS" in sit(0, *words), words

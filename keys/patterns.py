@@ -1,0 +1,63 @@
+"""Regular expressions that are compiled when they are first used. A command uses few of those that it imports."""
+
+import re
+from collections.abc import Callable, Iterator
+from functools import cached_property
+from typing import Any, Final
+
+_DEFINED: Final[list["LazyPattern"]] = []
+
+
+class LazyPattern:
+    """Offers the methods of a compiled pattern. After its first call, each is that of `re.Pattern` itself.
+
+    It is for the constants of a module, since it is kept until the process ends.
+
+    >>> LazyPattern("[0-9]+").findall("12 g, 3 kg")
+    ['12', '3']
+    """
+
+    def __init__(self, pattern: str, flags: int = 0) -> None:
+        self.pattern, self._flags = pattern, flags
+        _DEFINED.append(self)
+
+    @cached_property
+    def compiled(self) -> re.Pattern[str]:
+        return re.compile(self.pattern, self._flags)
+
+    @cached_property
+    def match(self) -> Callable[..., re.Match[str] | None]:
+        return self.compiled.match
+
+    @cached_property
+    def fullmatch(self) -> Callable[..., re.Match[str] | None]:
+        return self.compiled.fullmatch
+
+    @cached_property
+    def search(self) -> Callable[..., re.Match[str] | None]:
+        return self.compiled.search
+
+    @cached_property
+    def finditer(self) -> Callable[..., Iterator[re.Match[str]]]:
+        return self.compiled.finditer
+
+    @cached_property
+    def findall(self) -> Callable[..., list[Any]]:
+        return self.compiled.findall
+
+    @cached_property
+    def split(self) -> Callable[..., list[str]]:
+        return self.compiled.split
+
+    @cached_property
+    def sub(self) -> Callable[..., str]:
+        return self.compiled.sub
+
+    @cached_property
+    def subn(self) -> Callable[..., tuple[str, int]]:
+        return self.compiled.subn
+
+
+def compile_patterns() -> list[re.Pattern[str]]:
+    """Compile the patterns of all modules that are loaded. Raises re.error for a broken one."""
+    return [pattern.compiled for pattern in _DEFINED]
