@@ -21,11 +21,12 @@ import sys, tempfile, time
 from pathlib import Path
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
-from node.home.derived import build_index
+from ledger.search.sqlite.projection import Projection
 ledger = load(open_lmdb(Path(sys.argv[1])))
 with tempfile.TemporaryDirectory() as folder:
-    start = time.process_time()
-    build_index(Path(folder, "index"), ledger, lambda *_: None).close()
+    index, start = Projection(Path(folder, "index")), time.process_time()
+    while index.catch_up(ledger):
+        continue
     print(time.process_time() - start)
 """
 
