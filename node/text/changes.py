@@ -55,7 +55,7 @@ def change_lines(before: Mapping[str, Value], after: Mapping[str, Value]) -> Ite
         if old_value == new_value:
             continue
         title = label_beside(name, new_value or old_value)
-        if name == OWN:
+        if name == OWN and isinstance(old_value, dict | None) and isinstance(new_value, dict | None):
             old_texts, new_texts = (dict(lines_of(value or {}, OWN)) for value in (old_value, new_value))
             yield from change_lines(old_texts, {**dict.fromkeys(old_texts), **new_texts})
         elif name == "items" and isinstance(new_value, list) and isinstance(old_value, list | None):

@@ -120,7 +120,7 @@ class View:
     def current_words(self):
         """The words that records say now, on any side of a conflict. An exhibit's chain has its comments too."""
         exhibits = [record for record in self.shown if record.type == "evidence"]
-        comments = [event for record in exhibits for event in record.all_events if event.slot == "comment"]
+        comments = [event for record in exhibits for event in record.all_events if event.kind == "comment"]
         commented = {word for event in comments for word in words_in(event.value)}
         return {word for record in self.shown for word in record.words} | commented
 

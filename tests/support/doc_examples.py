@@ -104,6 +104,8 @@ class BashSession:
         while not output.endswith(b"\0"):
             assert wait_readable([self._screen_fd], 2 * HANGS_S), f"{command} hangs after {output!r}"
             output += os.read(self._screen_fd, 65536)
+            if output.endswith(b"Is this right? [Y/n] "):
+                os.write(self._screen_fd, b"y\n")
         lines = re.sub(r"\x1b\[[0-9;]*[mK]", "", output[:-1].decode()).split("\r\n")
         # A carriage return lets the next text overwrite a progress bar.
         return int(self._statuses.readline()), "\n".join(line.rpartition("\r")[2] for line in lines)

@@ -94,7 +94,7 @@ def _check_against_schema(type_name: str, question: Question, value: Value) -> N
     if question.name == "place" and isinstance(value, dict):
         fields |= value
     else:
-        put_field(fields, question.name, [value] if question.many else value)
+        put_field(fields, question.name, question.join([value]))
     for problem in record_problems(type_name, derive(type_name, store_qualifiers(fields))):
         if problem.field.startswith(question.name) or problem.field in fields:
             raise UsageError(problem_message(problem))

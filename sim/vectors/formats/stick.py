@@ -152,7 +152,7 @@ def _write_padded_file(parts: Sequence[tuple[int, bytes]]) -> bytes:
 
 def _make_word_cases() -> tuple[list[Case], list[Case]]:
     """Return the valid and the refused cases of parts that hold words."""
-    fields: dict[str, object] = {name: getattr(_WORD, name) for name in Word.__dataclass_fields__}
+    fields: dict[str, object] = {name: getattr(_WORD, name) for name in Word.__dataclass_fields__ if name != "unsure"}
     word = _sign_word(encode(fields))
     empty = Word(NODE.public, 0, 0, 0)
     plain, head = _pack_words(word)[1:], _WORD.heads

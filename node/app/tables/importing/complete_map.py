@@ -233,14 +233,19 @@ def _add_unit(table: Table, last_unit: str) -> Map:
     return replace(table.map, sources=(*table.map.sources, *(FieldSource(field, value=unit) for field in unitless)))
 
 
+def find_agency_column(table: Table) -> int | None:
+    """Return the unread column that says who has made a table's seizures, or None."""
+    columns = _visible_unread_columns(table) if table.type == "seizure" else []
+    return next((index for index in columns if normalize(table.names[index]) in _AGENCY_HEADERS), None)
+
+
 def _add_agencies(session: Session, table: Table) -> Map:
     """Return the map with the column that says who seized, and the agency for each name in it.
 
     If nobody can be asked about a name, the column stays unread, and a notice says so.
     """
     old_source = next((source for source in table.map.sources if source.field == "counting_agency"), None)
-    candidates = (index for index in _visible_unread_columns(table) if normalize(table.names[index]) in _AGENCY_HEADERS)
-    index = table.place_of("counting_agency") if old_source else next(candidates, None)
+    index = table.place_of("counting_agency") if old_source else find_agency_column(table)
     if table.type != "seizure" or index is None:
         return table.map
     source = old_source or FieldSource("counting_agency", (table.names[index].strip(),))

@@ -5,6 +5,7 @@ from typing import Final
 from node.app.core.interaction import Unranked, choose, notify
 from node.app.tables.column_maps import Map
 from node.app.tables.importing.change_map import ask_for_field, keeping_field, with_answer
+from node.app.tables.importing.complete_map import find_agency_column
 from node.app.tables.table_rows import Table
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
@@ -16,10 +17,11 @@ _EXAMPLE_CHARS: Final = 24
 
 
 def list_unknown_columns(table: Table) -> list[int]:
-    """Return the visible columns that have a name and a value, and of which the map says nothing."""
+    """Return the visible columns that have a name and a value, and of which nothing else will ask."""
     values = table.first_values
     unread = (index for index in table.unread() if index in values and index not in table.layout.hidden_columns)
-    return [index for index in unread if table.names[index].strip() and not _numbers_rows(index, values[index])]
+    named = (index for index in unread if table.names[index].strip() and index != find_agency_column(table))
+    return [index for index in named if not _numbers_rows(index, values[index])]
 
 
 def _numbers_rows(index: int, first_value: str) -> bool:

@@ -60,9 +60,9 @@ def test_table_laid_out_like_unodcs_goes_in_whole(town: Town) -> None:
                 drug, amount, unit, *countries, "Luggage", rng.choice(("Private road", "Rail", "None")), "Other", "",
                 *rng.choice(PLACES),
             ])  # fmt: skip
-    with saying(*["leave"] * 5, 'write "region unknown"', "yes") as questions:
+    with saying(*["leave"] * 4, 'write "region unknown"', "yes") as questions:
         screen = town.ok("import ids.csv", "Karimov")
-    assert (len(questions), "200 rows: 200 written" in screen) == (7, True)
+    assert (len(questions), "200 rows: 200 written" in screen) == (6, True)
     assert {row["key"]: Decimal(row["mass_g"]) for row in town.json("stats since:2012 until:2012")["rows"]} == grams
     regions = {row["key"] for row in town.json("stats --by region since:2012 until:2012")["rows"]}
     assert regions == {"UZ-SU", "UZ-TO", "UZ-AN", "UZ-FA", "UZ-XX"}
