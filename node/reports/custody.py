@@ -213,7 +213,9 @@ def _describe_other(step: _Row, _: Translate) -> ChainRow:
     """Describe a step that does not move or weigh the exhibit, such as a comment, as the history does."""
     name = step_name(step, _) + (f" [{_(step['state'])}]" if step["state"] else "")
     text = "; ".join(filter(None, step_text(step, _).split("\n")))
-    lines = [f"{name}: «{text}»" if text else name, *([] if step["is_attested"] else [_(NOT_ATTESTED)])]
+    lines = [f"{name}: «{text}»" if text else name]
+    if not step["is_attested"]:
+        lines.append(_(NOT_ATTESTED))
     return ChainRow(when_of(step["time_ms"]), who(step, _), _flatten(lines), [], is_apart=not step["is_attested"])
 
 

@@ -437,11 +437,12 @@ def _on_one_line(text: str) -> str:
 
 def describe_use(step: Mapping[str, Any]) -> str:
     """Return where a step of custody says that some grams have gone, and their share; "" if it says nothing."""
-    return "; ".join(
-        text.format(mass=_describe_mass(f"{grams:f}"))
-        + (f" ({percent:.{1 if percent >= 1 else 2}f}%)" if grams else "")
-        for text, grams, percent in list_claims(step)
-    )
+    claims = []
+    for text, grams, percent in list_claims(step):
+        claim = text.format(mass=_describe_mass(f"{grams:f}"))
+        decimals = 1 if percent >= 1 else 2
+        claims.append(f"{claim} ({percent:.{decimals}f}%)" if grams else claim)
+    return "; ".join(claims)
 
 
 def _describe_substance(result: Mapping[str, Any]) -> str:

@@ -46,8 +46,10 @@ class ReviewedColumn:
     @property
     def field(self) -> str:
         """The field that a person would say it holds; "" if it is not read. A place may also give the region."""
+        if self.is_own:
+            return OWN
         names = [preview.source.field for preview in self.fields]
-        return OWN if self.is_own else "place" if "place" in names else next(iter(names), "")
+        return "place" if "place" in names else next(iter(names), "")
 
 
 @dataclass(frozen=True, slots=True)

@@ -50,7 +50,8 @@ def _print_fields(record: ShowAnswer, *, is_brief: bool) -> None:
     for name in sorted(fields, key=lambda name: is_brief and name not in GIST):
         values = fields[name] if name == "items" and isinstance(fields[name], list) else [fields[name]]
         is_in_lines = name == OWN or (name == "items" and not shows_codes())
-        text = "\n".join((page_lines if is_in_lines else field_text)(name, value) for value in values)
+        format_value = page_lines if is_in_lines else field_text
+        text = "\n".join(format_value(name, value) for value in values)
         if is_brief and f"{name}_as_written" in record["fields"]:  # only the day was typed
             text = text.removesuffix(" 00:00")
         if is_brief and name == "record":

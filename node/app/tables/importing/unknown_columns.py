@@ -18,9 +18,9 @@ _EXAMPLE_CHARS: Final = 24
 
 def list_unknown_columns(table: Table) -> list[int]:
     """Return the visible columns that have a name and a value, and of which nothing else will ask."""
-    values = table.first_values
+    values, agency_column = table.first_values, find_agency_column(table)
     unread = (index for index in table.unread() if index in values and index not in table.layout.hidden_columns)
-    named = (index for index in unread if table.names[index].strip() and index != find_agency_column(table))
+    named = (index for index in unread if table.names[index].strip() and index != agency_column)
     return [index for index in named if not _numbers_rows(index, values[index])]
 
 
