@@ -1,4 +1,4 @@
-"""Regular expressions that are compiled when they are first used. A command uses few of those that it imports."""
+"""Regular expressions that are compiled when they are first used, and the shapes that many modules look for."""
 
 import re
 from collections.abc import Callable, Iterator
@@ -18,12 +18,12 @@ class LazyPattern:
     """
 
     def __init__(self, pattern: str, flags: int = 0) -> None:
-        self.pattern, self._flags = pattern, flags
+        self.pattern, self.flags = pattern, flags
         _DEFINED.append(self)
 
     @cached_property
     def compiled(self) -> re.Pattern[str]:
-        return re.compile(self.pattern, self._flags)
+        return re.compile(self.pattern, self.flags)
 
     @cached_property
     def match(self) -> Callable[..., re.Match[str] | None]:
@@ -56,6 +56,16 @@ class LazyPattern:
     @cached_property
     def subn(self) -> Callable[..., tuple[str, int]]:
         return self.compiled.subn
+
+
+DIGIT: Final = LazyPattern(r"\d")
+LETTER: Final = LazyPattern(r"[^\W\d_]")
+TWO_LETTERS: Final = LazyPattern(r"[^\W\d_]{2}")
+LETTER_RUN: Final = LazyPattern(r"[^\W\d_]+")
+PLAIN_DECIMAL: Final = LazyPattern(r"-?\d+(\.\d+)?")  # as the schemas ask for it: a point, and never thousands
+ISO_DAY: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}")
+WHOLE_ID: Final = LazyPattern("[0-9a-f]{64}")  # of an entry, or of a file's chunk
+ID_PREFIX: Final = LazyPattern("[0-9a-f]{7,64}")  # no id is shown with fewer digits
 
 
 def compile_patterns() -> list[re.Pattern[str]]:

@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from keys.patterns import LazyPattern
+from keys.patterns import WHOLE_ID
 from protocol.ids import EntryId
 
 TRANSFER: Final = "transfer"
@@ -13,9 +13,8 @@ ANSWERS: Final = (TAKEOVER, REJECT, RECALL)
 CASE_HANDOVER_STEPS: Final = (TRANSFER, *ANSWERS)
 CONTINUES: Final = "continues_case"  # the relation of the link from the receiver's case to the first one
 HANDED_OVER: Final = "handed_over"  # the status of a case that another one continues
-_WHOLE_ID: Final = LazyPattern("[0-9a-f]{64}")
 
 
 def parse_id(field: object) -> EntryId | None:
     """Return the id that a field has in lower-case hexadecimal digits, or None if it has anything else."""
-    return EntryId(bytes.fromhex(field)) if isinstance(field, str) and _WHOLE_ID.fullmatch(field) else None
+    return EntryId(bytes.fromhex(field)) if isinstance(field, str) and WHOLE_ID.fullmatch(field) else None

@@ -1,16 +1,13 @@
 """Finds the steps that an exhibit's chain of custody names and does not have (SPEC.md 11.4)."""
 
-import re
 from collections.abc import Sequence
-from typing import Final
 
+from keys.patterns import WHOLE_ID
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Operation
 from ledger.records.exhibits import ANSWER_STEPS
 from ledger.records.holder_statements import CUSTODY_STEPS
 from protocol.entry import Entry, EntryId
-
-_ID: Final = re.compile("[0-9a-f]{64}")
 
 
 def list_missing_ids(record: EntryId, steps: Sequence[Operation]) -> list[EntryId]:
@@ -18,7 +15,7 @@ def list_missing_ids(record: EntryId, steps: Sequence[Operation]) -> list[EntryI
     named_ids = set[EntryId]()
     for step in (step for step in steps if step.step in CUSTODY_STEPS):
         texts = (str(step.fields.get(name)) for name in ("give", "after"))
-        named_ids.update(step.refs, (EntryId(bytes.fromhex(text)) for text in texts if _ID.fullmatch(text)))
+        named_ids.update(step.refs, (EntryId(bytes.fromhex(text)) for text in texts if WHOLE_ID.fullmatch(text)))
     return sorted(named_ids - {record, *(step.id for step in steps)})
 
 

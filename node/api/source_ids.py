@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
-from keys.patterns import LazyPattern
+from keys.patterns import ID_PREFIX
 from ledger.records.case_words import CONTINUES
 from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.field_values import names
@@ -14,7 +14,6 @@ from node.api.request import as_value
 from protocol.codec import Value
 
 _SOURCE_RELATIONS: Final = (*ENDING_RELATIONS, WRITTEN_AGAIN, *PERSON_RELATIONS)
-_ID: Final = LazyPattern("[0-9a-f]{7,64}")
 
 
 def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
@@ -24,7 +23,7 @@ def list_source_ids(type_name: str, fields: Mapping[str, Value]) -> list[str]:
     """
     ids = names(fields.get("record")) if type_name == "evidence" else []
     relations = (*_SOURCE_RELATIONS, CONTINUES) if type_name == "case" else _SOURCE_RELATIONS
-    return [*filter(_ID.fullmatch, map(str.lower, ids)), *list_linked_ids(fields, relations)]
+    return [*filter(ID_PREFIX.fullmatch, map(str.lower, ids)), *list_linked_ids(fields, relations)]
 
 
 def list_linked_ids(fields: Mapping[str, Value], relations: Sequence[str]) -> list[str]:
@@ -32,7 +31,7 @@ def list_linked_ids(fields: Mapping[str, Value], relations: Sequence[str]) -> li
     stated = fields.get("links")
     links = [link for link in stated if isinstance(link, dict)] if isinstance(stated, list) else []
     ids = (str(link.get("to")).lower() for link in links if link.get("relation") in relations)
-    return [*filter(_ID.fullmatch, ids)]
+    return [*filter(ID_PREFIX.fullmatch, ids)]
 
 
 def list_source_ids_ever(type_name: str, history: Iterable[HistoryRow]) -> list[str]:

@@ -6,18 +6,17 @@ So every chunk that names a stored chunk counts as a list, and stays with all th
 """
 
 import os
-import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
 
+from keys.patterns import WHOLE_ID
 from protocol.limits import CHUNK_BYTES_MAX, FILE_BYTES_MAX
 
 _HASH_BYTES: Final = 32
 _LIST_BYTES_MAX: Final = FILE_BYTES_MAX // CHUNK_BYTES_MAX * _HASH_BYTES
-_CHUNK_NAME: Final = re.compile("[0-9a-f]{64}")
 _EMPTY_LIST: Final = sha256().digest()  # of a file of no bytes
 
 
@@ -55,6 +54,6 @@ def _list_chunks(folder: Path) -> Iterator[tuple[bytes, int]]:
     for subfolder in folder.glob("??"):
         with os.scandir(subfolder) as files:
             for file in files:
-                if _CHUNK_NAME.fullmatch(subfolder.name + file.name):
+                if WHOLE_ID.fullmatch(subfolder.name + file.name):
                     with suppress(FileNotFoundError):  # erased meanwhile
                         yield bytes.fromhex(subfolder.name + file.name), file.stat().st_size

@@ -2,48 +2,25 @@
 
 import re
 from collections.abc import Iterator
-from itertools import product
 from typing import Final, NamedTuple
 
 from ledger.search.language.birth_dates import list_possible_births
-from ledger.search.language.document_numbers import LONG_NUMBER
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.name_words import is_given_name, is_surname
 from ledger.search.language.people_lists import BETWEEN_NAMES
 from ledger.search.language.person_comparison import PersonDescription
 from ledger.search.language.person_names import pair_other_surnames
 from ledger.search.language.person_text import read_person
-from ledger.search.language.phone_numbers import HOME_CODE, NATIONAL_DIGITS, ascii_digits
-from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
-from ledger.search.language.plate_numbers import has_doubtful_letter, latinize_plates, read_plate
+from ledger.search.language.phone_numbers import NATIONAL_DIGITS, ascii_digits
+from ledger.search.language.plate_numbers import has_doubtful_letter, latinize_plates
 from ledger.search.language.selectors import phone_written
-from ledger.search.language.targets import (
-    UnderstoodTarget,
-    find_plates,
-    list_overlapping_plates,
-    looks_like_name,
-    read_target,
-)
+from ledger.search.language.target_doubts import denies_target, has_unknown_shape, list_alternative_plates
+from ledger.search.language.targets import UnderstoodTarget, list_overlapping_plates, looks_like_name, read_target
 from ledger.search.language.unused_words import denies
 from ledger.search.wanted_list import PART_CHARS_MIN
 from node.text.i18n import _
 
 _UNKNOWN_SIGN: Final = re.compile(r"\*|(?<![\d]{4})\?")  # "1980?" is a rough year
-_DENIES_ONLY_NEXT: Final = ("ne", "not", "bez", "without", "krome", "vmesto", "instead", "except")  # folded
-_TELLS_OF_TARGET: Final = re.compile(  # folded: it is false or missing, or did not stop. "No" also labels a number
-    r"no|net|yoq|siz|soxta|fake|false|yakobi|vidom|vne|outside|(?:otsut|okazal|somnit|nepodtver)[a-z]+|unconfirmed"
-    r"|[a-z]+ma(?:di|gan)"
-)
-_NOT_THIS_ONE: Final = re.compile(
-    r",? ?\b(?:(?:это |уже |больше )?н[еи] (?:т[ао]т?|он[аи]?|эт[ао]т?|наша?|при ?ч[её]м|(?:подтверд|причаст|верн"
-    r"|правильн|актуальн|разыскива)\w+|искать|нужен|нужна)|отбой"
-    r"|tasdiqlanmadi|(?:u|bu|kerak) emas|aloqasi yo.?q|not (?:this|that) one)\b",
-    re.IGNORECASE,
-)
-_ALTERNATIVE: Final = re.compile(r" \(?(?:или|либо|yoki|ёки|or) | ?[/\\] ?|\(")
-_PLATE_CHARS: Final = 16  # with its spaces
-_SERIES_AND_DIGITS: Final = re.compile(r"(?:[A-Z]{0,3}|[A-Z]{3}U)\d+")  # as of a passport or a container
-_DENIED_WORDS: Final = 5  # as in +998 90 123 45 67
 _OTHER_DIGITS: Final = re.compile(r"(?<!\d)(?!(?:19|20)\d\d(?!\d))\d{3,}")  # as in a plate or number, and no year
 _DIALLED_PREFIX: Final = re.compile(r"^(?:810|00?|8)")  # it is not in a phone as that is compared
 _LONG_NUMBER: Final = re.compile(r"\S*\d{5}\S*|\S*[^\W\d]\d{4}\S*|\S*\d{4}[^\W\dгy]\S*")  # its digits are no year
@@ -85,28 +62,6 @@ def _name_unused(reading: UnderstoodTarget) -> Iterator[str]:
     return (text.format(words=words) for words in reading.descriptions if words.istitle())
 
 
-def denies_target(target: str) -> bool:
-    """Return whether a target is like «не 01A123BC» or "Karimov Olim emas". «не останавливать» denies none."""
-    for clause in re.split("[,;]", _NOT_THIS_ONE.sub(" emas", target)):
-        words = re.sub(r"[():]| [-–—](?= )| путать с| of\b", " ", clause).split()
-        for index, word in enumerate(words):
-            is_letters_or_name = not word.islower() and fold(word) != "emas" and (index > 0 or len(word) > 3)
-            if not denies(word) or is_letters_or_name or _TELLS_OF_TARGET.fullmatch(fold(word).rstrip(".")):
-                continue
-            counts = range(1, _DENIED_WORDS + 1)
-            phrases = [] if fold(word) == "emas" else [words[index + 1 :][:count] for count in counts]
-            phrases += [] if fold(word) in _DENIES_ONLY_NEXT else [words[:index][-count:] for count in counts]
-            if any(map(_is_one_target, phrases)):
-                return True
-    return False
-
-
-def _is_one_target(words: list[str]) -> bool:
-    text = " ".join(words).rstrip(".")
-    is_name = all(word[0].isupper() for word in words) and any(is_surname(fold(word)) for word in words)
-    return is_name or bool(read_plate(text) or phone_written(text))
-
-
 def _describe_person(person: PersonDescription) -> str:
     read = read_person(person.text)
     further_names = (word.typed for word in read.names[2:])
@@ -144,30 +99,10 @@ def _find_doubt(reading: UnderstoodTarget, persons: list[PersonDescription]) -> 
     return ""
 
 
-def _list_alternative_plates(target: str) -> Iterator[str]:
-    """Yield both plates that "50 D 426/427 EA" or «50 D 466 EA (или EB)» stands for."""
-    for sign, length in product(_ALTERNATIVE.finditer(target), (1, 2, 3, 4)):
-        before, after = target[: sign.start()][-_PLATE_CHARS:], target[sign.end() :][:_PLATE_CHARS]
-        both, rest = before[-length:] + after[:length], after[length:].removeprefix(")")
-        if both.isdigit() or both.isalpha():
-            first, second = ({*find_plates(start + rest)} for start in (before, before[:-length] + after[:length]))
-            if first - second and second - first and not (both.isalpha() and rest[:1].isalpha()):
-                yield from sorted(first ^ second)
-
-
-def _has_unknown_shape(number: str, target: str) -> bool:
-    """Return whether a number may be a mistyped plate or phone, or may have taken in a word beside it."""
-    if number.isdigit():
-        return f"+{number}" in re.sub(r"[ ().-]", "", target) or number.startswith(HOME_CODE)
-    if _SERIES_AND_DIGITS.fullmatch(number) or NUMBER_LIKE_PLATE.fullmatch(number):
-        return False
-    return number not in LONG_NUMBER.findall(target.upper())
-
-
 def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
     """Name the first digits that are in no plate, phone or number, wherever in the target they stand."""
     values = [number.value for number in reading.numbers]
-    other_plates = (*_list_alternative_plates(target), *list_overlapping_plates(target, values))
+    other_plates = (*list_alternative_plates(target), *list_overlapping_plates(target, values))
     for digits in (*other_plates, *_OTHER_DIGITS.findall(ascii_digits(target))):
         if not any(_DIALLED_PREFIX.sub("", digits) in value for value in values):
             text = _("{digits} is not compared. If it belongs to a plate or number, make that a target of its own.")
@@ -177,7 +112,7 @@ def _find_doubt_of_numbers(target: str, reading: UnderstoodTarget) -> str:
             text = _("{digits} may be only a part of a phone or number. The whole is then only possibly wanted.")
             return text.format(digits=value)
     for number in reading.numbers:
-        if number.kind == "number" and _has_unknown_shape(number.value, target):
+        if number.kind == "number" and has_unknown_shape(number.value, target):
             text = _("{number} has no known shape and is wanted exactly so. Check it; set other words off with commas.")
             return text.format(number=number.value)
     if latinize_plates(target) != target and any(map(has_doubtful_letter, values)):

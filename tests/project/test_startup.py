@@ -1,5 +1,6 @@
 """The commonest commands load and compile little, and no pattern waits for an officer to turn out broken."""
 
+import re
 import subprocess
 import sys
 
@@ -18,7 +19,11 @@ def test_daily_commands_load_few_modules_and_compile_few_patterns():
 
 def test_every_lazy_pattern_compiles():
     files = [file for folder in ("keys", "protocol", "ledger", "node") for file in (ROOT / folder).rglob("*.py")]
-    users = [file.relative_to(ROOT).with_suffix("") for file in files if "LazyPattern" in file.read_text("utf-8")]
+    users = [
+        file.relative_to(ROOT).with_suffix("")
+        for file in files
+        if re.search("(Lazy|Word)Pattern", file.read_text("utf-8"))
+    ]
     modules = ", ".join(".".join(user.parts).removesuffix(".__init__") for user in users)
     code = f"import {modules}; print(len(keys.patterns.compile_patterns()))"
     assert int(subprocess.check_output([sys.executable, "-c", code], cwd=ROOT)) >= len(users)

@@ -1,61 +1,56 @@
 """Reads when a text says that somebody was born: «05.07.1975 г.р.», "1975-yilda tug‘ilgan", "born 5 July 1975".
 
-This file finds the date, and knows the words for "born". `date_words.py` reads the date itself.
+This file finds the date and the words beside it. `date_words.py` reads the date itself.
 """
 
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from keys.patterns import LazyPattern
 from ledger.search.language.date_words import date_parts, month_number
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import MONTH, MONTH_OR_GIVEN_NAME
+from ledger.search.language.word_lists import WordPattern
 
 # All patterns are for folded text.
 _YEAR: Final = r"(?:19|20)\d\d"
-_YEAR_WORD: Final = r"(?:goda?|godu|gg?|yil(?:da|gi|i)?|y|soli?|jili|year)(?![a-z])\.?"
-_BORN_WORD: Final = (
-    r"(?:rojd(?:eniya|yeniya|en|ena)?|rodilsya|rodilas|rod|tug(?:ilgan)?|tugan|tuulgan|tavallud|born|birth|dob"
-    r"|[gd][./] ?r|y[./] ?t|t[./] ?y|d\.o\.b)(?![a-z])\.?"
-)
+_YEAR_WORD: Final = r"@birth_year(?![a-z])\.?"  # «года»
+_BORN_WORD: Final = r"@born.anywhere(?![a-z])\.?"  # «г.р.»
 _GIVEN_NAME: Final = rf"(?:{MONTH_OR_GIVEN_NAME.pattern}) \d{{4}}"  # «Иванова Марта 1985» has no month
-_DATE: Final = LazyPattern(
+_DATE: Final = WordPattern(  # 05.07.1975, 07.1975, «5 июля 1975», "1975-yil 5-iyul", 1975, and «75 г.р.»
     rf"(?<![\d+])(?<!\d[./])(?:\d\d?(?P<gap>[./-])\d\d?(?P=gap)(?:{_YEAR}|\d\d)"
     rf"|{_YEAR}[./-](?:\d\d[./-]\d\d|0\d|1[0-2])"  # 1985-86 is a range
     rf"|\d\d[./]{_YEAR}|(?:\d\d?[ -]+|(?<![a-z])(?!{_GIVEN_NAME}))(?:{MONTH.pattern})\.? (?:\d\d?,? )?{_YEAR}"
     rf"|{_YEAR}(?:[ -]?{_YEAR_WORD})? \d\d?[ -]?(?:{MONTH.pattern})(?![a-z])|{_YEAR}"
-    rf"|\d\d(?= ?(?:g[./] ?r|goda rojd)))(?!\d)"
+    rf"|\d\d(?= ?@born.short_year))(?!\d)"
 )
-_NAMED_MONTH_AND_SHORT_YEAR: Final = LazyPattern(
+_NAMED_MONTH_AND_SHORT_YEAR: Final = WordPattern(  # «5 июля 75 г.р.»
     rf"(\d\d?)[ -]([a-z]+)\.?[ -](\d\d) ?(?:{_YEAR_WORD})? ?(?:{_BORN_WORD})?"
 )
-_AFTER: Final = LazyPattern(rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|r\.|gr(?![a-z])\.?)|{_YEAR_WORD})")
-_BEFORE: Final = LazyPattern(
-    rf"(?<![a-z])(?:(?:data|god|date of|year of) )?{_BORN_WORD}(?: (?:sanasi|yili|in|on|v))?[ :-]*$"
+_AFTER: Final = WordPattern(  # «года рождения», «г. р.», «р.»
+    rf"[ -]*(?:(?:{_YEAR_WORD} ?)?(?P<born>{_BORN_WORD}|@born.letter\.|@born.after(?![a-z])\.?)|{_YEAR_WORD})"
 )
-_OTHER_EVENT_BEFORE: Final = LazyPattern(  # «в розыске с 2024», «паспорт выдан 12.03.2019»
-    r"(?<![a-z])(?:so?|vo?|ot|do|since|in|until|from|(?:vidan[ao]?|vidachi|issued(?: on)?|berilgan(?: sana\w*)?):?) $"
+_BEFORE: Final = WordPattern(rf"(?<![a-z])(?:@born.label )?{_BORN_WORD}(?: @born.link)?[ :-]*$")  # «дата рождения:»
+_OTHER_EVENT_BEFORE: Final = WordPattern(  # «в розыске с 2024», «паспорт выдан 12.03.2019»
+    r"(?<![a-z])(?:@other_event.preposition|@other_event.issued:?) $"
 )
-_OTHER_EVENT_AFTER: Final = LazyPattern(r"[ -]*(?:yil)?(?:dan|gacha|da berilgan)(?![a-z])")
-_ROUGH_BEFORE: Final = LazyPattern(  # «примерно 1980», or the end of «1980-1985»
-    rf"(?:(?<![a-z])(?:primerno|priblizitelno|predpolojitelno|okolo|prim|ok|taxminan|about|approx|around|circa|ca?)\.?|~"
-    rf"|{_YEAR} ?(?:[-–—/]|ili|yoki|or))[ (]*$"
+_OTHER_EVENT_AFTER: Final = WordPattern(r"[ -]*(?:yil)?@other_event.ending(?![a-z])")  # "2024-yildan"
+_ROUGH_BEFORE: Final = WordPattern(  # «примерно 1980», or the end of «1980-1985»
+    rf"(?:(?<![a-z])@rough_year.before\.?|~|{_YEAR} ?(?:[-–—/]|@or))[ (]*$"
 )
-_ROUGH_AFTER: Final = LazyPattern(
-    r" ?(?:\(?\?|(?:[-–—/]|ili |yoki |or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |atrofida)"
-    rf"|[(,] ?(?:ili|yoki|or|po (?:pasportu|dokumentam)|(?:pasport|hujjat)\w*(?: boyicha)?) {_YEAR}(?!\d)"
+_ROUGH_AFTER: Final = WordPattern(  # «1980?», «1980-85», «1980-х», «1980 (по паспорту 1982)»
+    r" ?(?:\(?\?|(?:[-–—/]|@or ) ?(?:19|20)?\d\d(?![\d./-])|-?(?:lar|x |@rough_year.after)"
+    rf"|[(,] ?(?:@or|@rough_year.papers) {_YEAR}(?!\d)"
     rf"|\({_YEAR}[ )])"
 )
-_FURTHER_WORD: Final = LazyPattern(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»
-    r"[ /]*(?!(?:tel|pasport|passport|imei|vin|avto|gos)\b|t\.? ?[+\d])[a-z](?!-?\d)"
+_FURTHER_WORD: Final = WordPattern(  # or the rest of an abbreviation: «2008 г.в.», «2008 г/в»; but not «т. +998»
+    r"[ /]*(?!@after_birth_year\b|t\.? ?[+\d])[a-z](?!-?\d)"
 )
-_RELATIVE_BEFORE: Final = LazyPattern(  # «с дочерью 2020 г.р.»
-    r"(?<![a-z])(?:sin|doch|reben|rebyon|det|jen|muj|brat|sestr|suprug|vnu[kc]|child|wife|bolasi|xotini|farzandi)"
-    r"(?:om|[ey]*ryu|ok|kom|i|mi|a|oy|em|ka|koy)?(?![a-z])[^,;\d]*$"
+_RELATIVE_BEFORE: Final = WordPattern(  # «с дочерью 2020 г.р.». The endings are those of «сыном», «детьми», «внучкой»
+    r"(?<![a-z])@relative.before(?:om|[ey]*ryu|ok|kom|i|mi|a|oy|em|ka|koy)?(?![a-z])[^,;\d]*$"
 )
-_RELATIVE_AFTER: Final = LazyPattern(r" *(?:ogli|qizi|kizi|(?:bola|aka|uka|opa)si|xotini|farzandi|singlisi)(?![a-z])")
-_BIRTH_WORD: Final = LazyPattern(rf"{_YEAR_WORD}|{_BORN_WORD}|data|date|sanasi|gr|in|on")
+_RELATIVE_AFTER: Final = WordPattern(r" *@relative.after(?![a-z])")  # "2020-yilda tug‘ilgan qizi"
+_BIRTH_WORD: Final = WordPattern(rf"{_YEAR_WORD}|{_BORN_WORD}|@born.after|@born.other")  # «дата», «рождения»
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
 

@@ -1,155 +1,92 @@
 """Parses a date in Uzbek, Russian or English words into its parts: «вчера в 23:40», "2025-yil 12-yanvar", "March 14".
 
-This file knows the words. `moments.py` knows the calendar. All words here are folded.
+This file knows the phrases. `moments.py` knows the calendar. All words here are folded.
 """
 
 import re
 from datetime import timedelta
+from functools import cache
 from typing import Final, NamedTuple, TypeAlias
 
 from keys.patterns import LazyPattern
-from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.unused_words import empty_words_pattern
+from ledger.search.language.word_kinds import ABOUT, count_of
+from ledger.search.language.word_lists import WordPattern, expand, is_listed, list_words, meaning_of
 
-_MONTHS: Final = (
-    "yanvar january",
-    "fevral february",
-    "mart march",
-    "aprel april",
-    "may",
-    "iyun june",
-    "iyul july",
-    "avgust august",
-    "sentyabr sentabr september",
-    "oktyabr oktabr october",
-    "noyabr november",
-    "dekabr december",
+_MONTH_ENDINGS: Final = ("", *fold("а я da ida").split(), "e")  # «марта», "martda", and «марте»
+_WEEKDAYS: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
+_DISTANCE: Final = WordPattern(  # «через 2 часа», «2 часа назад», "3 kundan keyin"
+    r"(?P<ahead>\+|@distance.ahead )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
+    r"(?:(?P<back> @distance.back)|(?P<later>dan @distance.later))?"
 )
-_MONTH_ENDINGS: Final = ("", "a", "ya", "e", "da", "ida")  # «март», «марта», "martda"
-
-
-def _list_spellings(name: str) -> list[str]:
-    """Return the abbreviations and the case forms of a month's name."""
-    return [name[:3], name[:4], name[:5], *(name + ending for ending in _MONTH_ENDINGS)]
-
-
-_MONTH_OF: Final = {
-    word: number for number, names in enumerate(_MONTHS, 1) for name in names.split() for word in _list_spellings(name)
-}
-_WEEKDAYS: Final = (
-    "monday dushanba ponedelnik",
-    "tuesday seshanba vtornik",
-    "wednesday chorshanba sreda sredu",
-    "thursday payshanba chetverg",
-    "friday juma pyatnisa pyatnisu",
-    "saturday shanba subbota subbotu",
-    "sunday yakshanba voskresenye",
+_HOURS_AND_MINUTES: Final = WordPattern(  # «через 2 ч 30 мин»
+    r"(@distance.ahead |)([0-9]{1,2}) ?@distance_part.hours\.? ([0-5]?[0-9]) ?@distance_part.minutes\.?"
 )
-_WEEKDAY_OF: Final = {word: number for number, names in enumerate(_WEEKDAYS) for word in names.split()}
-_DAYS_AHEAD: Final = {
-    "today": 0,
-    "bugun": 0,
-    "segodnya": 0,
-    "yesterday": -1,
-    "kecha": -1,
-    "vchera": -1,
-    "pozavchera": -2,
-    "tomorrow": 1,
-    "ertaga": 1,
-    "zavtra": 1,
-    "indinga": 2,
-    "poslezavtra": 2,
-}
-_NOW: Final = ("now", "hozir", "xozir", "seychas")
-_MINUTES_IN: Final = {
-    word: minutes
-    for minutes, words in {
-        1: "min minute minutes minut minuti minutu daqiqa",
-        60: "h hour hours ch chas chasa chasov soat",
-        1440: "d day days den dnya dney kun",
-        10_080: "week weeks nedelyu nedeli nedel hafta",
-    }.items()
-    for word in words.split()
-}
-_DISTANCE: Final = LazyPattern(
-    r"(?P<ahead>\+|in |cherez )?(?P<count>[0-9]{1,5})? ?(?P<unit>[a-z]+?)"
-    r"(?:(?P<back> (?:ago|nazad|oldin|avval))|(?P<later>dan (?:keyin|song)))?"
+_PART_OF_HOUR: Final = WordPattern(  # «через полчаса», «1,5 часа»
+    r"^(@distance.ahead |)(?:(@part_of_hour)|1[.,]5 @after_one_and_a_half)"
 )
-_HOURS_AND_MINUTES: Final = LazyPattern(
-    r"(cherez |in |)([0-9]{1,2}) ?(?:ch(?:as[a-z]*)?|soat|h(?:ours?)?)\.? ([0-5]?[0-9]) ?(?:min[a-z]*\.?|daqiqa)"
+_UNIT_FIRST: Final = WordPattern(r"^(@distance_part.first) (\S+)(?= @distance.back:ru$)")  # «минут 20 назад»: about 20
+_DAYS_AGO: Final = WordPattern(r"(\d\d?|[a-z]+) @distance_part.days @distance.back(?=,? \S)")  # «2 дня назад в 15:00»
+_LAST_NIGHT: Final = WordPattern(r"^@night_before.last\b")  # «прошлой ночью»
+_ONE_O_CLOCK: Final = WordPattern(  # «в час ночи»
+    r"\b(@makes_an_hour.at_one) @makes_an_hour.one(?= @makes_an_hour.after_one)"
 )
-_PARTS_OF_HOUR: Final = {  # in minutes
-    "poltora chasa|bir yarim soat|1[.,]5 (?:chasa|soat|hours)|an hour and a half": 90,
-    "pol ?chasa|yarim soat|half an hour|trid[cs]at minut|ottiz (?:daqiqa|minut)|thirty minutes": 30,
-    "chetvert chasa|pyatnad[cs]at minut|on besh (?:daqiqa|minut)|fifteen minutes": 15,
-    "dvad[cs]at minut|yigirma (?:daqiqa|minut)|twenty minutes": 20,
-    "sorok minut|qirq (?:daqiqa|minut)|forty minutes": 40,
-    "pyatdesyat minut|ellik (?:daqiqa|minut)|fifty minutes": 50,
-}
-_UNIT_FIRST: Final = LazyPattern(r"^(minuti?|chasa|chasov|dnya|dney) (\S+)(?= nazad$)")  # «минут 20 назад» is about 20
-_DAYS_AGO: Final = LazyPattern(r"(\d\d?|[a-z]+) (?:den|dnya|dney|kun|days?) (?:nazad|oldin|avval|ago)(?=,? \S)")
-_LAST_NIGHT: Final = LazyPattern(r"^(?:(?:proshloy|minuvshey) nochyu|otgan tunda)\b")
-_ONE_O_CLOCK: Final = LazyPattern(r"\b(v|at|okolo) chas[au]?(?= (?:nochi|dnya))")
-_CLOCK_OR_HOUR: Final = r"\d\d?(?:[:.]\d\d)?"
-_SPAN_OF_HOURS: Final = LazyPattern(
-    rf"(?<![\d:t])\d\d?:\d\d ?[-–—] ?\d\d?:\d\d|\b(?:s|mejdu|from|between) {_CLOCK_OR_HOUR} (?:do|i|to|and) \d"
+_CLOCK_OR_HOUR: Final = r"\d\d?(?:[:.]\d\d)?"  # 22 or 22:30
+_SPAN_OF_HOURS: Final = WordPattern(  # "22:00-23:00", «с 22 до 23», "22 dan 23 gacha"
+    rf"(?<![\d:t])\d\d?:\d\d ?[-–—] ?\d\d?:\d\d|\b@span_of_hours.from {_CLOCK_OR_HOUR} @span_of_hours.to \d"
     rf"|\d ?dan {_CLOCK_OR_HOUR} ?gacha"
 )
 END_OF_DAY: Final = (24, 0)  # as a time of day
-_FILLERS: Final = LazyPattern(
-    rf"(?<![a-z])(?:{empty_words_pattern('date')}|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?"
-    r'|[,«»"“”()|]|(?<= )/(?= )'
+_FILLERS: Final = WordPattern(  # «года», the ending in «14-го», and punctuation
+    r"(?<![a-z])(?:@in_date|(?<=\d)(?:st|nd|rd|th|-go))(?![a-z])\.?" r'|[,«»"“”()|]|(?<= )/(?= )'
 )
-_LOCAL_TIME: Final = LazyPattern(
-    r"po (?:mestnomu|tashkentskomu) vremeni|(?:ma[hx]alliy|toshkent) vaqti? bilan|(?:local|tashkent) time"
+_ABOUT: Final = WordPattern(rf"(?<![a-z])(?:{ABOUT})(?![a-z])\.?")  # «около»
+_DAY_PART: Final = WordPattern(  # «рано утром»
+    "(?<![a-z])(?:(?P<morning>(?:@early_or_late.morning )?@day_part.morning)|(?P<day>@day_part.day)"
+    "|(?P<evening>(?:@early_or_late.evening )?@day_part.evening)"
+    "|(?P<night>(?:@early_or_late.night )?@day_part.night))(?![a-z])"
 )
-_ABOUT: Final = rf"(?<![a-z])(?:{kinds.ABOUT})(?![a-z])\.?"
-_DAY_PART: Final = (
-    "(?<![a-z])(?:" + "|".join(f"(?P<{part}>{words})" for part, words in kinds.DAY_PARTS.items()) + ")(?![a-z])"
+_NEAR_YEAR: Final = WordPattern(  # «прошлого года», «т.г.»
+    r"(?<![a-z])(?:(?:@this|(?P<last>@last)) @year.near|@this_year)(?![a-z])\.?"
 )
-_NEAR_YEAR: Final = LazyPattern(
-    rf"(?<![a-z])(?:(?:{kinds.THIS}|(?P<last>{kinds.LAST})) (?:year|god[au]?|g|yil(?:ning|da|gi)?)|[ts]\. ?g|j\. ?y)"
-    r"(?![a-z])\.?"
+_NIGHT_BEFORE: Final = WordPattern(  # «в ночь с 14 на 15 марта». It leaves the day that the night leads to
+    r"@night_before.start (?:@with.before:ru \d\d?(?: [a-z]+)? )?@night_before.to "
+    r"|(?:\d\d?[ -]?[a-z]*dan )?(?P<day>\d\d?[ -][a-z]+?)ga @night_before.end"
 )
-_NIGHT_BEFORE: Final = LazyPattern(  # it leaves the day that the night leads to
-    r"v noch (?:so? \d\d?(?: [a-z]+)? )?na |(?:\d\d?[ -]?[a-z]*dan )?(?P<day>\d\d?[ -][a-z]+?)ga otar (?:kechasi|tunda)"
+_HOURS: Final = r"@clock.hours(?![a-z])\.?"  # «ч.»
+_UZBEK_HOUR: Final = WordPattern(r"\b(@makes_an_hour.before) (?=\d\d? ?(?:lar)?da\b)")  # "kecha kechqurun 8 da"
+_HALF_PAST: Final = WordPattern(  # "soat 1 yarimda" and «в половине второго» are 1:30
+    r"\b(?:@at:uz ([1-9]|1[01]) @clock.half_past|@clock.half_to (@coming_hour))\b"
 )
-_HOURS: Final = r"(?:ch(?:as(?:a|ov|am)?)?|hours?|hrs|h|oclock)(?![a-z])\.?"
-_UZBEK_HOUR: Final = LazyPattern(  # "kecha kechqurun 8 da"
-    r"\b(kecha|bugun|ertaga|kuni|kech[qk]urun|kechki|ertalab|kunduzi|tungi|kechasi|tunda|tongda|tonggi|saharda"
-    r"|tushdan keyin)"
-    r" (?=\d\d? ?(?:lar)?da\b)"
-)
-_COMING_HOURS: Final = fold(  # «в половине второго» is 1:30
-    "второго третьего четвертого пятого шестого седьмого восьмого девятого десятого одиннадцатого двенадцатого"
-).split()
-_HALF_PAST: Final = LazyPattern(rf"\b(?:soat ([1-9]|1[01]) yarimda|v polovine ({'|'.join(_COMING_HOURS)}))\b")
-_AT: Final = r"(?<!\S)(?:v|at|soat) "
-_NOON: Final = LazyPattern(r"(?<![a-z])(?:polden|poludnya|noon|midday)(?![a-z])")
-_CLOCKS: Final = (  # the first that matches counts. Few commands read a time in words, so they are compiled late
-    r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
-    r"(?<![^\s,(])(?P<hour>\d{1,2}) ?ch(?:as[a-z]*)?\.? ?(?P<minute>\d\d?) ?m(?:in[a-z]*)?(?![a-z])\.?",
-    r"soat (?P<hour>\d{1,2}) ?dan (?P<minute>\d\d?) (?:daqiqa|minut) otganda",
-    rf"(?<![^\s,(])(?P<hour>\d{{1,2}}):(?P<minute>\d\d)(?: ?(?P<half>[ap])m| ?{_HOURS}| min\.?)?(?![\d:])",
-    rf"(?<![^\s,(])(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d) ?{_HOURS}",
-    rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",
-    rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # alone, «2 часа» is a length of time
-    r"(?<!\S)soat (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",
-    r"(?<=\S )v (?P<hour>\d{1,2})$",  # «вчера в 9»
-)
+_AT: Final = r"(?<!\S)@at "  # «в»
+_NOON: Final = WordPattern(r"(?<![a-z])@noon(?![a-z])")  # «полдень»
+_CLOCKS: Final = {  # the first that matches counts
+    "with am or pm": r"(?<!\S)(?P<hour>0?[1-9]|1[0-2])(?:[:.](?P<minute>\d\d))? ?(?P<half>[ap])\.?m\.?(?![^\s,])",
+    # «10 часов 5 минут»
+    "with both units": r"(?<![^\s,(])(?P<hour>\d{1,2}) ?@clock.hour\.? ?(?P<minute>\d\d?) ?@clock.minute(?![a-z])\.?",
+    "minutes past": r"@at:uz (?P<hour>\d{1,2}) ?dan (?P<minute>\d\d?) @clock.past",  # "soat 9 dan 5 daqiqa o‘tganda"
+    # «23:40 ч.»
+    "with a colon": rf"(?<![^\s,(])(?P<hour>\d{{1,2}}):(?P<minute>\d\d)"
+    rf"(?: ?(?P<half>[ap])m| ?{_HOURS}| min\.?)?(?![\d:])",
+    "point, then hours": rf"(?<![^\s,(])(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d) ?{_HOURS}",  # «23.40 ч»
+    "at, then a point": rf"{_AT}(?P<hour>\d{{1,2}})[.-](?P<minute>\d\d)(?![.-]?\d)",  # «в 23.40»
+    "whole hours": rf"(?:{_AT}|(?<=\S ))(?P<hour>\d{{1,2}}) ?{_HOURS}",  # «в 2 часа»; alone, that is a length of time
+    "Uzbek hour": r"(?<!\S)@at:uz (?:at )?(?P<hour>\d{1,2})(?![\d.:-])",  # "soat 9"
+    "Russian hour": r"(?<=\S )@at:ru (?P<hour>\d{1,2})$",  # «вчера в 9»
+}
 _HOUR_OF_DAY_PART: Final = (  # «в 6 утра», «9 часов вечера»; but «2 дня» are two days
-    rf"(?:{_AT}|(?<!\S)(?!\d+ dnya))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
-    rf"(?: ?{_HOURS})?(?= (?:utra|dnya|vechera|nochi|in the|at night))"
+    rf"(?:{_AT}|(?<!\S)(?!\d+ @makes_an_hour.days))(?P<hour>\d{{1,2}})(?:[.-](?P<minute>\d\d))?"
+    rf"(?: ?{_HOURS})?(?= @makes_an_hour.after)"
 )
 _HOUR_AFTER_DAY_PART: Final = rf"{_AT}(?P<hour>\d{{1,2}})$"  # «вчера вечером в 8»
-_NOT_ONE_DAY: Final = LazyPattern(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
-    r"^\D+ \d\d ?(?:g|god[au]?|y|-?yil)\b"
-    r"|\d.* (?:v|at|soat) \d{4}$"  # «30 декабря в 2015» may be at 20:15
+_SPOKEN_CLOCK: Final = r"[1-7] ?@query_hour.after \d|@at:uz \d+ ?dan"  # «3 часа 20 минут», "soat 3 dan 20"
+_NOT_ONE_DAY: Final = WordPattern(  # «март 25 г.» has a year and no day; «20.12 - 21.12» has two days and no hour
+    r"^\D+ \d\d ?@year.bare\b"
+    r"|\d.* @at \d{4}$"  # «30 декабря в 2015» may be at 20:15
     r"|(?:\d\.\d\d(?:\.\d+)? ?[-–—]|^\d\d?\.\d\d,) ?\d\d?\.(?:0[1-9]|1[0-2])$"
 )
-_SHORT_YEAR: Final = LazyPattern(r"(\d\W{0,2}[a-z]{3,9}\.? )([0-2]\d ?(?:g|goda|y|-?yil)\b)")  # «12 марта 26 г.»
-_CLOCK_LIKE_DAY: Final = LazyPattern(r"\S (\d\d?)[.-](0[1-9]|1[0-2])$")
+_SHORT_YEAR: Final = WordPattern(r"(\d\W{0,2}[a-z]{3,9}\.? )([0-2]\d ?@year.short\b)")  # «12 марта 26 г.»
+_CLOCK_LIKE_DAY: Final = LazyPattern(r"\S (\d\d?)[.-](0[1-9]|1[0-2])$")  # «вчера, 13.03»
 _LAST_CLOCK: Final = LazyPattern(r"(?<=\S )(\d{1,2})[.-](\d\d)$")  # only after a day: 05.12 alone may be a day itself
 _DOTTED_CLOCK: Final = LazyPattern(r" ?(?P<hour>\d{1,2})\.(?P<minute>00|1[3-9]|[2-5]\d)")  # 9.12 may be a day
 _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may also be meant 12 hours later
@@ -158,25 +95,20 @@ _HOURS_OF: Final = {  # the hours of each part of a day; one before noon may als
     "evening": range(16, 24),
     "night": (*range(6), 21, 22, 23),
 }
-_DAYS: Final = tuple(
-    map(
-        LazyPattern,
-        (
-            r"(?P<day>\d{1,2})\.(?P<month>\d\d)\.?",
-            r"(?P<day>\d{1,2})\.(?P<month>\d{1,2})\.(?P<year>\d{4}|\d\d)",
-            r"(?P<year>\d{4})-(?P<month>\d\d)-(?P<day>\d\d)",
-            r"(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)\.?(?:[ -]+(?P<year>\d{4}))?",
-            r"(?P<year>\d{4})[ -]+(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)",
-            r"(?P<month>[a-z]+)\.?(?: (?P<day>\d{1,2}))?(?: (?P<year>\d{4}))?",
-            r"(?P<year>\d{4})- (?P<month>[a-z]+)",
-        ),
-    )
-)
-_SHORT_DAY: Final = LazyPattern(r"(?P<day>\d{1,2})\.(?P<month>\d)\.?")  # without an hour, 2.5 is an amount
-_SLASHED_DAYS: Final = (  # without an hour, `moments` reads them
-    LazyPattern(r"(?P<day>\d{1,2})[/-](?P<month>\d{1,2})[/-](?P<year>\d{4})"),
-    LazyPattern(r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})"),
-)
+_DAYS: Final = {
+    "day and month": r"(?P<day>\d{1,2})\.(?P<month>\d\d)\.?",  # 14.03
+    "with points": r"(?P<day>\d{1,2})\.(?P<month>\d{1,2})\.(?P<year>\d{4}|\d\d)",  # 14.03.26
+    "ISO": r"(?P<year>\d{4})-(?P<month>\d\d)-(?P<day>\d\d)",  # 2026-03-14
+    "day first": r"(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)\.?(?:[ -]+(?P<year>\d{4}))?",  # «14 марта 2026»
+    "year first": r"(?P<year>\d{4})[ -]+(?P<day>\d{1,2})[ -]*(?P<month>[a-z]+)",  # "2026-yil 14-mart"
+    "month first": r"(?P<month>[a-z]+)\.?(?: (?P<day>\d{1,2}))?(?: (?P<year>\d{4}))?",  # "March 14 2026"
+    "year and month": r"(?P<year>\d{4})- (?P<month>[a-z]+)",  # "2026-yil mart"
+}
+_DAYS_BESIDE_CLOCK: Final = _DAYS | {  # without an hour, 2.5 is an amount, and `moments` reads the slashes
+    "short month": r"(?P<day>\d{1,2})\.(?P<month>\d)\.?",  # 2.5
+    "slashes": r"(?P<day>\d{1,2})[/-](?P<month>\d{1,2})[/-](?P<year>\d{4})",  # 14/3/2026
+    "slashes, month first": r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})",  # 3/14/2026
+}
 _CHARS_MAX: Final = 120
 _Clock: TypeAlias = tuple[int, int]
 
@@ -204,31 +136,45 @@ class DateParts(NamedTuple):
 
 def month_number(word: str) -> int | None:
     """Return 1 to 12 for the full or shortened name of a month, or None for any other word."""
-    return _MONTH_OF.get(fold(word))
+    return _list_months().get(fold(word))
+
+
+@cache
+def _list_months() -> dict[str, int]:
+    """Return the number of a month for each abbreviation and case form of its name."""
+    months: dict[str, int] = {}
+    for name, number in list_words("month").items():
+        spellings = name[:3], name[:4], name[:5], *(name + ending for ending in _MONTH_ENDINGS)
+        months |= dict.fromkeys(spellings, int(number))
+    return months
 
 
 def distance_from_now(text: str) -> timedelta | None:
     """Return the offset from now that "now", "+8h", «2 часа назад» or "3 kundan keyin" means; None for other texts."""
-    words = " ".join(re.sub(_ABOUT, " ", fold(text[:_CHARS_MAX])).split())
-    if words in _NOW:
+    words = " ".join(_ABOUT.sub(" ", fold(text[:_CHARS_MAX])).split())
+    if is_listed(words, "now"):
         return timedelta()
-    words = _UNIT_FIRST.sub(r"\2 \1", words)
-    for pattern, minutes in _PARTS_OF_HOUR.items():
-        words = re.sub(f"^(cherez |in |)(?:{pattern})", rf"\g<1>{minutes} min", words)
+    words = _PART_OF_HOUR.sub(_write_in_minutes, _UNIT_FIRST.sub(r"\2 \1", words))
     count, _gap, rest = words.partition(" ")
-    if count in kinds.COUNT_WORDS and not any(map(str.isdigit, rest)):  # «три часа назад»
-        words = f"{kinds.COUNT_WORDS[count]} {rest}"
+    if count_of(count) and not any(map(str.isdigit, rest)):  # «три часа назад»
+        words = f"{count_of(count)} {rest}"
     if both := _HOURS_AND_MINUTES.match(words):
         words = f"{both[1]}{int(both[2]) * 60 + int(both[3])} min{words[both.end() :]}"
     match = _DISTANCE.fullmatch(words)
-    if not match or match["unit"] not in _MINUTES_IN or bool(match["ahead"] or match["later"]) == bool(match["back"]):
+    if not match or bool(match["ahead"] or match["later"]) == bool(match["back"]):
         return None
-    return timedelta(minutes=int(match["count"] or 1) * _MINUTES_IN[match["unit"]] * (-1 if match["back"] else 1))
+    if not (unit_minutes := meaning_of(match["unit"], "distance_unit")):
+        return None
+    return timedelta(minutes=int(match["count"] or 1) * int(unit_minutes) * (-1 if match["back"] else 1))
+
+
+def _write_in_minutes(match: re.Match[str]) -> str:
+    return f"{match[1]}{meaning_of(match[2], 'part_of_hour') if match[2] else 90} min"
 
 
 def says_about(text: str) -> bool:
     """Return whether the text of a time says that it is approximate, as «около 23:30» and "23:30 larda" do."""
-    return bool(re.search(_ABOUT, fold(text)) or _UNIT_FIRST.match(fold(text)))
+    return bool(_ABOUT.search(fold(text)) or _UNIT_FIRST.match(fold(text)))
 
 
 def says_from_and_to(text: str) -> bool:
@@ -241,21 +187,21 @@ def count_days_ago(text: str) -> int:
     match = _DAYS_AGO.match(fold(text))
     if match is None:
         return 0
-    return int(match[1]) if match[1].isdecimal() else kinds.COUNT_WORDS.get(match[1], 0)
+    return int(match[1]) if match[1].isdecimal() else count_of(match[1]) or 0
 
 
 def is_day_part(text: str) -> bool:
     """Return whether a text only names a part of the day, as «рано утром» does."""
-    return re.fullmatch(_DAY_PART, fold(text).strip(" ,")) is not None
+    return _DAY_PART.fullmatch(fold(text).strip(" ,")) is not None
 
 
 def is_time_word(word: str) -> bool:
     """Return whether a word says something of a day or an hour."""
     bare = "".join(words_of(fold(word)))
     stems = (bare, re.sub("(?:dagi|dan?|gi)$", "", bare))
-    tables = (_MONTH_OF, _WEEKDAY_OF, _DAYS_AHEAD, _MINUTES_IN, _NOW)
-    is_listed = any(stem in words for stem in stems for words in tables)
-    return is_listed or is_day_part(bare) or re.fullmatch(f"{kinds.OTHER_TIME_WORD}|{_NOON.pattern}", bare) is not None
+    if any(stem in _list_months() or is_listed(stem, "weekday", "near_day", "distance_unit", "now") for stem in stems):
+        return True
+    return is_day_part(bare) or is_listed(bare, "other_time", "this", "last", "noon")
 
 
 def may_be_hours(first: int, second: int) -> bool:
@@ -272,7 +218,7 @@ def read_clock_as_day(text: str) -> DateParts | None:
     """Return the day that the last numbers in «вчера, 13.03» may be, unless a word says that they are an hour."""
     words = fold(text)
     match = _CLOCK_LIKE_DAY.search(_without_fillers(words))
-    if match is None or any(re.search(pattern, words) for pattern in _CLOCKS):
+    if match is None or any(re.search(expand(pattern), words) for pattern in _CLOCKS.values()):
         return None
     return DateParts(day=int(match[1]), month=int(match[2]))
 
@@ -286,11 +232,11 @@ def is_last_night(text: str) -> bool:
     """Return whether a text has "yesterday" and "night", which people also say of the hours after midnight."""
     if _LAST_NIGHT.match(fold(text)):
         return True
-    return says_night(text) and any(_DAYS_AHEAD.get(word, 0) < 0 for word in words_of(fold(text)))
+    return says_night(text) and any(int(meaning_of(word, "near_day") or 0) < 0 for word in words_of(fold(text)))
 
 
 def says_night(text: str) -> bool:
-    return any(part.lastgroup == "night" for part in re.finditer(_DAY_PART, fold(text)))
+    return any(part.lastgroup == "night" for part in _DAY_PART.finditer(fold(text)))
 
 
 def date_parts(text: str) -> list[DateParts]:
@@ -301,13 +247,13 @@ def date_parts(text: str) -> list[DateParts]:
     if len(text) > _CHARS_MAX or not _may_be_date(fold(text)) or _NOT_ONE_DAY.search(fold(text)):
         return []
     if _LAST_NIGHT.match(fold(text)):
-        return date_parts(_LAST_NIGHT.sub("vchera nochyu", fold(text)))
+        return date_parts(_LAST_NIGHT.sub(fold("вчера ночью"), fold(text)))
     if days_ago := count_days_ago(text):
         as_yesterday = date_parts(_DAYS_AGO.sub("kecha", fold(text), 1))
         return [parts._replace(days_ahead=(parts.days_ahead or 0) + 1 - days_ago) for parts in as_yesterday]
-    words = _UZBEK_HOUR.sub(r"\1 soat ", _LOCAL_TIME.sub(" ", fold(text)))
+    words = _UZBEK_HOUR.sub(r"\1 soat ", re.sub(expand("@local_time"), " ", fold(text)))
     words = _HALF_PAST.sub(_spell_out_half_past, _SHORT_YEAR.sub(r"\g<1>20\2", words))
-    words, is_about = re.subn(_ABOUT, " at ", _ONE_O_CLOCK.sub(r"\1 1", words))
+    words, is_about = _ABOUT.subn(" at ", _ONE_O_CLOCK.sub(r"\1 1", words))
     years_ahead = None
     if near_year := _NEAR_YEAR.search(words):
         years_ahead, words = -bool(near_year["last"]), _without(near_year)
@@ -332,15 +278,15 @@ def date_parts(text: str) -> list[DateParts]:
 
 def _spell_out_half_past(match: re.Match[str]) -> str:
     """Return the spoken form in `_CLOCKS`, which may be before or after noon."""
-    hour = match[1] or _COMING_HOURS.index(match[2]) + 1
-    return f"soat {hour} dan 30 daqiqa otganda"
+    hour = match[1] or meaning_of(match[2], "coming_hour")
+    return fold(f"soat {hour} dan 30 daqiqa o‘tganda")
 
 
 def _may_be_date(words: str) -> bool:
     """Return whether folded words have a digit, a month, a day or noon. Most parts of a query have none."""
     if any(map(str.isdigit, words)) or _NOON.search(words) or _ONE_O_CLOCK.search(words):
         return True
-    return any(word in _MONTH_OF or word in _DAYS_AHEAD or word in _WEEKDAY_OF for word in words_of(words))
+    return any(word in _list_months() or is_listed(word, "near_day", "weekday") for word in words_of(words))
 
 
 def _without(match: re.Match[str]) -> str:
@@ -358,9 +304,9 @@ def _is_range(clock: re.Match[str]) -> bool:
 
 def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
     """Return each time of day that the words may give or None, the words for the day, and if it may be a range."""
-    day_part = re.search(_DAY_PART, words)
-    patterns = (*_CLOCKS, _HOUR_OF_DAY_PART, _HOUR_AFTER_DAY_PART) if day_part else _CLOCKS
-    match = next(filter(None, (re.search(pattern, words) for pattern in patterns)), None)
+    day_part = _DAY_PART.search(words)
+    patterns = [*_CLOCKS.values(), *((_HOUR_OF_DAY_PART, _HOUR_AFTER_DAY_PART) if day_part else ())]
+    match = next(filter(None, (re.search(expand(pattern), words) for pattern in patterns)), None)
     if match is None and day_part and words[: day_part.start()].strip():  # «вчера вечером 9.30»
         match = _DOTTED_CLOCK.fullmatch(words, day_part.end())
     if match is None:
@@ -373,7 +319,7 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
     hour, minute = int(match["hour"]), groups.get("minute")
     if groups.get("half") and hour <= 12:
         hours = [hour % 12 + 12 * (groups["half"] == "p")]
-    elif day_part := re.search(_DAY_PART, rest):
+    elif day_part := _DAY_PART.search(rest):
         rest = _without(day_part)
         if (hour, int(minute or 0), day_part.lastgroup) == (12, 0, "night"):  # it may begin or end its day
             return [(0, 0), END_OF_DAY], _without_fillers(rest), False
@@ -381,7 +327,7 @@ def _split_clock(words: str) -> tuple[list[_Clock] | None, str, bool]:
         hours = [each for each in candidates if each in _HOURS_OF[str(day_part.lastgroup)]][:1]
     else:
         # «в 10 часов 5 минут» is how a protocol says 10:05, but «в 3 часа 20 минут» is as likely in the afternoon.
-        is_in_words = minute is None or re.match(r"[1-7] ?chas[a-z]* \d|soat \d+ ?dan", match[0]) is not None
+        is_in_words = minute is None or re.match(expand(_SPOKEN_CLOCK), match[0]) is not None
         is_spoken = is_in_words and hour < 12 and match["hour"][0] != "0"  # «в 3 часа» is 03:00 or 15:00
         hours = [hour, hour + 12] if is_spoken else [hour]
     return [(each, int(minute or 0)) for each in hours], _without_fillers(rest), _is_range(match)
@@ -396,12 +342,12 @@ def _read_without_clock(words: str, years_ahead: int | None) -> list[DateParts]:
 
 def _read_day(words: str, years_ahead: int | None, *, has_clock: bool) -> list[DateParts]:
     """Return each way to read the words for a day, which may name it twice: «вчера, 19 ноября»."""
-    days_ahead = [_DAYS_AHEAD[word] for word in words.split() if word in _DAYS_AHEAD]
-    weekdays = [_WEEKDAY_OF[word] for word in words.split() if word in _WEEKDAY_OF]
+    days_ahead = [int(days) for word in words.split() if (days := meaning_of(word, "near_day"))]
+    weekdays = [_WEEKDAYS.index(day) for word in words.split() if (day := meaning_of(word, "weekday"))]
     if len(days_ahead) > 1 or len(weekdays) > 1:
         return []
     named = DateParts(days_ahead=min(days_ahead, default=None), weekday=min(weekdays, default=None))
-    rest = " ".join(word for word in words.split() if word not in _DAYS_AHEAD and word not in _WEEKDAY_OF)
+    rest = " ".join(word for word in words.split() if not is_listed(word, "near_day", "weekday"))
     if not rest:
         return [named] if years_ahead is None else []
     return _read_calendar_day(rest, named, years_ahead, has_clock=has_clock)
@@ -410,11 +356,11 @@ def _read_day(words: str, years_ahead: int | None, *, has_clock: bool) -> list[D
 def _read_calendar_day(words: str, named: DateParts, years_ahead: int | None, *, has_clock: bool) -> list[DateParts]:
     """Return each way to read the words as a day or a month. `named` has what other words say of that day."""
     readings = []
-    for pattern in (*_DAYS, _SHORT_DAY, *_SLASHED_DAYS) if has_clock else _DAYS:
-        if (match := pattern.fullmatch(words)) is None:
+    for pattern in (_DAYS_BESIDE_CLOCK if has_clock else _DAYS).values():
+        if (match := re.fullmatch(pattern, words)) is None:
             continue
         year, name, day = (match.groupdict().get(part) or "" for part in ("year", "month", "day"))
-        month = int(name) if name.isdecimal() else _MONTH_OF.get(name)
+        month = int(name) if name.isdecimal() else _list_months().get(name)
         if not month or (year and years_ahead is not None):
             continue
         if day or named.is_plain:

@@ -6,24 +6,29 @@ quotes, or after `text:`, is always text.
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import SHORT_REGION, named, region_codes, region_of, substance_codes, substance_of
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, split_tokens
 from ledger.search.language.unused_words import SIGNS
-
-Filter: TypeAlias = tuple[str, str]  # its name, and its values with commas between them
-_Name: TypeAlias = tuple[str, Filter | None]  # some words of a query, and their filter if they are a name
+from ledger.search.language.word_lists import WordPattern, is_listed
 
 _NAME_WORDS_MAX: Final = 7
-# Beside these words, the name of a region or an agency is part of another name, or says where something came from.
-_BEFORE_OTHER_NAME: Final = re.compile("iz|from|ul|uli[sc][a-z]+|prospekt[a-z]*|imeni|im|alishera?")
-_AFTER_OTHER_NAME: Final = re.compile("street|kochasi[a-z]*|post[a-z]{0,3}|checkpoint|crossing|aeroport[a-z]*|airport")
-_NO_REGION: Final = re.compile(r".*(?:ov|ova|lik|dan)|(?:g|gorod[a-z]?) .*|.* (?:shah[a-z]+|city)")
-_REGIONS_WORD: Final = re.compile("oblast(?:i|ey|yax|yam)|viloyatlar[a-z]*|regions|provinces|regionax")  # after a list
-_CONJUNCTION: Final = re.compile("i|ili|and|or|va|yoki|hamda|[,;]")
+_NO_REGION: Final = WordPattern(  # folded: «Ташкентова», "buxorolik", "Buxorodan", «г. Навои», "Navoiy shahri"
+    r".*(?:ov|ova|lik|dan)|(?:@city.letter|@city.before) .*|.* @city.after"
+)
 _CAPITAL: Final = "UZ-TK"  # the only city that is a region
+
+
+class Filter(NamedTuple):
+    name: str
+    values: str  # with commas between them
+
+
+class _Name(NamedTuple):
+    words: str
+    filter: Filter | None  # None if these words of a query are no name
 
 
 def with_name_filters(text: str, find_other: Callable[[str], Filter | None], *, only_lists: bool = False) -> str:
@@ -34,17 +39,15 @@ def with_name_filters(text: str, find_other: Callable[[str], Filter | None], *, 
     """
     tokens = [part for token in split_tokens(text) for part in _split_at_commas(token)]
     names = _with_plural_ending([*_split_names(tokens, find_other)])
-    kinds = (
-        _find_listed_kinds(names) if only_lists else {named_filter[0] for _words, named_filter in names if named_filter}
-    )
+    kinds = _find_listed_kinds(names) if only_lists else {name.filter.name for name in names if name.filter}
     kinds -= {token.partition(":")[0].casefold() for token in tokens if ":" in token}
     filters: list[str] = []
     rest: list[str] = []
     follows_filter = False
     for index, (words, named_filter) in enumerate(names):
-        if named_filter and named_filter[0] in kinds:
-            check_neighbours([words for words, _found in names], index, index + 1)
-            filters.append(":".join(named_filter))
+        if named_filter and named_filter.name in kinds:
+            check_neighbours([name.words for name in names], index, index + 1)
+            filters.append(f"{named_filter.name}:{named_filter.values}")
             while rest and is_connecting_word(rest[-1]):
                 rest.pop()
             follows_filter = True
@@ -77,19 +80,21 @@ def _split_at_commas(token: str) -> list[str]:
 def _with_plural_ending(names: Sequence[_Name]) -> list[_Name]:
     """Make «областях» part of the list of regions before it. Tashkent is then not the city."""
     joined: list[_Name] = []
-    for words, named_filter in names:
-        last = joined[-1][1] if joined else None
-        if (
-            named_filter
-            or last is None
-            or last[0] != "region"
-            or not _REGIONS_WORD.fullmatch(fold(words).strip(".,;?"))
-        ):
-            joined.append((words, named_filter))
-            continue
-        joined[-1] = f"{joined[-1][0]} {words}", last
-        joined = [(text, other and (other[0], other[1].removeprefix(f"{_CAPITAL},"))) for text, other in joined]
+    for name in names:
+        last = joined[-1].filter if joined else None
+        is_plural_ending = not name.filter and is_listed(fold(name.words).strip(".,;?"), "regions")
+        if is_plural_ending and last and last.name == "region":
+            joined[-1] = _Name(f"{joined[-1].words} {name.words}", last)
+            joined = [*map(_without_capital, joined)]
+        else:
+            joined.append(name)
     return joined
+
+
+def _without_capital(name: _Name) -> _Name:
+    if name.filter is None:
+        return name
+    return _Name(name.words, Filter(name.filter.name, name.filter.values.removeprefix(f"{_CAPITAL},")))
 
 
 def _find_listed_kinds(names: Sequence[_Name]) -> set[str]:
@@ -97,9 +102,9 @@ def _find_listed_kinds(names: Sequence[_Name]) -> set[str]:
     kinds, last_kind, is_joined = set[str](), "", False
     for words, named_filter in names:
         if named_filter:
-            kinds |= {last_kind} if is_joined and named_filter[0] == last_kind else set()
-            last_kind, is_joined = named_filter[0], words.endswith((",", ";"))
-        elif _CONJUNCTION.fullmatch(fold(words)):
+            kinds |= {last_kind} if is_joined and named_filter.name == last_kind else set()
+            last_kind, is_joined = named_filter.name, words.endswith((",", ";"))
+        elif words in (",", ";") or is_listed(fold(words), "and", "or", "also"):
             is_joined = True
         elif not is_connecting_word(words):
             last_kind = ""
@@ -124,20 +129,19 @@ def _split_names(tokens: Sequence[str], find_other: Callable[[str], Filter | Non
             is_one_name = not re.search(rf'[:"{SIGNS}]', name.rstrip("?"))
             if is_one_name and ((named_filter := _find_filter(name, find_other)) or _find_concepts(name)):
                 break
-        is_other_name = _BEFORE_OTHER_NAME.fullmatch(folded[start]) or _AFTER_OTHER_NAME.fullmatch(folded[end + 1])
-        yield (
-            " ".join(tokens[start:end]),
-            None if is_other_name and named_filter and named_filter[0] != "substance" else named_filter,
-        )
+        is_other_name = is_listed(folded[start], "other_name.before") or is_listed(folded[end + 1], "other_name.after")
+        if is_other_name and named_filter and named_filter.name != "substance":  # «улица Навои», «из Бухары»
+            named_filter = None
+        yield _Name(" ".join(tokens[start:end]), named_filter)
         start = end
 
 
 def _find_filter(name: str, find_other: Callable[[str], Filter | None]) -> Filter | None:
     if (substance := substance_of(name)) in substance_codes():
-        return "substance", str(substance)
+        return Filter("substance", str(substance))
     regions = [code for code in regions_named(name) if code in region_codes()]
     if regions and (regions == [_CAPITAL] or not _NO_REGION.fullmatch(" ".join(words_of(fold(name))))):
-        return "region", ",".join(regions)
+        return Filter("region", ",".join(regions))
     return None if _find_concepts(name) else find_other(name)
 
 

@@ -3,29 +3,15 @@
 import re
 from typing import Final, Literal, TypeAlias
 
-from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
+from ledger.search.language.word_lists import WordPattern, is_listed
 
 Finding: TypeAlias = Literal["named", "none", "unclear"]
 
-# All patterns are for folded words.
-_NEGATIVE: Final = r"negative|otri(?:t?s)atel\w*|manfiy|salbiy"
-_DENIAL: Final = LazyPattern(
-    rf"no|not|none|nothing|nil|absent|undetected|ne|net|netu|bez|nichego|otsut?stv\w*|{_NEGATIVE}"
-    r"|ne(?:obnaruj|viyavl|nayden|narkot)\w*|yoq|emas|hech|(?:topil|aniqlan|hisoblan|kir|bol)ma(?:di|gan|ydi)"
-)
-_OTHER_DENIAL: Final = LazyPattern(r"\w{3,}ma(?:di|gan|ydi)|ne(?:ustanovl|opredel|issledov|prigod)\w*")
-_DRUG: Final = LazyPattern(
-    r"drugs?|narcotics?|controlled|psychotropic|narkot\w*|psixotrop\w*|prekursor\w*|zapreshen\w*|kontrolir\w*"
-    r"|podkontroln\w*|giyo[hx]vand\w*"
-)
-_SUBSTANCE: Final = LazyPattern(r"substances?|sredstv\w*|veshestv\w*|modda\w*|vosita\w*")
-_RESULT: Final = LazyPattern(r"result|rezultat|natija\w*")
-_GENERAL: Final = LazyPattern(
-    r"found|detected|present|was|were|is|are|a|any|or|and|obnaruj\w*|viyavl\w*|nayden\w*|yavlya\w*|soderj\w*"
-    r"|otnosi\w*|sled\w*|i|ili|k|ix|mavjud|narsa|va|yoki|tarkibida"
-)
-_CATHINONES: Final = r"\w*cathinone|mephedrone|alpha_pvp|mdpv|methylone"
+_DENIED_VERB: Final = WordPattern("@finding.denied_verb(?:madi|magan|maydi)")  # "topilmadi"
+_OTHER_DENIAL: Final = WordPattern(r"\w{3,}ma(?:di|gan|ydi)|@finding.unclear")  # "tekshirilmadi", «неустановлено»
+CATHINONES: Final = ("alpha_pvp", "mephedrone", "mdpv")  # those that are seized under a name of their own
+_CATHINONES: Final = "|".join((*CATHINONES, r"\w*cathinone", "methylone"))  # a laboratory names more
 _CANNABINOIDS: Final = r"synthetic_cannabinoid|\w*(?:inaca|pica|mica|bica)\w*|jwh\w*"
 _CONFIRMED_BY: Final = {  # an officer names a plant or a family, and a laboratory the substance in it
     **dict.fromkeys(("cannabis", "hashish", "cannabis_oil"), "thc"),
@@ -53,14 +39,18 @@ def read_finding(text: str) -> Finding:
     ['named', 'none', 'unclear', 'unclear']
     """
     words = words_of(fold(text.replace("_", " ")))
-    if words == ["n", "o"] or any(map(_OTHER_DENIAL.fullmatch, (w for w in words if not _DENIAL.fullmatch(w)))):
+    others = [word for word in words if not _is_denial(word)]
+    if words == ["n", "o"] or any(map(_OTHER_DENIAL.fullmatch, others)):
         return "unclear"  # «н/о» may be "not found" or "not determined"
-    others = [word for word in words if not _DENIAL.fullmatch(word)]
     if len(others) == len(words):
         return "named"
-    known_patterns = [_GENERAL, _DRUG]
-    if any(map(_DRUG.fullmatch, others)):  # "modda aniqlanmadi" may say that the substance was not identified
-        known_patterns.append(_SUBSTANCE)
-    if any(re.fullmatch(_NEGATIVE, word) for word in words):  # "no result" is no finding
-        known_patterns.append(_RESULT)
-    return "none" if all(any(pattern.fullmatch(word) for pattern in known_patterns) for word in others) else "unclear"
+    known_groups = ["finding.general", "finding.drug", "and", "or"]
+    if any(is_listed(word, "finding.drug") for word in others):  # "modda aniqlanmadi" may mean "not identified"
+        known_groups.append("finding.substance")
+    if any(is_listed(word, "negative_result") for word in words):  # "no result" is no finding
+        known_groups.append("finding.result")
+    return "none" if all(is_listed(word, *known_groups) for word in others) else "unclear"
+
+
+def _is_denial(word: str) -> bool:
+    return is_listed(word, "finding.denial", "negative_result") or _DENIED_VERB.fullmatch(word) is not None

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Final, Generic, TypeVar
 from unicodedata import normalize
 
-from keys.patterns import LazyPattern
+from keys.patterns import LETTER_RUN, LazyPattern
 
 # Apostrophes are part of a letter, as in o‘, and are dropped.
 _APOSTROPHES: Final = LazyPattern("['\u2018\u2019\u02bb\u02bc`\u02bd]")
@@ -35,7 +35,6 @@ _YE: Final = LazyPattern(r"(?<![^\W\d_аеёиоуўэюяыъь])е")  # at the
 _LATIN_TWINS, _CYRILLIC_TWINS = "ABCEHKMOPTXYËƏaceopxykëə", "АВСЕНКМОРТХУЁӘасеорхукёә"  # they look the same
 _TO_CYRILLIC: Final = str.maketrans(_LATIN_TWINS, _CYRILLIC_TWINS)
 _TO_LATIN: Final = str.maketrans(_CYRILLIC_TWINS, _LATIN_TWINS)
-_LETTER_RUN: Final = LazyPattern(r"[^\W\d_]+")
 CYRILLIC_LETTER: Final = LazyPattern("[\u0400-\u052f]")
 _HARD_SIGN: Final = LazyPattern(r"""(?<!\S)([A-Za-z']+)"(?=[A-Za-z']+[,.]?(?!\S))""")
 _PASSES_MAX: Final = 4  # one is enough for any text without rare marks
@@ -118,7 +117,7 @@ def _fold_once(text: str) -> str:
     """Normalise a text, lower its case, drop apostrophes, and transliterate it to plain Latin letters."""
     # NFKC would turn these into a space with a mark, and into "No".
     spaced = text.replace("\u00b4", "'").replace("№", " ")
-    plain = _LETTER_RUN.sub(_unify_alphabet, _APOSTROPHES.sub("", normalize("NFKC", spaced)))
+    plain = LETTER_RUN.sub(_unify_alphabet, _APOSTROPHES.sub("", normalize("NFKC", spaced)))
     folded = _APOSTROPHES.sub("", plain.casefold())
     return folded if folded.isascii() else _YE.sub("ye", folded).translate(_LETTERS)
 

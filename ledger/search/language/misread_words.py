@@ -5,6 +5,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
+from keys.patterns import LazyPattern
 from ledger.search.language.date_words import date_parts, is_day_part
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import UNKNOWN_REGION, named, region_codes, substance_codes, unit_of
@@ -12,42 +13,23 @@ from ledger.search.language.query_words import split_tokens
 from ledger.search.language.unused_words import bounds_amount, is_negation, may_be_number, meaningful_words
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from ledger.search.language.word_kinds import ABOUT, GROSS, SUSPECTED
+from ledger.search.language.word_lists import WordPattern, expand, has_listed, is_listed
 
 # All patterns are for folded words.
-_EXCLUSION: Final = re.compile(
-    r"krome|pomimo|isklyuch[a-z]+|vne|predelami|except|excluding|outside|tashqari|boshqa"
-    r"|olmaganda|hisoblamaganda|schitaya|drugix|ostalnix"
+_AMOUNT: Final = LazyPattern(  # «1-2 кг», "5 kgdan"
+    r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?"
 )
-_AFTER_NAME: Final = ("tashqari", "boshqa", "emas")
-_AMOUNT: Final = re.compile(r"(?<![a-z\d])(?P<range>\d[\d.,]* ?[-–] ?)?\d[\d.,]* ?(?P<unit>[a-z]+?)(?:dan|gacha)?\b\+?")
-_PART_OF_PERIOD: Final = re.compile(
-    r"(?:nachale|kon[sc]e|seredin|polovin|dekad|boshid|boshlar|oxirid|ortas)[a-z]*|early|late|mid"
+_HOUR: Final = WordPattern(  # «10 часов», "soat 9", «с 10 до 12»
+    r"\d ?@query_hour.after|\b@query_hour.before \d|\b@query_hour.from \d\d? @query_hour.to \d\d?$"
 )
-_HOUR: Final = re.compile(r"\d ?chas|\bsoat \d|\bs \d\d? do \d\d?$")
-_SEASON_OR_HOLIDAY: Final = re.compile(
-    r"\b(?:vixodn|prazdni|nov[a-z]+ god|yangi yil|dam olish|bayram|weekend|holiday|new year"
-    r"|(?:osenyu|zimoy|vesnoy|letom|kuzda|qishda|bahorda|yozda|autumn|winter|spring|summer)\b)"
-)
-_RELATIVE_DAY: Final = re.compile(
-    r"(?:vcherashn|segodnyashn|ponedelnik|vtornik|chetverg|pyatni|subbot|voskresen)[a-z]+"
-    r"|kechagi|bugungi|nazad|oldin|ago"
-)
-_SEIZURES: Final = re.compile(r"\b(?:izyat|musodara|olib qoy|seizure)")
-_ASKS_FOR_SEIZURES: Final = re.compile(
-    r"\b(?:chto|skolko|kto|kogo|gde|kogda|kakiy?e|nima(?:lar)?|qancha|nechta|qayerda|qachon|what|how|who|where|when)\b"
-    r".{0,80}\b(?:izya|izima|zaderj|nashli|nayd|poyma|ushla|musodara|olib qoy|olin|topil|seiz|found|caught)"
-)
-_SOME_TIME_AGO: Final = re.compile(
-    r"\b(?:dn|den|sut|chas|nedel|mesya|kun|soat|hafta|day|hour|week)[a-z]* (?:nazad|oldin|ago)\b"
-)
-_POSITION: Final = re.compile(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,;]? [5-7]\d[.,]\d{2}")
-_MASS_WORD: Final = re.compile(r"\b(?:kg|kilo(?!met)|gramm|tonn)")
-_MISLEADING_AMOUNT: Final = re.compile(r"[<>≤≥]|[\dg]\+|\d ?[-–] ?[\d.,]+ ?[a-z]|\d ?gr\b")  # «гр» would match "gross"
-_CLOCK: Final = re.compile(r"\d\d?:\d\d")
-_BOUND: Final = re.compile(
-    r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b"
-    r"|\b(?:ogir|between|than|minim[a-z]+|maksim[au][a-z]+|prevish[a-z]+|exceed[a-z]*)\b"
-)
+_ASKS_FOR_SEIZURES: Final = WordPattern(r"\b@question.word\b.{0,80}\b@question.verb")  # «что вчера изъяли»
+_SOME_TIME_AGO: Final = WordPattern(r"\b@time_ago.unit @time_ago.ago\b")  # «дня назад»
+_POSITION: Final = LazyPattern(r"\d ?°.{1,30}\d ?°|(?<![\d.])\d\d[.,]\d{2,9}[,;]? [5-7]\d[.,]\d{2}")  # 38.41, 67.96
+_MASS_WORD: Final = WordPattern(r"\b(?!@query_mass.distance)@query_mass.unit")  # «килограмма», but not «километра»
+# "> 5", "5+", «1-2 кг», and «5 гр», which would match "gross"
+_MISLEADING_AMOUNT: Final = LazyPattern(r"[<>≤≥]|[\dg]\+|\d ?[-–] ?[\d.,]+ ?[a-z]|\d ?gr\b")
+_CLOCK: Final = LazyPattern(r"\d\d?:\d\d")  # 23:30
+_BOUND: Final = WordPattern(r"[<>≤≥]|gacha\b|[a-z]\+|\d ?[a-z]+ ?dan\b|\b@comparison.itself\b")  # "5 kg dan", «кг+»
 
 
 class _NamesInQuery(NamedTuple):
@@ -67,7 +49,7 @@ def refuse_misread_words(query: str) -> None:
     tokens, text, words, wanted, excluded, filters = _read_names(query)
     advice = _join_filters(filters)
     is_about_seizures = any(token.startswith(("substance:", "region:", "type:seizure")) for token in filters)
-    is_about_seizures = is_about_seizures or _SEIZURES.search(text) is not None
+    is_about_seizures = is_about_seizures or has_listed(text, "seizure")
     if _compares_amount(text, names_drug=bool(wanted["substance"])) or (
         (is_about_seizures or _MASS_WORD.search(text)) and _compares_in_words(words)
     ):
@@ -88,10 +70,10 @@ def refuse_misread_words(query: str) -> None:
             text=query,
             filters='since:"2026-03-14 18:00" until:"2026-03-14 23:59"',
         )
-    has_denial = any(wanted.values()) and not {"ne", "not", "emas"}.isdisjoint(words)  # «героин не в мае»
+    has_denial = any(wanted.values()) and any(is_listed(word, "not") for word in words)  # «героин не в мае»
     has_denial = has_denial or any(re.match("-[a-z]+:", token) for token in tokens)
     has_denial = has_denial or any(word.endswith("siz") and any(named([word[:-3]])) for word in words)
-    if has_denial or any(excluded.values()) or any(map(_EXCLUSION.fullmatch, words[1:])):
+    if has_denial or any(excluded.values()) or any(map(_excludes, words[1:])):
         raise _exclusion_error(query, filters)
     if _ASKS_FOR_SEIZURES.search(text) and not wanted["substance"]:
         raise UsageError(
@@ -116,7 +98,7 @@ def refuse_misleading_matches(query: str) -> None:
     names = _read_names(query)
     if any(names.excluded.values()):
         raise _exclusion_error(query, names.filters)
-    has_qualifier = re.search(rf"\b(?!gross|suspected)(?=[a-z])(?:{SUSPECTED}|{GROSS})\b", names.text) is not None
+    has_qualifier = re.search(expand(rf"\b(?!gross|suspected)(?=[a-z])(?:{SUSPECTED}|{GROSS})\b"), names.text)
     if names.wanted["substance"] and has_qualifier and not meaningful_words(_list_other_words(names), "names")[1:]:
         refuse_misread_words(query)
     if _MASS_WORD.search(names.text) and any(map(bounds_amount, names.words)) and _compares_in_words(names.words):
@@ -164,8 +146,8 @@ def _read_names(query: str) -> _NamesInQuery:
     excluded: dict[str, list[str]] = {"substance": [], "region": []}
     is_excluding, last_end = False, -2
     for start, end, concepts in named(words):
-        is_listed = is_excluding and words[last_end:start] in ([], ["i"], ["and"], ["va"])
-        is_excluding = is_listed or _is_excluded(words, start, end)
+        is_joined = last_end == start or is_listed(" ".join(words[last_end:start]), "and")
+        is_excluding = (is_excluding and is_joined) or _is_excluded(words, start, end)
         for name, codes in (("substance", substance_codes()), ("region", region_codes())):
             (excluded if is_excluding else wanted)[name] += [code for code in concepts if code in codes]
         last_end = end
@@ -198,31 +180,38 @@ def _exclusion_error(query: str, filters: list[str]) -> UsageError:
 def _has_loose_period_or_qualifier(words: list[str]) -> bool:
     """Return whether words are like «вчера и сегодня», «в начале декабря» or «предположительно»."""
     days = [word for word in words if word.isalpha() and date_parts(word)]
-    is_list = len(days) > 1 and not {"i", "ili", "va", "yoki", "and", "or"}.isdisjoint(words)
-    is_part = bool(days) and any(map(_PART_OF_PERIOD.fullmatch, words))
+    is_list = len(days) > 1 and any(is_listed(word, "and", "or") for word in words)
+    is_part = bool(days) and any(is_listed(word, "loose_period.part") for word in words)
     return (
         is_list
-        or any(map(_RELATIVE_DAY.fullmatch, words))
+        or any(is_listed(word, "loose_period.day") for word in words)
         or is_part
-        or _SEASON_OR_HOLIDAY.search(" ".join(words)) is not None
-        or re.search(rf"\b(?:{SUSPECTED}|{GROSS})\b", " ".join(words)) is not None
+        or has_listed(" ".join(words), "loose_period.season")
+        or re.search(expand(rf"\b(?:{SUSPECTED}|{GROSS})\b"), " ".join(words)) is not None
     )
 
 
+def _excludes(word: str) -> bool:
+    return is_listed(word, "exclusion", "query_exclusion.before")
+
+
 def _is_excluded(words: list[str], start: int, end: int) -> bool:
-    before = [word for word in words[:start] if word not in ("v", "in", "of", "iz")][-1:]
-    is_denied = any(_EXCLUSION.fullmatch(word) or is_negation(word) for word in before if word not in _AFTER_NAME)
-    return is_denied or any(word in _AFTER_NAME for word in words[end : end + 1])
+    before = [word for word in words[:start] if not is_listed(word, "before_excluded")][-1:]
+    before = [word for word in before if not is_listed(word, "query_exclusion.after")]
+    is_denied = any(_excludes(word) or is_negation(word) for word in before)
+    return is_denied or any(is_listed(word, "query_exclusion.after") for word in words[end : end + 1])
 
 
 def _compares_amount(text: str, *, names_drug: bool) -> bool:
     """Even «опий 70 грамм» is a comparison: the record may say 70 g, or 0.07 kg."""
     amounts = [
-        amount for amount in _AMOUNT.finditer(text) if unit_of(amount["unit"]) or amount["unit"].startswith("ton")
+        amount
+        for amount in _AMOUNT.finditer(text)
+        if unit_of(amount["unit"]) or is_listed(amount["unit"], "query_mass.tonne")
     ]
     amounts = [amount for amount in amounts if not re.fullmatch(r"(?:[\d.]+\.)?(?:19|20)\d\d ?g", amount[0])]  # a year
     has_bound = any(map(bounds_amount, words_of(text))) or _BOUND.search(text) is not None
-    if names_drug and re.search(r"[<>≤≥]=? ?\d|\d\+|\bpolkil|(?<!\S)\d+-\d+00(?!\S)", text):
+    if names_drug and re.search(expand(r"[<>≤≥]=? ?\d|\d\+|\b@query_mass.half_kilo|(?<!\S)\d+-\d+00(?!\S)"), text):
         return True
     return any(names_drug or has_bound or amount["range"] or amount[0] == text for amount in amounts)
 
@@ -230,17 +219,19 @@ def _compares_amount(text: str, *, names_drug: bool) -> bool:
 def _compares_in_words(words: list[str]) -> bool:
     """Return whether words are like «больше килограмма» or «больше 1000». «до 2025» is not."""
     for word, following in pairwise(words):
-        is_amount = unit_of(following) or may_be_number(following) or following.startswith(("ton", "kilo"))
-        may_be_date = word in ("do", "ot", "up", "gacha") and following[0].isdigit() and len(following) != 3
+        is_amount = (
+            unit_of(following) or may_be_number(following) or is_listed(following, "query_mass.tonne", "mass_unit.kilo")
+        )
+        may_be_date = is_listed(word, "comparison.bound") and following[0].isdigit() and len(following) != 3
         if bounds_amount(word) and is_amount and not may_be_date:
             return True
-        is_quantity = word.isalpha() and (may_be_number(word) or re.fullmatch(ABOUT, word))
+        is_quantity = word.isalpha() and (may_be_number(word) or re.fullmatch(expand(ABOUT), word))
         if is_quantity and unit_of(following):  # «три килограмма», «около килограмма»
             return True
-        if word.startswith(("krupn", "yirik")) and following.startswith(("parti", "miqdor")):
+        if is_listed(word, "comparison.large") and is_listed(following, "comparison.lot"):
             return True
-        if re.fullmatch("(?:kilo|gram|tonna)[a-z]*dan", word):
+        if word.endswith("dan") and is_listed(word.removesuffix("dan"), "query_mass.than"):  # "kilodan"
             return True
-        if bounds_amount(following) and (word.endswith("dan") or word in ("i", "ili", "or", "and", "va")):
+        if bounds_amount(following) and (word.endswith("dan") or is_listed(word, "and", "or")):
             return True
     return False

@@ -137,4 +137,4 @@ def is_surname(word: str) -> bool:
     """Return True if a folded word has the ending of a surname, such as Karimov, Noorzai and Rahimi."""
     if _NAME_KEYS[word] in _GIVEN_NAMES:
         return False
-    return bool(_SURNAME.fullmatch(word)) or (word[-1] in "iy" and _NAME_KEYS[word[:-1]] in _GIVEN_NAMES)
+    return bool(_SURNAME.fullmatch(word)) or (word.endswith(("i", "y")) and _NAME_KEYS[word[:-1]] in _GIVEN_NAMES)

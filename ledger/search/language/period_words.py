@@ -4,19 +4,20 @@ from collections.abc import Sequence
 from datetime import date
 from typing import Final
 
-from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import region_of, substance_of
 from ledger.search.language.periods import Days, find_calendar_period, parse_last_hours, parse_period
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, is_question_word
 from ledger.search.language.unused_words import WordReading, changes_meaning
+from ledger.search.language.word_lists import WordPattern
 from protocol.zone import local
 
 _PERIOD_WORDS_MAX: Final = 10
 _AGE_YEARS_MIN: Final = 14  # an older date beside a name is taken for that of a birth
-_REPORTING: Final = LazyPattern(r"(?:za|for|during) .+|.+ (?:uchun|davomida)")  # folded words that are no birth
-_BOUNDING: Final = LazyPattern(r"(?:do|posle|so?|po|before|after|since|until|from) .+|.+(?:gacha|dan [a-z]+)")
-_PLACING: Final = LazyPattern(r"(?:vo?|in) .+|.+da")
+# These are for folded words.
+_REPORTING: Final = WordPattern("@period_beside_name.reported .+|.+ @period_beside_name.reported_after")  # «за 2010»
+_BOUNDING: Final = WordPattern("@period_beside_name.bound .+|.+(?:gacha|dan [a-z]+)")  # «до 2010», "2010 gacha"
+_PLACING: Final = WordPattern("@in .+|.+da")  # «в 2010», "2010 yilda"
 
 
 def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | None:

@@ -14,102 +14,69 @@ from datetime import date, timedelta
 from typing import Final, TypeAlias
 
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
 from ledger.search.language.date_words import date_parts
 from ledger.search.language.folding import fold
 from ledger.search.language.moments import is_time, span
-from ledger.search.language.unused_words import empty_words_pattern
-from ledger.search.language.word_kinds import COUNT_WORDS, LAST, THIS
+from ledger.search.language.word_kinds import count_of
+from ledger.search.language.word_lists import WordPattern, expand, is_listed, meaning_of
 from protocol.zone import local
 
 Days: TypeAlias = tuple[date, date]  # the first day and the last day
 
-_UZBEK: Final = "(?:lik|ligi|lari?|i)?(?:da|ning)?"  # the endings of a noun
-_UNITS: Final = {
-    "day": f"days?|den|dn(?:ya|ey)|sutki|sutok|kun{_UZBEK}",
-    "week": f"weeks?|nedel(?:ya|yu|e|i)?|[hx]afta{_UZBEK}",
-    "month": f"months?|mes(?:ya[sc](?:a|e|i|ev)?)?|oy{_UZBEK}",
-    "quarter": f"quarters?|kv(?:artal(?:a|e|i|ov)?)?|chora[kg]{_UZBEK}",
-    "half": f"half(?:[ -]year)?|polugodi[a-z]+|polgoda|yarim ?yil{_UZBEK}|yarmi(?:da)?",
-    "year": f"years?|god(?:a|u|i)?|let|gg?|y|yil{_UZBEK}",
-}
-_UNIT: Final = "(?:" + "|".join(f"(?P<{name}>{words})" for name, words in _UNITS.items()) + r")\.?"
+_UNITS: Final = ("day", "week", "month", "quarter", "half", "year")
+_UNIT: Final = "(?:" + "|".join(f"(?P<{name}>@period_unit.{name})" for name in _UNITS) + r")\.?"  # «кв.»
 MONTHS_IN: Final = {"month": 1, "quarter": 3, "year": 12}  # the periods by which figures are browsed
 _MONTHS_IN: Final = MONTHS_IN | {"half": 6}
-_LAST_HOURS: Final = LazyPattern(  # «сутки» are 24 hours, whenever they begin
-    r"(?:(?:za|for|in|over|during) )?(?:the )?(?P<last>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?"
-    r"(?P<elapsed>(?:proshedsh|istek|minuvsh)[a-z]+ |[ou]tgan )?(?:(?P<count>[1-9]\d?\d?|[a-z]+) ?)??"
-    rf"(?:(?P<days>sutki|sutok|sutka{_UZBEK})|hours?|h|chas(?:a|ov)?|soat{_UZBEK})(?: (?:ichida|davomida|mobaynida))?"
+_LAST_HOURS: Final = WordPattern(  # «за последние 12 часов». «сутки» are 24 hours, whenever they begin
+    r"(?P<before>@last_hours.before )?(?:the )?(?P<last>@recent.latest )?(?P<elapsed>@recent.elapsed )?"
+    r"(?:(?P<count>[1-9]\d?\d?|[a-z]+) ?)??(?:(?P<days>@last_hours.day)|@last_hours.hour)(?: @last_hours.after)?"
 )
-_CALENDAR: Final = LazyPattern(f"(?:(?P<this>{THIS})|{LAST}) {_UNIT}")
-_RECENT: Final = LazyPattern(rf"(?P<recent>(?:last|past|posledn[a-z]+|oxirgi|songgi) )?(?P<count>[1-9]\d?\d? )?{_UNIT}")
-_YEAR: Final = (
-    rf"(?:(?P<number>(?:19|20)\d\d)(?:[ -]?(?:{_UNITS['year']})\.?)?"
-    rf"|(?:(?P<this>{THIS})|{LAST}) (?:{_UNITS['year']})|(?P<short>[ts]\. ?g\.?))"
+_CALENDAR: Final = WordPattern(f"(?:(?P<this>@this)|@last) {_UNIT}")  # «прошлая неделя»
+_RECENT: Final = WordPattern(rf"(?P<recent>@recent.latest )?(?P<count>[1-9]\d?\d? )?{_UNIT}")  # «последние 3 дня»
+_YEAR: Final = (  # «2025 года», «прошлого года», «т.г.»
+    r"(?:(?P<number>(?:19|20)\d\d)(?:[ -]?@period_unit.year\.?)?"
+    r"|(?:(?P<this>@this)|@last) @period_unit.year|(?P<short>@this_year.anywhere\.?))"
 )
-_WITH_YEAR: Final = (
-    LazyPattern(f"{_YEAR}(?:[ ,/-]+(?P<rest>.+))?"),
-    LazyPattern(f"(?P<rest>.+?)[ ,/-]+(?:of )?{_YEAR}"),
-    LazyPattern(rf"(?P<rest>\d\d)\.{_YEAR}"),
+_YEAR_FIRST: Final = WordPattern(f"{_YEAR}(?:[ ,/-]+(?P<rest>.+))?")  # "2025-yil mart"
+_YEAR_LAST: Final = WordPattern(f"(?P<rest>.+?)[ ,/-]+(?:of )?{_YEAR}")  # «март 2025 года»
+_YEAR_AFTER_POINT: Final = WordPattern(rf"(?P<rest>\d\d)\.{_YEAR}")  # 03.2025
+_NUMBER_WORD: Final = WordPattern(r"\b@period_number\b")  # «третий»
+_PART_OF_YEAR: Final = WordPattern(  # «первые 9 месяцев года», «3-й квартал»
+    r"(?:(?:1 |@part_of_year.first )?(?P<number>\d\d?)(?P<ordinal>st|nd|rd|th|-?(?:y|y?e|oye|m|go))?[ -]?)?"
+    f"{_UNIT}(?: @part_of_year.of_year)?"
 )
-_NUMBER_WORDS: Final = {  # what may stand for a number before the name of a unit
-    "1": "i|first|perv(?:iy|oy?e|om|ogo)|birinchi|one|odin|bir",
-    "2": "ii|second|vtor(?:oy|oy?e|om|ogo)|ikkinchi|two|dva|dve|ikki",
-    "3": "iii|third|tret(?:iy|yem|yego)|uchinchi|three|tri|uch",
-    "4": "iv|fourth|chetv(?:e|yo)rt(?:iy|om|ogo)|tortinchi|four|chetire|tort",
-    "5": "five|pyat|besh",
-    "6": "six|shest|olti",
-    "7": "seven|sem|yetti",
-    "8": "eight|vosem|sakkiz",
-    "9": "nine|devyat|toqqiz",
-    "10": "ten|desyat",
-    "11": "eleven|odinnad[sc]at",
-    "12": "twelve|dvenad[sc]at",
+_SHORT_FORMS: Final = {  # each is rewritten, in this order, into English words that are known below
+    "quarter": (r"\bq([1-4])\b", r"\1 quarter"),  # Q3
+    "half": (r"\bh([12])\b", r"\1 half"),  # H1
+    "months": (r"\b([369])m\b", r"\1 months"),  # 9M
+    "year to date": (r"^(?:ytd|year.to.date)$", "since start of year"),  # YTD
+    "one unit": (r"^@period_phrase.for (@period_phrase.one_unit)$", r"past \1"),  # «за неделю»
+    "to today": (r" @period_phrase.to_today$", " to today"),  # «по настоящее время»
+    "all time": (r"^(?:@period_phrase.all_time|@period_phrase.all_time:uz [a-z ]*)$", "all time"),  # «за всё время»
+    "by a unit": (r"^@period_phrase.by (.+ @period_phrase.by_unit)$", r"\1"),  # «по 2025 году» is no bound
+    "since": (r"^@period_phrase.since ", "since "),  # «начиная с»
+    "onwards": (r"^(?:from )?(.+) @period_phrase.onwards$", r"since \1"),  # "March onwards"
+    "empty start": (r"^(?:@around_period.before )+", ""),  # «за период»
+    "empty end": (r"(?: @around_period.after)+$", ""),  # "davomida"
 }
-_NUMBER_WORD: Final = LazyPattern(
-    r"\b(?:" + "|".join(f"(?P<n{number}>{words})" for number, words in _NUMBER_WORDS.items()) + r")\b"
+_INCLUSIVE: Final = WordPattern(r",? @period_phrase.inclusive$")  # «включительно»
+_ELAPSED: Final = WordPattern(  # «истекший период года»
+    "@period_phrase.so_far_before (.+)|(.+) @period_phrase.so_far_after"
 )
-_PART_OF_YEAR: Final = LazyPattern(
-    rf"(?:(?:1 |perviye |dastlabki )?(?P<number>\d\d?)(?P<ordinal>st|nd|rd|th|-?(?:y|y?e|oye|m|go))?[ -]?)?{_UNIT}"
-    r"(?: of the year| goda)?"
+_BEFORE: Final = WordPattern("@period_bound.until (.+)|(.+?) ?@period_bound.until_ending")  # «до марта»
+_THROUGH: Final = WordPattern("@period_bound.through (.+)|(.+) @period_bound.through_after")  # «по март»
+_AFTER: Final = WordPattern("@period_bound.after (.+)|(.+?) ?@period_bound.after_ending")  # «после марта»
+_RANGE_START: Final = WordPattern("(?:@period_bound.since|@period_bound.range_start) ")  # «с» in «с 1 по 15 мая»
+_RANGE_MIDDLE: Final = WordPattern(  # «по», a dash, or the ending in "martdan maygacha"
+    r" @period_bound.range_middle | ?(?:[-–—]|\.\.) ?| ?dan (?=.*gacha$)"
 )
-_SHORT_FORMS: Final = (
-    (r"\bq([1-4])\b", r"\1 quarter"),
-    (r"\bh([12])\b", r"\1 half"),
-    (r"\b([369])m\b", r"\1 months"),
-    (r"^(?:ytd|year.to.date)$", "since start of year"),
-    (r"^za (nedelyu|mesya[sc]|god)$", r"past \1"),
-    (r" (?:to date|po nastoya[a-z]+ vremya|po sey den|hozirgacha)$", " to today"),
-    (r"^(?:za ves period|za vs(?:e|yo) vremya|(?:for )?all time|(?:butun|barcha) (?:davr|vaqt)[a-z ]*)$", "all time"),
-    (r"^po (.+ (?:godu|kvartalu))$", r"\1"),
-    (r"^(?:nachinaya so?|starting (?:from|in|on)|ne raneye|ne ranshe|not before|no earlier than) ", "since "),
-    (r"^(?:from )?(.+) onwards?$", r"since \1"),
-    (rf"^(?:(?:{empty_words_pattern('period')}) )+", ""),
-    (rf"(?: (?:{empty_words_pattern('after period')}))+$", ""),
+_OPEN_RANGE: Final = WordPattern("@period_bound.since (.+)|(.+?) ?@period_bound.since_ending")  # «с марта»
+_EDGE: Final = WordPattern(  # «начала года», "yil oxiri"
+    "(?:@period_edge.start_before|(?P<end_before>@period_edge.end_before)) (?P<after>.+)"
+    "|(?P<before>.+) (?:@period_edge.start_after|@period_edge.end_after)"
 )
-_INCLUSIVE: Final = LazyPattern(r",? (?:vklyuchitelno|inclusive)$")
-_ELAPSED: Final = LazyPattern(
-    r"(?:(?:istek|proshedsh)[a-z]+ period|so far(?: in)?|elapsed (?:part|period) of) (.+)"
-    r"|(.+) (?:so far|[ou]tgan davri?(?:da)?)"
-)
-_BEFORE: Final = LazyPattern(
-    r"(?:before|prior to|earlier than|do|raneye|ranshe) (.+)"
-    r"|(.+?) ?(?:dan (?:oldin|avval|ilgari)(?:gi)?|gacha|ga qadar)"
-)
-_THROUGH: Final = LazyPattern(
-    r"(?:(?:up )?(?:to|until|till)|through|as of|not? later than|ne pozdneye|ne pozje|po sostoyaniyu na|po) (.+)"
-    r"|(.+) [hx]olatiga"
-)
-_AFTER: Final = LazyPattern(r"(?:after|later than|posle|pozje|pozdneye) (.+)|(.+?) ?dan (?:keyin|song)(?:gi)?")
-_RANGE_START: Final = LazyPattern("(?:from|since|between|so?|ot) ")
-_RANGE_MIDDLE: Final = LazyPattern(r" (?:to|until|till|through|and|po|do) | ?(?:[-–—]|\.\.) ?| ?dan (?=.*gacha$)")
-_OPEN_RANGE: Final = LazyPattern(r"(?:since|from|so?) (.+)|(.+?) ?dan(?: beri| buyon| boshlab)?")
-_EDGE: Final = LazyPattern(
-    r"(?:(?:the )?(?:start|beginning|end) of (?:the )?|nachala |kon[sc]a )(.+)|(.+) (?:boshi|oxiri)"
-)
-_END_WORD: Final = LazyPattern(r"(?:the )?end |kon[sc]a |.* oxiri$")
 _DAY: Final = timedelta(days=1)
-_MONTH_WORD: Final = LazyPattern(f"(?<=[a-z]) (?:{_UNITS['month']}|{_UNITS['day']})$")  # "dekabr oyi", «декабрь месяц»
+_MONTH_WORD: Final = WordPattern("(?<=[a-z]) (?:@period_unit.month|@period_unit.day)$")  # "dekabr oyi"
 _CHARS_MAX: Final = 80
 
 
@@ -117,10 +84,12 @@ def parse_last_hours(text: str) -> int | None:
     """Return how many hours up to now a text such as «за последние сутки» or "last 12 hours" means, or None."""
     words = " ".join(fold(text[: _CHARS_MAX + 1]).split())
     match = _LAST_HOURS.fullmatch(re.sub(r"\bpast day$", "past 24 hours", words))
-    if match is None or not (match["last"] or match["elapsed"] or words.startswith("za ")):
+    if match is None or not (
+        match["last"] or match["elapsed"] or is_listed((match["before"] or "").strip(), "period_phrase.for")
+    ):
         return None
     count = match["count"] or "1"
-    number = int(count) if count.isdecimal() else COUNT_WORDS.get(count)
+    number = int(count) if count.isdecimal() else count_of(count)
     return None if number is None else number * (24 if match["days"] else 1)
 
 
@@ -133,8 +102,8 @@ def parse_period(text: str, now_ms: int) -> Days | None:
         return None
     words, is_inclusive = _INCLUSIVE.subn("", " ".join(fold(text).split()))
     today = local(now_ms).date()
-    for pattern, replacement in _SHORT_FORMS:
-        words = re.sub(pattern, replacement, words)
+    for pattern, replacement in _SHORT_FORMS.values():
+        words = re.sub(expand(pattern), replacement, words)
     if re.fullmatch(r"\d\d?\.\d\d", words):  # alone, it may be an hour or an amount
         return None
     if single := _find_latest(words, now_ms, today):
@@ -152,7 +121,9 @@ def _parse_open_period(words: str, now_ms: int, *, is_inclusive: bool) -> Days |
         return date.min, date.max
     if match := _ELAPSED.fullmatch(words):
         year_words = match[1] or match[2]
-        days = _find_latest("this year" if year_words in ("goda", "the year", "yilning") else year_words, now_ms, today)
+        days = _find_latest(
+            "this year" if is_listed(year_words, "period_phrase.the_year") else year_words, now_ms, today
+        )
         return (days[0], min(days[1], today)) if days and days[0] <= today else None
     for pattern in (_BEFORE, _THROUGH, _AFTER):
         if (match := pattern.fullmatch(words)) is None:
@@ -222,10 +193,11 @@ def _split_edge(words: str) -> tuple[str, str]:
     """Return the period that the words name, and "start", "end" or "": "the end of the year" is this year's end."""
     if (edge := _EDGE.fullmatch(words)) is None:
         return words, ""
-    period = edge[1] or edge[2]
-    if re.fullmatch(_UNIT, period):
+    period = edge["after"] or edge["before"]
+    is_end = edge["end_before"] or is_listed(words.rpartition(" ")[2], "period_edge.end_after")
+    if re.fullmatch(expand(_UNIT), period):
         period = f"this {period}"
-    return period, "end" if _END_WORD.match(words) else "start"
+    return period, "end" if is_end else "start"
 
 
 def _find_latest(words: str, now_ms: int, day: date) -> Days | None:
@@ -236,7 +208,7 @@ def _find_latest(words: str, now_ms: int, day: date) -> Days | None:
 
 def _split_year(words: str, today: date) -> tuple[int | None, str]:
     """Return the year that begins or ends the words, if there is one, and the other words."""
-    for match in filter(None, (pattern.fullmatch(words) for pattern in _WITH_YEAR)):
+    for match in filter(None, (pattern.fullmatch(words) for pattern in (_YEAR_FIRST, _YEAR_LAST, _YEAR_AFTER_POINT))):
         return int(match["number"] or today.year - (not (match["this"] or match["short"]))), match["rest"] or ""
     return None, words
 
@@ -244,7 +216,7 @@ def _split_year(words: str, today: date) -> tuple[int | None, str]:
 def _parse_single_period(words: str, now_ms: int, year: int) -> Days | None:
     """Parse a calendar period, or a number of them up to today. `year` applies if the words name none."""
     today = local(now_ms).date()
-    numbered = _NUMBER_WORD.sub(lambda match: str(match.lastgroup)[1:], words)
+    numbered = _NUMBER_WORD.sub(lambda match: meaning_of(match[0], "period_number"), words)
     if match := _CALENDAR.fullmatch(words):
         current = find_calendar_period(today, _get_unit(match))
         return current if match["this"] else find_calendar_period(current[0] - timedelta(days=1), _get_unit(match))
@@ -267,7 +239,7 @@ def _parse_single_period(words: str, now_ms: int, year: int) -> Days | None:
 
 def _ends_today(match: re.Match[str], words: str) -> bool:
     """Return whether a match of `_RECENT` counts back from today, as "the last 9 months" do and "9 months" do not."""
-    if match["recent"] or words == "polgoda":
+    if match["recent"] or is_listed(words, "period_phrase.half_a_year"):
         return True
     return bool(match["count"]) and _get_unit(match) in ("day", "week")  # «за 10 дней»
 

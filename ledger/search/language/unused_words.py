@@ -12,52 +12,37 @@ So an unknown word is never taken for harmless, and the lists here only decide h
 refused, a person may confirm the value, if the record can keep its words and they can hold no denial, number or time.
 """
 
-import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Final, Generic, Literal, NamedTuple, TypeAlias, TypeVar
 
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
 from keys.translatable import translatable
-from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
+from ledger.search.language.word_kinds import ABOUT
+from ledger.search.language.word_lists import WordPattern, is_listed, meaning_of
 
 ValueKind: TypeAlias = Literal[
-    "amount", "item", "date", "period", "after period", "phone", "drug", "remark", "header",
-    "amount header", "names", "question",
-]  # fmt: skip
+    "amount", "item", "date", "period", "phone", "drug", "remark", "header", "amount header", "names", "question"
+]
 WordVerdict: TypeAlias = Literal["ignore", "keep", "ask", "refuse"]
 _Value = TypeVar("_Value")
 
-# All patterns are for folded words.
-_OF_DRUGS: Final = (  # they leave a drug what it is
-    r"(?:narkoti|sredstv|veshestv|psixotrop|silnodeystv|preparat|lekarstv|visushen|nevisushen|sushen|sux|izmelch"
-    r"|rastiteln|proisxojd|pressovan|giyo[hx]vand|vosita|modda|dori|quritil|quruq|maydalan|kuchli|gidroxlorid"
-    r"|hydrochlorid|narcotic|psychotropic|izyat)[a-z]*"
-    r"|n|s|v|ns|pv|vide|sir(?:oy|aya|es|ets)|xom|turidagi|drugs?|substances?|dried|dry|fresh|raw|pressed|ground|hcl"
-    r"|sul(?:f|ph)ate?|type|unspecified|other|non[- ]specified|illicit|seized|of|forme?"
-    f"|{kinds.DRUG_WORD}"
-)
-_OF_PACKAGING: Final = f"{kinds.CONTAINER}|{kinds.MATERIAL}|{kinds.PACKED}|so?|vo?|in|with"
-_OF_LOOKS: Final = f"{kinds.COLOUR}|{kinds.CONSISTENCY}"
-_OF_AMOUNTS: Final = kinds.MASS_LABEL
-_BESIDE_DRUG: Final = f"{_OF_DRUGS}|{_OF_AMOUNTS}|{_OF_LOOKS}|{_OF_PACKAGING}"
-_EMPTY_PATTERNS: Final[Mapping[ValueKind, str]] = {
-    "amount": f"{_OF_AMOUNTS}|v|in",
-    "item": _OF_AMOUNTS,
-    "date": r"at|on|of|the|vo?|god[au]?|g|yil(?:ning|da|gi)?|y|soat|kuni(?:da)?|da|chisla|oyining|sana(?:si)?da",
-    "period": r"for|in|during|the|period|za|vo?|na|po itogam|techeniye|ves|vsyu",
-    "after period": r"uchun|davomida|mobaynida|boyicha|ichida|oraligida|yakuni|yakunlari",
-    "phone": r"(?!)",
+_BESIDE_DRUG: Final = (
+    "drug_word", "mass_label", "colour", "consistency", "container", "material", "packed", "with.before", "in",
+)  # fmt: skip
+_EMPTY_GROUPS: Final[Mapping[ValueKind, tuple[str, ...]]] = {
+    "amount": ("mass_label", "in.short"),
+    "item": ("mass_label",),
+    "date": ("in_date",),
+    "period": ("around_period.before",),
+    "phone": (),
     "drug": _BESIDE_DRUG,
     "remark": _BESIDE_DRUG,
-    "header": r"(?!)",
-    "amount header": f"{_OF_DRUGS}|{_OF_AMOUNTS}|in|chist[a-z]+|fakticheski[a-z]*|itogo|olingan|musodara|qilingan",
-    "names": r"i|ili|and|or|va|yoki|hamda|vo?|na|po|za|so?|ob?|pri|dlya|in|at|on|of|for|with|bilan|uchun|boyicha|haqida"
-    r"|izyat[oia]?|seized",  # they join the drugs and regions in a query
-    "question": r"vsego|itogo|skolko|bilo|izyat[oia]?|narkotik[a-z]*|respublike|jami|hammasi|qancha|olingan|respublika"
-    r"|total|how|much|many|was|were|seized|drugs",  # they only say that figures are wanted
+    "header": (),
+    "amount header": ("drug_word", "mass_label", "in_amount_header"),
+    "names": ("and", "or", "between_names"),
+    "question": ("asks_for_figures",),
 }
 _UNKNOWN_WORD_VERDICTS: Final[Mapping[ValueKind, WordVerdict]] = {
     "remark": "keep",
@@ -72,35 +57,14 @@ _EXAMPLES: Final = {  # of what is accepted
     "phone": translatable("+998 90 123 45 67"),
     "period": translatable("heroin in Navoiy from 1 to 15 March 2026"),
 }
-_MULTIPLIERS: Final = {
-    1000: r"tis|tisyach(?:a|i|ax)?|ming(?:ta|da)?|thousands?|thous|ths",
-    1_000_000: r"mln|million(?:a|ov|ax|s|ta)?",
-}
-_NEGATIONS: Final = (
-    r"ne|net|bez|krome|pomimo|isklyuch[a-z]+|vne|predelami|not|no|without|except|excluding|excl|outside"
-    r"|emas[a-z]*|tashqari|siz|yoq"
-)
-_DENIALS: Final = (  # they take back what stands beside them
-    r"neverno|nevern[a-z]+|nepravil[a-z]+|oshib[a-z]+|nepodtver[a-z]+|otri(?:t?s)atel[a-z]+|otsut?stv[a-z]+|yakobi"
-    r"|notogri|xato[a-z]*|[a-z]{3,}ma(?:di|gan)|wrong|incorrect|mistake[a-z]*|false|unconfirmed|negative|never|isnt|wasnt"
-    r"|neprichast[a-z]+|aloqasiz|mas|vmesto|orniga|instead|mulyaj|vidom|imita[a-z]+|soxta|fake|okazal[a-z]+|otr|otrit?s"
-    r"|manfiy|salbiy|otpa[ld][a-z]*|oprover[a-z]+|bekor|inkor|somnitel[a-z]+|vryad|nichego|neprichy?[eo]m|niprichy?[eo]m"
-)
-_AMOUNT_BOUNDS: Final = (
-    r"do|ot|svishe|boleye|bolshe|meneye|menshe|over|under|above|below|more|less|least|up|gacha|ortiq|ziyod|kop|kam"
-    r"|minimum|maksimum|vishe|nije"
-    r"|lishnim|nebolshim|kamida|oshiq|yuqori|(?:kop|kam|ortiq|oshiq)roq|tyajeley?e|krupneye|legche|[<>≤≥±]"
-)
-_BOUNDS: Final = (
-    rf"{_AMOUNT_BOUNDS}|{kinds.ABOUT}|posle|raneye|ranshe|pozdneye|pozje|nachal[aeo]|kon[sc][ae]|seredin[aei]"
-    r"|predpolojitelno|vozmojno|vozle|bliz|pod|before|after|until|till|since|near|early|late|mid|end|start|beginning"
-    r"|possibly|suspected|qadar|keyin|song|oldin|avval|beri|yaqin(?:ida)?|boshi(?:da)?|oxiri(?:da)?"
-)
-_MULTIPLYING_REMARK: Final = LazyPattern(r"\b(?:x ?\d|\d+ ?x\b|za (?:1|odin|odnu|sht|yed))|\* ?\d")  # «х3», «за 1 шт»
+_BOUND: Final = WordPattern(f"@other_bound|{ABOUT}")  # «после», «около»
+_MULTIPLYING_REMARK: Final = WordPattern(r"\b(?:x ?\d|\d+ ?x\b|@for_one)|\* ?\d")  # «х3», «за 1 шт»
+_BOUND_SIGNS: Final = frozenset("<>≤≥±")
 SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
 _PUNCTUATION: Final = '.,;:()«»"“”„-–— '
 _WORDS_MAX: Final = 12  # of a text in which `read_among_words` looks for a value
 _UNUSED_RUN_MAX: Final = 3
+_STEM_LETTERS_MIN: Final = 3
 
 
 class WordReading(NamedTuple, Generic[_Value]):
@@ -144,25 +108,14 @@ def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> 
 
 def meaningful_words(words: Iterable[str], kind: ValueKind) -> tuple[str, ...]:
     """Return the words that are neither punctuation nor empty beside this kind of value."""
-    pattern = empty_words_pattern(kind)
-
-    def is_meaningful(word: str) -> bool:
-        bare = _bare(word)
-        return bool(bare) and not re.fullmatch(pattern, bare)
-
-    return tuple(filter(is_meaningful, words))
-
-
-def empty_words_pattern(kind: ValueKind) -> str:
-    """Return a regular expression for the folded words that mean nothing beside this kind of value."""
-    return _EMPTY_PATTERNS[kind]
+    return tuple(word for word in words if (bare := _bare(word)) and not is_listed(bare, *_EMPTY_GROUPS[kind]))
 
 
 def changes_meaning(word: str) -> bool:
     """Return whether a word is known to negate, bound or multiply what stands beside it."""
     if any(sign in word for sign in SIGNS):
         return True
-    return is_negation(word) or bool(re.fullmatch(_BOUNDS, _bare(word))) or multiplier_of(word) > 1
+    return is_negation(word) or bounds_amount(word) or bool(_BOUND.fullmatch(_bare(word))) or multiplier_of(word) > 1
 
 
 def may_be_confirmed(words: Iterable[str]) -> bool:
@@ -172,28 +125,35 @@ def may_be_confirmed(words: Iterable[str]) -> bool:
 
 def bounds_amount(word: str) -> bool:
     """Return whether a word makes an amount a bound, as «более» does."""
-    return re.fullmatch(_AMOUNT_BOUNDS, _bare(word)) is not None
+    return _bare(word) in _BOUND_SIGNS or is_listed(_bare(word), "amount_bound")
 
 
 def is_negation(word: str) -> bool:
-    return re.fullmatch(_NEGATIONS, _bare(word)) is not None
+    return is_listed(_bare(word), "negation", "exclusion")
 
 
 def denies(word: str) -> bool:
     """Return whether a word may say that the value before or after it is not so."""
-    return is_negation(word) or re.fullmatch(_DENIALS, _bare(word)) is not None
+    bare = _bare(word)
+    return is_negation(word) or is_listed(bare, "denial", "negative_result") or is_negated_verb(bare)
+
+
+def is_negated_verb(folded: str) -> bool:
+    """Return whether a folded word is an Uzbek verb like "topilmadi" or "topilmagan"."""
+    stem = folded.removesuffix("madi") if folded.endswith("madi") else folded.removesuffix("magan")
+    return stem != folded and len(stem) >= _STEM_LETTERS_MIN and stem.isalpha()
 
 
 def may_be_number(word: str) -> bool:
     bare = _bare(word)
     if word.casefold() in ("a", "an", "on", "он"):  # "o‘n" folds to the last two
         return False
-    return bare in kinds.COUNT_WORDS or any(map(str.isnumeric, word)) or bool(re.fullmatch(kinds.NUMBER_WORD, bare))
+    return any(map(str.isnumeric, word)) or is_listed(bare, "count", "other_number")
 
 
 def multiplier_of(word: str) -> int:
     """Return 1,000 for «тыс.» or "ming", a million for «млн», and 1 for any other word."""
-    return next((factor for factor, pattern in _MULTIPLIERS.items() if re.fullmatch(pattern, _bare(word))), 1)
+    return int(meaning_of(_bare(word), "multiplier") or 1)
 
 
 def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_Value]:
@@ -215,7 +175,7 @@ def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_V
 
 def fold_beside_amount(word: str) -> str:
     """Fold a word, but keep the Russian «нет» apart from the English "net"."""
-    return "ne" if word.casefold().strip(_PUNCTUATION) == "нет" else fold(restore_uzbek_letters(word))
+    return fold("не") if word.casefold().strip(_PUNCTUATION) == "нет" else fold(restore_uzbek_letters(word))
 
 
 def _bare(word: str) -> str:

@@ -12,77 +12,87 @@ from ledger.search.language import word_kinds as kinds
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_of
 from ledger.search.language.unused_words import fold_beside_amount, multiplier_of
+from ledger.search.language.word_lists import expand, is_listed, meaning_of
 from node.app.forms.amounts import NUMBER, PIECES, merge_two_units, read_unit
 
-_TOKEN: Final = LazyPattern(
+# These patterns are for text as it is written.
+_TOKEN: Final = LazyPattern(  # «героин», "1,5", "~"
     r"[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*|\d(?:[\d.,]*\d)?|[~≈×*@(),;:]|\?(?![^\W\d])|\+(?= ?[,)]|$)"
 )
-_UZBEK_SUFFIX: Final = LazyPattern(r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE)
-_EMPTY_BRACKETS: Final = LazyPattern(r"\([\s,;]*\)")
-_COMMA_AT_BRACKET: Final = LazyPattern(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")
+_UZBEK_SUFFIX: Final = LazyPattern(  # "5 grammgacha"
+    r"(?<=\d)( ?[^\W\d_]+?)(gacha|гача|dan|дан|ga|га|cha|ча|lik|лик)\b", re.IGNORECASE
+)
+_EMPTY_BRACKETS: Final = LazyPattern(r"\([\s,;]*\)")  # what is left of «(брутто)»
+_COMMA_AT_BRACKET: Final = LazyPattern(r"(?<=\()\s*[,;] |[,;]\s*(?=\))")  # what is left of «(около, 5 г)»
 _AND_A_HALF: Final = LazyPattern(  # "2 yarim kg"
     r"(?<!\S)(\d{1,3}) (?:yarim|ярим|с половиной)"
     r"(?= (?:kg|kilo|gr|(?:kilo)?gramm|кг|кило|гр|(?:кило)?грамма?)\b(?!.?(?:lik|лик)))",
     re.IGNORECASE,
 )
-_HALF_KILO: Final = LazyPattern(r"(?<!\S)пол[ -]?кило(?:грамма)?(?!\S)", re.IGNORECASE)
-_SHORT_QUANTITY: Final = LazyPattern(r"(?<=\bв )кол-ве\b", re.IGNORECASE)
-_FIRST_OF_TWO_UNITS: Final = r"\d+ (?:kg|kilo[a-z]*|(?:gr?|gram[a-z]*)(?= \d+ mg))"
-_MASS: Final = rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* (?:kg|mg|gr?|(?:kilo)?gram[a-z]*)"
-_PATTERNS: Final = {  # for folded tokens with a space between them
+_HALF_KILO: Final = LazyPattern(r"(?<!\S)пол[ -]?кило(?:грамма)?(?!\S)", re.IGNORECASE)  # «полкило»
+_SHORT_QUANTITY: Final = LazyPattern(r"(?<=\bв )кол-ве\b", re.IGNORECASE)  # «в кол-ве 5 г»
+# These are for folded tokens with a space between them.
+_FIRST_OF_TWO_UNITS: Final = (  # «1 кг» in «1 кг 200 г»
+    r"\d+ (?:@mass_unit.kilogram|@mass_unit.kilo|@mass_unit.gram(?= \d+ @mass_unit.milligram))"
+)
+_MASS: Final = (  # «1 200 г»
+    rf"(?:{_FIRST_OF_TWO_UNITS} |\d{{1,3}} (?=\d{{3}}\b))?\d[\d.,]* "
+    "(?:@mass_unit.kilogram|@mass_unit.milligram|@mass_unit.gram)"
+)
+_PATTERNS: Final = {
     "net": kinds.NET,
     "gross": kinds.GROSS,
     "gross or net": f"{kinds.GROSS}|{kinds.NET}",
     "suspected": kinds.SUSPECTED,
     "own smell": kinds.OWN_SMELL,
-    "likeness": kinds.LIKENESS,
-    # Uzbek colours on a Russian keyboard. «ок рангли» is white, and not «около».
-    "plain colour": f"(?:ok|kora|sarik|kizil|kuk|kungir)(?: (?:rang|tus)[a-z]*|(?= kukun| {kinds.CONTAINER}))",
-    "white": "ok",
-    "wet": kinds.WET,
-    "dry": kinds.DRY,
-    "total": kinds.TOTAL,
-    "quantity": "kolichestv[a-z]*|miqdor[a-z]*|quantity|amount",
-    "mass of a container": rf"(?:ves|massa) (?:odn[a-z]+ |1 )?(?:{kinds.CONTAINER}|tari)(?! so? )"
-    rf"|(?:ves|mass)[a-z]* (?:odn[a-z]+|1) (?:{kinds.CONTAINER}|{kinds.PORTION})"
-    rf"|{kinds.CONTAINER}(?<!da)(?<!dagi) (?:ogirligi|vazni)(?= \d| :)",
-    "weighed with its content": f"{kinds.CONTAINER}(?: {kinds.MASS_LABEL})* {_MASS} (?:so?|with)",
-    "capacity": f"(?:v|in|in a) {_MASS} {kinds.CONTAINER}"
-    f"|^{_MASS} (?:{kinds.MATERIAL} )?{kinds.CONTAINER}(?:(?<=da)|(?<=dagi))"  # "50 kg qopda nasha"
-    f"|{kinds.CONTAINER} (?:na|vmestim[a-z]+|y?emkost[a-z]+) {_MASS}",
-    "part": kinds.PART_OF_TOTAL,
-    "mass label": kinds.MASS_LABEL,
-    "container": kinds.CONTAINER,
-    "tablet": f"{kinds.FORM_WORDS['tablet']}|tabl?",
-    "approximate": f"{kinds.ABOUT}|cha|[+]",
-    "material": f"(?:(?:{kinds.COLOUR}|{kinds.MATERIAL}) )+(?={kinds.CONTAINER}(?!\\S))",
-    "packages": rf"(?:\d{{1,4}}|{'|'.join(kinds.COUNT_WORDS)})(?: (?:dona|ta|sht|x))? "
-    f"(?:{kinds.CONTAINER}|{kinds.PORTION})",
-    "former content": kinds.FORMER_CONTENT,
-    "container or portion": f"{kinds.CONTAINER}|{kinds.PORTION}",
-    "divided": "(?:ras)?fasov[a-z]+",
-    "one container": f"(?:1|odin|odna) {kinds.CONTAINER}",
-    "pieces": "sht[a-z]*|dona|pcs",
-    "in wrapping": "v upakovke|qado[qg]i?da",
-    "each": r"po|kajd[a-z]+|each|apiece|per|na paket"
-    r"|za (?:sht|paket|odn|odin|yedin)[a-z]*|donasi|v srednem|ortacha|[hx]ar|dan(?! ortiq| kop)|lik|[x×*@](?= \d)",
-    "number word": "|".join(word for word in kinds.COUNT_WORDS if word not in ("a", "an")),
-    "one and a half": "(?<!on )(?:poltora|bir yarim)(?= (?:kg|kilo|gram|litr))",
-    "half": "yarim(?= (?:kg|kilo|kilogramm?)$)",
-    "confirmed": "podtverjd[a-z]?en[aoi]?|podtverdil[a-z]+|tasdiqlan(?:gan|di)|confirmed",
-    "exact": "tochno|rovno|aniq|exactly",
-    "net label": f"netto|net|sof|chist[a-z]+|{kinds.NET}",
-    "gross, then its mass": f"(?:{kinds.GROSS})(?: {kinds.MASS_LABEL}| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
+    "likeness": "@likeness",
+    # «ок рангли» is white, and not «около»
+    "plain colour": "(?:@keyboard_colour.white|@keyboard_colour.other)"
+    "(?: @keyboard_colour.colour|(?= @keyboard_colour.before| @container))",
+    "white": "@keyboard_colour.white",
+    "wet": "@moisture.wet",
+    "dry": "@moisture.dry",
+    "total": "@total",
+    "quantity": "@quantity",
+    "mass of a container": "@weight.subject:ru (?:@one.any |1 )?(?:@container|@container_mass)(?! @with.before:ru )"
+    "|@weight_of (?:@one.any|1) (?:@container|@portion)"  # «вес пакета», «массой одного куска»
+    r"|@container(?<!da)(?<!dagi) @weight.subject:uz(?= \d| :)",  # "paket og‘irligi 2 g"
+    "weighed with its content": f"@container(?: @mass_label)* {_MASS} @with.before",  # «пакет весом 7 г с героином»
+    "capacity": f"@capacity.before {_MASS} @container"  # "in a 50 kg sack"
+    f"|^{_MASS} (?:@material )?@container(?:(?<=da)|(?<=dagi))"  # "50 kg qopda nasha"
+    f"|@container @capacity.between {_MASS}",  # «мешок на 50 кг»
+    "part": "@part_of_total",
+    "mass label": "@mass_label",
+    "container": "@container",
+    "tablet": "@form.tablet",
+    "approximate": f"{kinds.ABOUT}|cha|[+]",  # also "5 grammcha" and «5 г +»
+    "material": r"(?:(?:@colour|@material) )+(?=@container(?!\S))",  # «белом бумажном» before «свёртке»
+    "packages": r"(?:\d{1,4}|@count)(?: @pieces.counter)? (?:@container|@portion)",  # «3 пакета», "uch ta paket"
+    "former content": "@former_content.from @former_content.thing",  # «от сигарет»
+    "container or portion": "@container|@portion",
+    "divided": "@divided",
+    "one container": "(?:1|@one.subject) @container",  # «один пакет»
+    "pieces": "@pieces.unit",
+    "in wrapping": "@in_wrapping",
+    "each": r"@each|dan(?! @more)|[x×*@](?= \d)",  # «по 5 г», "5 grammdan", "3 x 5 g"
+    "number word": r"(?!an?(?!\S))@count",  # «два», but not the English article
+    # «полтора кг», but not "o‘n bir yarim kg". Looking back needs a word of one length
+    "one and a half": "(?<!on )@half.one_and_a_half(?= @half.unit)",
+    "half": "@half.alone(?= @half.whole_unit$)",  # "yarim kilo"
+    "confirmed": "@confirmed",
+    "exact": "@exact",
+    "net label": f"@net.label|{kinds.NET}",
+    # «брутто: 7 г» and «7 г (брутто)»
+    "gross, then its mass": f"(?:{kinds.GROSS})(?: @mass_label| :)*(?: (?:{kinds.ABOUT}))? {_MASS}",
     "mass, then gross": rf"(?:(?:{kinds.ABOUT}) )?{_MASS} (?:{kinds.GROSS}|\( (?:{kinds.GROSS}) \)(?! [\d:]))",
     # «сверток 1 250 г» may be the first packet, and «120 150 г» two masses
-    "two numbers": rf"(?:{kinds.CONTAINER}|{kinds.PORTION}|ob[a-z]?ekt|obrazes)(?: :)? \d{{1,3}} \d{{3}}\S*"
-    r"|\d{3} \d{3} gr?(?:amm[a-z]*)?",
-    "total mass": f"{kinds.TOTAL}(?: {kinds.MASS_LABEL}| :)*"
+    "two numbers": r"(?:@container|@portion|@numbered_thing)(?: :)? \d{1,3} \d{3}\S*|\d{3} \d{3} (?:gr?|gramm[a-z]*)",
+    "total mass": "@total(?: @mass_label| :)*"  # «общим весом» before the last mass
     f"(?=(?: (?:{kinds.ABOUT}))? {_MASS}(?: (?:{kinds.GROSS}|{kinds.NET}))?$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
-_DRUG_STEMS: Final = ("narko", "psixotrop", "silnodeystv")
-_WEIGHT_STEMS: Final = ("ves", "mass", "ogirl", "vazn", "weigh", "netto")
+_ADJECTIVE_ENDINGS: Final = tuple(fold("ый ая ым ой").split())
+_IN_SEVERAL_ENDINGS: Final = tuple(fold("ах larda").split())
 _DOSE_UNITS: Final = frozenset(("mg", "ml", "tablet", PIECES))
 _LABEL_DISTANCE: Final = 3  # in tokens, from an amount's number to a label after it
 LINE_CHARS_MAX: Final = 300
@@ -103,7 +113,11 @@ class _Phrase(NamedTuple):
     end: int
     before: Sequence[str]
     after: Sequence[str]
-    last_word: str
+    words: str  # its own, folded
+
+    @property
+    def last_word(self) -> str:
+        return self.words.rpartition(" ")[2]
 
 
 @lru_cache(1 << 12)
@@ -219,7 +233,7 @@ def with_digits(text: str) -> str:
         return _HALF_KILO.sub("0.5 kg", text, 1)
     if len(numbers) != 1:
         return text
-    from_number = f"{kinds.COUNT_WORDS[numbers[0].last_word]}{text[numbers[0].end :]}"
+    from_number = f"{kinds.count_of(numbers[0].last_word)}{text[numbers[0].end :]}"
     if not read_unit(tuple(numbers[0].after)).value.code and not _AND_A_HALF.match(from_number):
         return text
     return text[: numbers[0].start] + _AND_A_HALF.sub(r"\1.5", from_number)
@@ -256,7 +270,7 @@ def detach_suffixes(text: str) -> str:
 def _detach_suffix(match: re.Match[str]) -> str:
     """Make a word of the ending in "5 grammgacha" or "2 kgga yaqin", which changes what the amount means."""
     stem = match[1].strip()
-    is_own_word = fold(stem + match[2]) in ("paketcha", "quticha", "xaltacha")
+    is_own_word = is_listed(fold(stem + match[2]), "small_container")
     is_unit = bool(read_unit((stem,)).value.code) or multiplier_of(stem) > 1
     return f"{match[1]} {match[2]}" if is_unit and not is_own_word else match[0]
 
@@ -280,9 +294,9 @@ def _split_qualifiers(text: str, wanted: Sequence[str]) -> QualifiedText:
 def _qualifies(phrase: _Phrase) -> bool:
     """Return False for the words in «5 г около дома» and «сумка с брикетами гашиша», which say where it was."""
     previous, following = "".join(phrase.before[-1:]), "".join(phrase.after[:1])
-    if phrase.last_word == "okolo" and following.isalpha() and _list_units(phrase.before):
+    if is_listed(phrase.last_word, "about_or_near") and following.isalpha() and _list_units(phrase.before):
         return False
-    is_inner_container = all(re.fullmatch(kinds.CONTAINER, word) for word in (previous, phrase.last_word))
+    is_inner_container = all(is_listed(word, "container") for word in (previous, phrase.last_word))
     return not (is_inner_container and concepts([following])) and not _doubts_amount(phrase)
 
 
@@ -302,17 +316,18 @@ def _is_own_smell(smell: _Phrase) -> bool:
 def _compares_with_drug(likeness: _Phrase) -> bool:
     """Return whether a substance only has a drug's looks: «цвета гашиша», "geroin rangli"."""
     previous = likeness.before[-1:]
-    if likeness.last_word == "vide":  # unlike «наркотическое средство в виде гашиша»
-        is_called_drug = concepts(likeness.before) or any(word.startswith(_DRUG_STEMS) for word in likeness.before)
+    meaning = meaning_of(likeness.words, "likeness")
+    if meaning == "shape":  # unlike «наркотическое средство в виде гашиша»
+        is_called_drug = concepts(likeness.before) or any(is_listed(word, "called_a_drug") for word in likeness.before)
         return bool(concepts(likeness.after[:1])) and not is_called_drug
-    if likeness.last_word in fold("цвета цветом").split():
-        return bool(concepts(likeness.after[:1])) and not re.fullmatch(kinds.COLOUR, "".join(previous))
+    if meaning == "colour":
+        return bool(concepts(likeness.after[:1])) and not is_listed("".join(previous), "colour")
     return bool(concepts(previous) or substance_of("".join(previous)))
 
 
 def _list_meanings(qualifier: str, phrase: _Phrase) -> list[str]:
     """A word such as «ориентировочно» qualifies what it stands beside. Where that is unclear, it qualifies both."""
-    if not re.fullmatch(kinds.OF_DRUG_OR_AMOUNT, phrase.last_word):
+    if not is_listed(phrase.last_word, "of_drug_or_amount"):
         return [qualifier]
     labels = [*takewhile(_is_mass_label, phrase.after)]
     is_before_amount = "".join(phrase.after[len(labels) :])[:1].isdigit()
@@ -321,7 +336,7 @@ def _list_meanings(qualifier: str, phrase: _Phrase) -> list[str]:
         is_of_amount = is_before_amount or (is_after_amount and not concepts(phrase.after))
         return [qualifier] if is_of_amount else ["suspected", qualifier]
     previous = "".join(phrase.before[-1:])
-    is_adjective = phrase.last_word.endswith(("iy", "aya", "im", "oy"))  # «предполагаемый вес»
+    is_adjective = phrase.last_word.endswith(_ADJECTIVE_ENDINGS)  # «предполагаемый вес»
     if is_before_amount and (_is_mass_label(previous) or (labels and is_adjective)):
         return ["approximate"]
     is_apart_from_drug = previous in ("", ",") and not concepts(phrase.after)
@@ -329,7 +344,7 @@ def _list_meanings(qualifier: str, phrase: _Phrase) -> list[str]:
 
 
 def _is_mass_label(word: str) -> bool:
-    return re.fullmatch(kinds.MASS_LABEL, word) is not None
+    return is_listed(word, "mass_label")
 
 
 def _doubts_amount(phrase: _Phrase) -> bool:
@@ -341,9 +356,8 @@ def _doubts_amount(phrase: _Phrase) -> bool:
 
 def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> bool:
     """Return whether the words say that the amount beside a number of packages is that in them all."""
-    if "+" in text or not {"i", "va", "and"}.isdisjoint(
-        [*packages.before[-1:], *packages.after[:1]]
-    ):  # «5 г + 1 пакет»
+    neighbours = [*packages.before[-1:], *packages.after[:1]]
+    if "+" in text or any(is_listed(word, "and") for word in neighbours):  # «5 г + 1 пакет»
         return False
     # In «всего 10 мл 50 флаконов» and «4 упаковки 300 мг всего», the word may sum up the packages.
     is_total_between = any(_list_units(label.after) for label in find_phrases("total", text[packages.end :]))
@@ -351,22 +365,24 @@ def _is_plain_count(packages: _Phrase, text: str, units: Collection[str]) -> boo
     if labels_amount("total", text) and (is_total_between or not may_be_dose):
         return True
     count = text[packages.start : packages.end].split()[0]
-    is_one = count == "1" or kinds.COUNT_WORDS.get(fold(count)) == 1
-    is_one = is_one and not any(other.last_word.endswith(("ax", "larda")) for other in find_phrases("container", text))
-    is_inside = packages.before[-1:] in (["v"], ["in"]) or packages.last_word.endswith(("da", "dagi"))
+    is_one = count == "1" or kinds.count_of(fold(count)) == 1
+    is_one = is_one and not any(
+        other.last_word.endswith(_IN_SEVERAL_ENDINGS) for other in find_phrases("container", text)
+    )
+    is_inside = is_listed("".join(packages.before[-1:]), "in.short") or packages.last_word.endswith(("da", "dagi"))
     is_one = is_one and (is_inside or not {"tablet", PIECES}.intersection(units))  # «1 пачка, 3 таблетки» may be both
     other_containers = find_phrases("container", cut_phrases(text, [packages]))  # «в 3 пачках, в пачке 20 таблеток»
     is_inside = is_inside and not other_containers
-    is_inside = is_inside and not packages.last_word.startswith(("ampul", "flakon", "vial", "blister", "shpri"))
+    is_inside = is_inside and not is_listed(packages.last_word, "dose_container")
     return is_one or (is_inside and not {"mg", "ml"}.intersection(units))  # those are the sizes of doses and vials
 
 
 def labels_amount(kind: str, text: str) -> bool:
     """Return whether a word of this kind belongs to the amount. In «всего 4 упаковки» it belongs to the packages."""
     for label in find_phrases(kind, text):
-        following = [index for index, word in enumerate(label.after) if word[0].isdigit() or word in kinds.COUNT_WORDS]
+        following = [index for index, word in enumerate(label.after) if word[0].isdigit() or kinds.count_of(word)]
         lead = [label.last_word, *label.after[: following[0]]] if following else []
-        if concepts(lead) and not any(word.startswith(_WEIGHT_STEMS) for word in lead):  # «всего Лирика 300 мг»
+        if concepts(lead) and not any(is_listed(word, "weight.any") for word in lead):  # «всего Лирика 300 мг»
             continue
         if following and _unit_of_amount(label.after[following[0] :]) and not _counts_packages(text, label):
             return True
@@ -399,7 +415,7 @@ def _unit_of_amount(tokens: Sequence[str]) -> str:
 
 @cache
 def _compile(kind: str) -> re.Pattern[str]:
-    return re.compile(rf"(?<!\S)(?:{_PATTERNS[kind]})(?:(?<= )|(?!\S))")
+    return re.compile(expand(rf"(?<!\S)(?:{_PATTERNS[kind]})(?:(?<= )|(?!\S))"))
 
 
 @lru_cache(1 << 4)
@@ -416,7 +432,7 @@ def find_phrases(kind: str, text: str) -> list[_Phrase]:
         first = joined.count(" ", 0, match.start())
         last = first + match[0].strip().count(" ")
         phrases.append(
-            _Phrase(tokens[first].start(), tokens[last].end(), words[:first], words[last + 1 :], words[last])
+            _Phrase(tokens[first].start(), tokens[last].end(), words[:first], words[last + 1 :], match[0].strip())
         )
     return phrases
 
@@ -426,7 +442,7 @@ def cut_phrases(text: str, phrases: Sequence[_Phrase]) -> str:
     if not phrases:
         return text
     for phrase in reversed(phrases):
-        is_abbreviation = phrase.last_word in ("ok", "pribl", "upak", "predp")  # «ок.25 г» is not 0.25 g
+        is_abbreviation = is_listed(phrase.last_word, "abbreviation")  # «ок.25 г» is not 0.25 g
         rest = re.sub(r"^\." if is_abbreviation else r"^\.(?!\d)", "", text[phrase.end :])
         rest = re.sub(r"^,(?=\d)", ", ", rest)
         text = f"{text[: phrase.start]} {rest}"

@@ -1,21 +1,13 @@
 """The forms in which drugs are seized, and the words for them."""
 
-import re
 from functools import lru_cache
 from typing import Final
 
-from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
-from ledger.search.language.word_kinds import CONTAINER, FORM_WORDS, RESIN
+from ledger.search.language.word_lists import has_listed, is_listed, meaning_of
 from node.text.i18n import noted
 
-_SHORT_WORDS: Final = {  # besides those of `FORM_WORDS`
-    "tablet": "таб|табл",
-    "unspecified": "unspecified|плитка|ko‘rsatilmagan|не указано",
-}
-_PATTERNS: Final = FORM_WORDS | {"unspecified": RESIN}  # the types have no code for resin
-FORMS: Final = tuple(_PATTERNS)
-_FORMS_BY_WORD: Final = {fold(word): form for form, words in _SHORT_WORDS.items() for word in words.split("|")}
+FORMS: Final = ("powder", "tablet", "crystal", "liquid", "plant", "blotter", "unspecified")
 _FORM_NAMES: Final = (noted("powder"), noted("crystal"), noted("liquid"), noted("blotter"), noted("unspecified"))
 USUAL_FORMS: Final = {  # the default if no form was typed
     "cannabis": "plant",
@@ -43,7 +35,6 @@ _ONLY_IN_TABLETS: Final = frozenset({
     "phenazepam", "zopiclone", "zolpidem", "zaleplon", "phenobarbital", "lorazepam", "oxazepam", "nitrazepam",
     "flunitrazepam", "oxycodone", "methaqualone",
 })  # fmt: skip
-_HEMP: Final = LazyPattern(r"\b(?:konopl|kanop)")  # the growing plant, unlike «марихуана», which comes in packages
 
 
 @lru_cache(1 << 10)
@@ -52,8 +43,7 @@ def form_of(text: str) -> str | None:
     if text.casefold() == "от":  # it folds like the Uzbek word for grass
         return None
     word = fold(text.strip(" ."))
-    forms = (form for form, pattern in _PATTERNS.items() if re.fullmatch(pattern, word))
-    return _FORMS_BY_WORD.get(word) or next(forms, None)
+    return meaning_of(word, "form") or ("unspecified" if is_listed(word, "product.resin") else None)  # it has no code
 
 
 def counted_form(substance: str, name: str) -> str:
@@ -62,13 +52,13 @@ def counted_form(substance: str, name: str) -> str:
         return ""
     if substance in _ONLY_IN_TABLETS:
         return "tablet"
-    is_hemp = substance == "cannabis" and _HEMP.search(fold(name))
+    is_hemp = substance == "cannabis" and has_listed(fold(name), "hemp")  # «марихуана» comes in packages
     return "plant" if is_hemp or substance == "poppy" else ""
 
 
 def may_count_packages(name: str) -> bool:
     """Return whether «шт.» may count the containers in a name: «в ампулах», «упаковка». «в пачке» is only one."""
-    containers = (word for word in words_of(fold(name)) if re.fullmatch(CONTAINER, word))
+    containers = (word for word in words_of(fold(name)) if is_listed(word, "container"))
     return any("lar" in word or not word.endswith(("e", "da", "dagi")) for word in containers)
 
 

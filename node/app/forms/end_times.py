@@ -14,48 +14,33 @@ from ledger.search.language.date_words import distance_from_now, month_number, s
 from ledger.search.language.folding import fold
 from ledger.search.language.moments import typed_moments
 from ledger.search.language.periods import find_calendar_period, month_start
-from ledger.search.language.word_kinds import COUNT_WORDS
+from ledger.search.language.word_kinds import count_of
+from ledger.search.language.word_lists import WordPattern, is_listed, meaning_of
 from node.app.core.interaction import Choose
 from node.app.forms.parse_values import choose_time, time_written
 from node.app.forms.past_dates import notify_of_distant_year
 from protocol.zone import ZONE_SUFFIX, local, written
 
-_UNITS: Final = {
-    fold(word): unit
-    for unit, words in {
-        "minute": "min minute minutes мин минута минуту минуты минут daqiqa",
-        "hour": "h hour hours ч час часа часов soat",
-        "day": "d day days д дн день дня дней сут сутки суток kun sutka",
-        "week": "week weeks неделя неделю недели недель hafta",
-        "month": "month months мес месяц месяца месяцев oy",
-        "year": "year years год года лет yil",
-    }.items()
-    for word in words.split()
-}
-_LEADING_WORDS: Final = LazyPattern(r"^(?:until|till|through|for|in|do|ko?|by|po|na|cherez|v techeniy?e)(?: the)? ")
-_UNTIL_HOUR: Final = LazyPattern(  # «до 18 ч», «к шести часам» and «до 3 дня» are no lengths of time
-    rf"\b(?:do|ko?|po|by|until|till) (?:(?P<hour>[01]?\d|2[0-4]|{'|'.join(COUNT_WORDS)}) ?|(?=chas[au]\b))"
-    r"(?:(?:ch|chas[a-z]*|h|hours?)\b\.?|(?=utra|dnya|vechera|nochi))"
+# All patterns are for folded words.
+_LEADING_WORDS: Final = WordPattern(r"^@around_deadline.before(?: the)? ")  # «в течение»
+_UNTIL_HOUR: Final = WordPattern(  # «до 18 ч», «к шести часам» and «до 3 дня» are no lengths of time
+    r"\b@until_hour.word (?:(?P<hour>[01]?\d|2[0-4]|@count) ?|(?=@until_hour.one\b))"
+    r"(?:@until_hour.hour\b\.?|(?=@until_hour.day_part))"
 )
-_UZBEK_UNTIL_HOUR: Final = LazyPattern(r"\b((?:kechki|kech[qk]urun|ertalab|kunduzi|tungi|tonggi) \d\d?) ?gacha$")
-_UNTIL_CLOCK: Final = LazyPattern(r" (?:do|k|by|until) (?=\d\d?:\d\d)")  # «завтра до 17:00»
-_ORDINAL_OR_LENGTH: Final = LazyPattern(r"do (?!1 )\d+ (?:goda|mesyasa)")  # «до 27 года» may end in 2027
-_ENDINGS: Final = LazyPattern(r" ?(?:gacha|davomida|muddatga|ichida|vklyuchitelno|inclusive)$")
-_LENGTH: Final = LazyPattern(r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?")
-_ONLY_LENGTH: Final = LazyPattern(  # what follows these is no time of day
-    r"^cherez |^(?:v techeniy?e|in|for) \d\d?(?:[ :-]\d| ?(?:ch|h))|^na \d+-\d+ ch"
+_UZBEK_UNTIL_HOUR: Final = WordPattern(r"\b(@until_hour.before \d\d?) ?gacha$")  # "kechki 8 gacha"
+_UNTIL_CLOCK: Final = WordPattern(r" @until_hour.clock (?=\d\d?:\d\d)")  # «завтра до 17:00»
+_ORDINAL_OR_LENGTH: Final = WordPattern(  # «до 27 года» may end in 2027
+    r"@doubtful_deadline.until (?!1 )\d+ @doubtful_deadline.unit"
 )
-_DURING_THE_DAY: Final = ("v techeniye dnya", "kun davomida")
-_PERIOD_END: Final = LazyPattern(r"(?:end of (?:the )?|kon[ct]?sa )([a-z]+)|([a-z]+) oxiri")
-_PLAIN_FORMS: Final = {  # of the days that «до» and "-gacha" change
-    fold(declined): day
-    for declined, day in {
-        "понедельника": "monday", "вторника": "tuesday", "среды": "wednesday", "четверга": "thursday",
-        "пятницы": "friday", "субботы": "saturday", "воскресенья": "sunday", "erta": "tomorrow", "indin": "indinga",
-        "понедельнику": "monday", "вторнику": "tuesday", "среде": "wednesday", "четвергу": "thursday",
-        "пятнице": "friday", "субботе": "saturday", "воскресенью": "sunday",
-    }.items()
-}  # fmt: skip
+_ENDINGS: Final = WordPattern(r" ?@around_deadline.after$")  # "jumagacha"
+_LENGTH: Final = LazyPattern(  # "2 kunga", «двое суток»
+    r"\+?(?:(?P<digits>[1-9][0-9]{0,2}) ?|(?P<word>[a-z]+) )?(?P<unit>[a-z]+?)(?:ga)?\.?"
+)
+_ONLY_LENGTH: Final = WordPattern(  # «через», «в течение 2 ч» and «на 2-3 ч» are followed by no time of day
+    r"^@only_length.always |^@only_length.number \d\d?(?:[ :-]\d| ?@only_length.hours)"
+    r"|^@only_length.range \d+-\d+ @only_length.hours:ru"
+)
+_PERIOD_END: Final = WordPattern(r"@period_end.before ([a-z]+)|([a-z]+) @period_end.after")  # «конца недели»
 _MONTHS: Final = {"month": 1, "year": 12}
 
 
@@ -71,7 +56,7 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
     words = " ".join(_UNTIL_HOUR.sub(_as_time_of_day, " ".join(fold(text).split())).split())
     words = _UZBEK_UNTIL_HOUR.sub(r"\1 da", words)
     words = _ENDINGS.sub("", _LEADING_WORDS.sub("", words))
-    plain_text = " ".join(_PLAIN_FORMS.get(word, word) for word in _UNTIL_CLOCK.sub(" at ", words).split())
+    plain_text = " ".join(meaning_of(word, "declined_day") or word for word in _UNTIL_CLOCK.sub(" at ", words).split())
 
     def choose_as_typed(question: str, options: Sequence[str]) -> int:
         return choose(question.replace(plain_text, text), options)
@@ -91,7 +76,7 @@ def parse_end(text: str, now_ms: int, choose: Choose, earlier: str = "") -> str 
 
 def _list_doubtful_ends(text: str, words: str, length: str, now_ms: int) -> list[str]:
     """Return the ends of a text that is either a length or a time, as «на 1 ч 30 мин» is; otherwise []."""
-    if fold(text) in _DURING_THE_DAY:
+    if is_listed(fold(text), "doubtful_deadline.today"):
         return [length, end_of_day(written(now_ms)[:10])]
     may_be_clock = len(re.findall(r"\d+", words)) > 1 and not _ONLY_LENGTH.search(fold(text))
     times = typed_moments(words, now_ms, "future") if may_be_clock else []
@@ -100,7 +85,7 @@ def _list_doubtful_ends(text: str, words: str, length: str, now_ms: int) -> list
 
 def _as_time_of_day(match: re.Match[str]) -> str:
     hour = match["hour"] or "1"
-    return f"at {COUNT_WORDS.get(hour, hour)} chas "
+    return fold(f"at {count_of(hour) or hour} час ")
 
 
 def end_of_day(day: str) -> str:
@@ -110,10 +95,10 @@ def end_of_day(day: str) -> str:
 def _read_length(words: str, now_ms: int) -> str | None:
     """Return the time that is as far from now as "2 kunga" or «двое суток» says."""
     match, now = _LENGTH.fullmatch(words), local(now_ms)
-    if match is None or (unit := _UNITS.get(match["unit"])) is None:
+    if match is None or not (unit := meaning_of(match["unit"], "length_unit")):
         distance = distance_from_now(f"in {words}") if not says_about(words) else None  # «полчаса», «2 ч 30 мин»
         return (now + distance).isoformat() if distance else None
-    count = COUNT_WORDS.get(match["word"]) if match["word"] else int(match["digits"] or 1)
+    count = count_of(match["word"]) if match["word"] else int(match["digits"] or 1)
     if count is None:
         return None
     if unit not in _MONTHS:
@@ -128,7 +113,7 @@ def _read_period(words: str, now_ms: int) -> str | None:
     today = local(now_ms).date()
     if match and (month := month_number(match[1] or match[2])):  # «конца апреля»
         return find_calendar_period(month_start(today, (month - today.month) % 12), "month")[1].isoformat()
-    unit = _UNITS.get(match[1] or match[2]) if match else None
-    if unit is None or unit in ("minute", "hour"):
+    unit = meaning_of(match[1] or match[2], "length_unit") if match else ""
+    if unit in ("", "minute", "hour"):
         return None
     return find_calendar_period(today, unit)[1].isoformat()

@@ -8,7 +8,7 @@ from keys.errors import UsageError
 from ledger.records.qualifiers import add_qualifiers
 from ledger.search.language.folding import fold
 from ledger.search.language.unused_words import WordReading, accept_reading, denies
-from ledger.search.language.word_kinds import DRY, WET
+from ledger.search.language.word_lists import WordPattern
 from node.app.core.interaction import choose
 from node.app.forms.amount_doubts import check_stated_mass, says_each
 from node.app.forms.amount_phrases import split_amount_qualifiers
@@ -19,7 +19,7 @@ from node.text.labels import amount_text, describe_item, stated_mass_text
 from protocol.codec import Value
 
 _PURITY: Final = re.compile(r",? (100|[0-9]{1,2}(?:[.,][0-9]{1,6})?) ?%$")
-_BEFORE_MOISTURE: Final = re.compile(rf"\b(?:{WET}|{DRY})$")  # «влажная 12%» has no purity
+_BEFORE_MOISTURE: Final = WordPattern(r"\b@moisture$")  # «влажная 12%» has no purity
 _STATED_MASS: Final = re.compile(r"=([^=()]{1,40})(?:\(([^=]{1,500})\))?$")
 
 

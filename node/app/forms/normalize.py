@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
-from keys.patterns import LazyPattern
+from keys.patterns import ISO_DAY, PLAIN_DECIMAL, LazyPattern
 from keys.translatable import translatable
 from ledger.records.exhibit_accounts import NO_DRUG, RESULT
 from ledger.records.field_values import decimal
@@ -98,13 +98,11 @@ _NEED_A_YEAR: Final = ("date_of_birth", "issued", "expires")
 _FROM_NOW: Final = LazyPattern(r"now|\+\d+[hd]", re.IGNORECASE)  # programs write these into files, too
 _OWN_UNIT: Final = {"intel": "reporting_unit", "operation": "lead_unit", "sitrep": "unit", "asset": "holder_unit"}
 _CODED: Final = ("substance", "form", "unit")
-_CANONICAL: Final = LazyPattern(r"-?\d+(\.\d+)?")  # as the schema asks for it: a point, and never thousands
 _STORED_CODE: Final = LazyPattern(r"[a-z][a-z0-9_]+")
 _HAS_WORD: Final = LazyPattern(r"[^\W\d_]{2}|[~≈<>?]")
 _DASHED_CLOCK: Final = LazyPattern(r"(?<!\S)\d\d?(?::\d\d ?)?-\d\d(?![\d-])")
 _NUMBER_AND_WORD: Final = LazyPattern(r"[\d., ]+(?:k?g|ml|l|к?г|гр|мл|л|шт|таб)?\.?")  # the usual cell has no qualifier
 STORED_TIME: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}T")
-_WHOLE_DAY: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}")
 # a text is fitted only under these
 _CONSTRAINT_KEYS: Final = frozenset({"format", "words", "enum", "pattern"})
 _FRACTION: Final = LazyPattern(r"\d{4}-.{14}\.\d")
@@ -266,7 +264,7 @@ class _Fitter:
     def _keep_time_words(self, name: str, text: str, fitted: dict[str, Value]) -> None:
         """Keep the text of a time that has no hour, is approximate, or has words that were not understood."""
         words_field, time = name + AS_WRITTEN, fitted[name]
-        if isinstance(time, str) and _WHOLE_DAY.fullmatch(time):
+        if isinstance(time, str) and ISO_DAY.fullmatch(time):
             try:
                 fitted[name] = parse_iso(time).replace(tzinfo=ZONE).isoformat()
             except ValueError:  # there is no such day, and the schema will say so
@@ -351,7 +349,7 @@ def _is_converted(unit: str) -> bool:
 
 def _says_more(amount: Value) -> bool:
     """Return whether an amount's text has a factor, or words besides its unit."""
-    if not isinstance(amount, str) or _CANONICAL.fullmatch(amount) or len(amount) > _PARSED_CHARS_MAX:
+    if not isinstance(amount, str) or PLAIN_DECIMAL.fullmatch(amount) or len(amount) > _PARSED_CHARS_MAX:
         return False
     reading = read_amount(amount)
     return reading is None or reading.value.unit.factor != 1 or bool(reading.unused)
@@ -473,7 +471,7 @@ class _FieldPlan:
             value = fitted[name]
             if not isinstance(value, str) or len(value) > _PARSED_CHARS_MAX:
                 continue
-            if _CANONICAL.fullmatch(value):
+            if PLAIN_DECIMAL.fullmatch(value):
                 fitted[name] = multiplied(value, factor if name == "amount" else 1)
             elif name.endswith("_pct") and value.endswith("%"):
                 fitted[name] = (self._parse_amount(name, value.rstrip("% "), "") or (value,))[0]
@@ -656,13 +654,13 @@ class _FitContext:
         if self.typed and path in _ENDS and not _FRACTION.match(text):
             text = parse_end(text, self.now_ms, choose, earlier) or text
         time = local_time(text, self.now_ms, choose, tense, typed=self.typed, earlier=earlier)
-        if time == text and not _WHOLE_DAY.fullmatch(text) and not STORED_TIME.match(text):
+        if time == text and not ISO_DAY.fullmatch(text) and not STORED_TIME.match(text):
             if path in self.kept_paths:
                 read = partial(time_written, choose=choose, now_ms=now_ms, tense=tense, earlier=earlier)
                 time = read_time_among_words(text, now_ms, read, choose if self.typed else None) or text
             else:
                 refuse_words_beside_time(text, now_ms)
-        if path in _ENDS and _WHOLE_DAY.fullmatch(time):  # from a file
+        if path in _ENDS and ISO_DAY.fullmatch(time):  # from a file
             time = end_of_day(time)
         return possible_date(path, time, text, self.now_ms)
 

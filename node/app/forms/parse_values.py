@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
+from keys.patterns import TWO_LETTERS, LazyPattern
 from keys.translatable import translatable
 from ledger.records.qualifiers import add_qualifiers, split_tag, tagged
 from ledger.search.language.date_words import (
@@ -93,7 +93,6 @@ _NAME_DIGITS: Final = LazyPattern(  # no amount begins with 0 and another digit,
 _JOINED_NAME: Final = LazyPattern(r"(?:[^\W\d][-\u2010-\u2015]?|[№#])$")  # digits that follow this continue a name
 _ABBREVIATION: Final = LazyPattern(r"(?<![^\W\d])[^\W\d]{1,4}$")  # such as JWH
 _JOINED_COUNT: Final = LazyPattern(r"\W?\d+[,;]?[^\W\d]{2,}\W*")  # such as «30фл.»
-_HAS_WORD: Final = LazyPattern(r"[^\W\d_]{2}")
 _RANGE_OF_CLOCKS: Final = LazyPattern(r" \d\d?:\d\d ?-\d\d:\d\d$")  # unless it is read as a time with its zone
 _TIME_EXAMPLE: Final = translatable("14.03.2026 23:30")
 _NUMBERED_LOT: Final = LazyPattern(  # its number is no part of the amount after it
@@ -253,7 +252,7 @@ def _may_weigh_two_things(text: str) -> bool:
     """Return whether the grams after some kilograms have words of their own, as in «гашиш 1 кг и 200 г масла»."""
     before, after, is_divided = split_around_two_units(text)
     first, whole = read_drug(before).value, read_drug(f"{before} {after}").value
-    if not (first.code or first.forms) or not _HAS_WORD.search(after):
+    if not (first.code or first.forms) or not TWO_LETTERS.search(after):
         return False
     return is_divided or first.code not in (None, whole.code or first.code)
 
@@ -565,7 +564,7 @@ def time_written(
     times = moments(text) if now_ms is None else typed_moments(text, now_ms, tense, earlier)
     if not times:
         return None
-    if _HAS_WORD.search(text) and date_parts(text):  # any other form has a place for each of its numbers
+    if TWO_LETTERS.search(text) and date_parts(text):  # any other form has a place for each of its numbers
         check_numbers(text, (number for time in times for number in _list_parts(time, text)), _TIME_EXAMPLE)
     return times[0] if len(times) == 1 else choose_time(text, times, choose)
 

@@ -18,59 +18,31 @@ from ledger.search.language.gazetteer import (
     region_of,
 )
 from ledger.search.language.unused_words import denies, is_negation
+from ledger.search.language.word_lists import expand, is_listed
 
-# All patterns are for folded words.
-_JOURNEY: Final = LazyPattern(  # beside these, a name says where somebody lives, came from or was going
-    r"iz|poezd[aeu]?|poyezd[a-z]*|reys[a-z]*|napravleni[a-z]+|soobsheni[a-z]+|yonalish[a-z]*|train|flight|from|towards"
-    r"|jitel[a-z]*|urojen[a-z]+|yashovchi[a-z]*|resident"
-)
-_NAMESAKE: Final = LazyPattern(  # things that are named after a town, a region or a person, wherever they are
-    r"ul|ulis[a-z]{1,2}|pr|prospekt[aeu]?|prosp|shosse|trass[aeiu]|(?:avto)?dorog[aeiu]|(?:avto)?magistral[a-z]*"
-    r"|pereul(?:ok|k[aeu])|per|proyezd[aeu]?|tupik[aeu]?|bulvar[aeu]?|ploshad[a-z]*|rin(?:ok|k[aeu])|bazar[aeu]?"
-    r"|metro[a-z]*|massiv[a-z]*|mkr|mikrorayon[aeu]?|kvartal[a-z]*|ma[hx]all[a-z]+|mfy|msg|ssg|qfy|park[aeu]?"
-    r"|skver[aeu]?|kafe|restoran[a-z]*|chay[hx]an[aeiu]|choy[hx]ona[a-z]*|gostinis[aeiu]|otel[a-z]*|me[hx]mon[hx]ona[a-z]*"
-    r"|magazin[a-z]*|dokon[a-z]*|teatr[a-z]*|stadion[a-z]*|sanatori[a-z]+|kanal[a-z]*|rek[aeiu]|daryosi[a-z]*|imeni|im"
-    r"|sel[oae]|kishlak[aeu]?|qishlo[qg][a-z]*|aul[aeu]?|ovul[a-z]*|village"
-    r"|nomidagi|nomli|(?:shoh)?kocha[a-z]*|(?:avto)?yol(?:i[a-z]*|da)?|trassa[a-z]+|bozor[a-z]*|bekat[a-z]*|mavze[a-z]*"
-    r"|daha[a-z]*|maydon[a-z]*|bogi(?:da)?|xiyobon[a-z]*|ooo|mchj"
-    r"|bereg[a-z]*|poym[aei]|most[aeu]?|qirgo[gq][a-z]*|so[hx]il[a-z]*|boyi(?:da)?|kopri[gk][a-z]*"
-    r"|street|st|avenue|road|highway|market|bazaar|subway|square|hotel|cafe|restaurant|theatre|stadium|canal|river"
-)
-_POST: Final = LazyPattern(r"(?:tamoj|pogran|kpp|post|bojxona|chegara|customs|border|checkpoint)[a-z]*|p?tp|chbp")
-_INLAND: Final = LazyPattern(  # such a post may be in the town whose name a border post bears: «пост ГАИ Навои»
-    r"gai|dps|gsbdd|y[ph]?[hx]+b?|ppx|pps|iib|ovd|ved|tif|jd|railway|police|traffic|airport"
-    r"|(?:aero|avia|vokzal|jelezn|milis|milits|polis|polits|patrul|blok)[a-z]*"
-)
 _ALSO_ELSEWHERE: Final = ("/yangiobod", "/boz", "/dostlik")  # districts with a town or post of that name far away
-_OF_A_TOWN: Final = LazyPattern(  # they leave a region's bare name the name of its capital: «в аэропорту Самарканда»
-    r"vo?|na|u|po|pri|i|va|gor|bliz|vblizi|vozle|okolo|sentr[aeu]?|okrain[aeu]|territori[a-z]+|prigorod[aeu]?|star[a-z]+"
-    r"|mejdunarodn[a-z]+|aeroport[a-z]*|(?:avto)?vokzal[a-z]*|(?:avto)?stansi[a-z]+|jeleznodorojn[a-z]+|jd|j|d|port[a-z]*"
-    r"|v[iy]*ezd[aeu]?|respublik[a-z]*|uzbekist[a-z]+|ozbekist[a-z]+|ruz|uz|uvd|ovd|guvd|iib|iibb|gruzov[a-z]+|ved|tif"
-    r"|markaz[a-z]*|hudud[a-z]*|xalqaro|stansiya[a-z]*|yaqin(?:ida)?|chekka[a-z]*|shahar[a-z]*"
-    r"|in|at|on|of|the|near|centre|center|outskirts|international|airport|railway|bus|station|town|republic"
-)
-_AT: Final = ("v", "vo", "na", "u", "in", "at", "the")
-_NEAR: Final = LazyPattern(r"vozle|okolo|bliz|vblizi|near|yaqinida|yonida|oldida")
 _TO_OR_FROM: Final = LazyPattern(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
-_HOUSE: Final = LazyPattern(r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE)
+_HOUSE: Final = LazyPattern(  # as written: «д. 12а», "12-uy"
+    r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE
+)
 _DISTANCE_FROM: Final = LazyPattern(  # as written: «в 40 км от Ташкента» may lie in another region
     r"(?:км|километр\w*|km)\.? (?:к \w+ |\w+ )?(?:от|from|of) .*|\b(?:севернее|южнее|западнее|восточнее) .*"
 )
-_NEIGHBOUR: Final = LazyPattern(  # as written: the region or district on the other side of a border
+_NEIGHBOUR: Final = LazyPattern(  # as written: «на границе с Бухарской областью» names the other side
     r"\b(?:границ\w+|border) (?:со?|with) \S+ (?:обл|район|region)\w*|\bграниц\w+ с Каракалпак\w+"
     r"|(?<!\S)\S+ (?:(?:viloyati|tumani|вилояти|тумани) )?(?:bilan|билан) (?=chegara|чегара)",
     re.IGNORECASE,
 )
-_REWORDED: Final = (  # into what the gazetteer and these rules know
-    (LazyPattern(r"\b(?:v tashkente|v stolise|stolisi|poytaxt(?:imiz)?(?:da|ning)?)\b"), "gorod tashkent"),
-    (LazyPattern(r"\b(?:t/p|t\.p\b|punkt[aeu]? propuska|(?:nazorat[ -])?otkazish punkti(?:da)?\b)"), "kpp"),
-    (LazyPattern(r"^ ?s\. ?"), "selo "),
-    (LazyPattern(r"\bna (?=(?:sir|amu)dar[a-z]?e\b)|^ ?(?=amudarya$)"), "reka "),
-    (LazyPattern(r"\ba/d\b"), "avtodoroga"),
-    (LazyPattern(r"\b(?:po puti|(?:posilk|otpravk|dostavk|sledova)[a-z]*) (?:vo?|do)\b"), "towards"),
-    (LazyPattern(r"\br-n[aeu]?\b"), "rayon"),
-    (LazyPattern(r"\b(?:temir ?yol|jeleznoy dorogi)\b"), "railway"),  # whose station is in the town of its name
-)
+_REWORDED: Final = {  # folded phrases, and the words for them that the gazetteer and these rules know
+    "capital": (r"\b@place_synonym.capital\b", "город Ташкент"),  # «в столице»
+    "post": (r"\b@place_synonym.post\b", "КПП"),  # «пункт пропуска»
+    "village": (r"^ ?s\. ?", "село "),  # «с. Навои»
+    "river": (r"\b@river.on (?=@river.placed\b)|^ ?(?=@river.alone$)", "река "),  # «на Сырдарье»
+    "road": (r"\b@place_synonym.road\b", "автодорога"),  # «а/д»
+    "on the way": (r"\b@on_the_way.way @on_the_way.to\b", "towards"),  # «по пути в»
+    "district": (r"\b@place_synonym.district\b", "район"),  # «р-н»
+    "railway": (r"\b@place_synonym.railway\b", "railway"),  # "temir yo‘l", whose station is in the town of its name
+}
 
 
 class PlaceName(NamedTuple):
@@ -109,22 +81,26 @@ def list_name_keys(place: str) -> list[NameKey]:
             texts.append(part)
     keys = []
     for text in dict.fromkeys(texts):
-        words = [word for word in _split_words(text) if not _NEAR.fullmatch(word)]
+        words = [word for word in _split_words(text) if not is_listed(word, "at_place.near")]
         if words and not _is_post_passed(words[-1]):
             keys.append(_key_of_words(words))
             keys.append(_key_of_words([*words[:-1], words[-1].removesuffix("da")]))  # "Vodilda" is "in Vodil"
     return [key for key in dict.fromkeys(keys) if key.letters]
 
 
+def _is_post(word: str) -> bool:
+    return is_listed(word, "post")
+
+
 def _is_post_passed(word: str) -> bool:
     """Return whether a word is "from the post" or "to the post" in Uzbek."""
-    return bool(_POST.fullmatch(word) and _TO_OR_FROM.fullmatch(word))
+    return _is_post(word) and _TO_OR_FROM.fullmatch(word) is not None
 
 
 def _key_of_words(words: Sequence[str]) -> NameKey:
-    own_words = [word for word in words if word not in _AT and not _POST.fullmatch(word)]
+    own_words = [word for word in words if not is_listed(word, "at_place.at", "post")]
     spellings = (coarse(word) if word.isalpha() else f" {word} " for word in own_words if not is_kind(word))
-    return NameKey("".join(spellings), any(map(_POST.fullmatch, words)))
+    return NameKey("".join(spellings), any(map(_is_post, words)))
 
 
 def read_place_names(place: str) -> list[PlaceName]:
@@ -143,13 +119,13 @@ def read_place_names(place: str) -> list[PlaceName]:
 
 
 def _points_elsewhere(word: str) -> bool:
-    return _JOURNEY.fullmatch(word) is not None or (word != "no" and is_negation(word))
+    return is_listed(word, "journey") or (word != "no" and is_negation(word))
 
 
 def _split_words(part: str) -> list[str]:
     folded = fold(part)
-    for pattern, usual_words in _REWORDED:
-        folded = pattern.sub(usual_words, folded)
+    for pattern, usual_words in _REWORDED.values():
+        folded = re.sub(expand(pattern), fold(usual_words), folded)
     return words_of(SHORT_REGION.sub(_write_out_region, folded))
 
 
@@ -172,11 +148,12 @@ def _read_part(words: Sequence[str]) -> Iterator[PlaceName]:
         else:
             bare_names.append(PlaceName(name_concepts, is_stated=False))
     if posts := _find_posts(free_words):
-        towns = [concept for name in bare_names for concept in name.concepts if any(map(_INLAND.fullmatch, words))]
+        is_inland = any(is_listed(word, "inland_post") for word in words)  # «пост ГАИ Навои»
+        towns = [concept for name in bare_names for concept in name.concepts if is_inland]
         yield PlaceName([*posts, *towns], is_stated=True)
-    elif not any(map(_NAMESAKE.fullmatch, other_words)):
+    elif not any(is_listed(word, "namesake") for word in other_words):
         own_words = [word for word in other_words if word and not _is_kind_in_any_case(word)]
-        has_unknown_word = not all(_OF_A_TOWN.fullmatch(word) or _POST.fullmatch(word) for word in own_words)
+        has_unknown_word = not all(is_listed(word, "of_a_town", "and:ru", "and:uz", "post") for word in own_words)
         if has_unknown_word and _has_route(spans):
             return
         # No list has everything that is named after a region, so beside an unknown word such a name is none.
@@ -198,9 +175,9 @@ def _is_stated(words: Sequence[str], start: int, end: int) -> bool:
     """Return whether a name has a word for a region, a city or a district: within it, after it, or as «г.» before."""
     if any(map(_is_kind_in_any_case, words[start:end])):
         return True
-    is_preceded = start > 0 and words[start - 1] in ("g", "gor", "gorod", "goroda", "gorode", "gorodu")
-    is_followed = end < len(words) and words[end] != "g" and _is_kind_in_any_case(words[end])
-    return is_preceded or (is_followed and not words[end].startswith("gorod"))
+    is_preceded = start > 0 and is_listed(words[start - 1], "city.letter", "city.short", "city.before")
+    is_followed = end < len(words) and not is_listed(words[end], "city.letter") and _is_kind_in_any_case(words[end])
+    return is_preceded or (is_followed and not is_listed(words[end], "city.any"))
 
 
 def _is_passed_through(words: Sequence[str], end: int) -> bool:
@@ -215,7 +192,7 @@ def _is_kind_in_any_case(word: str) -> bool:
 
 def _find_posts(words: Sequence[str]) -> list[str]:
     """Return the border posts that are named. Beside a word for a post, a district of that name is not meant."""
-    if not any(map(_POST.fullmatch, words)):
+    if not any(map(_is_post, words)):
         return []
     names = (name for word in words if word for name in concepts(["post", word]) + concepts([word, "post"]))
     return [name for name in names if name.endswith("posti")]
@@ -223,4 +200,4 @@ def _find_posts(words: Sequence[str]) -> list[str]:
 
 def _find_spelt_like(own_words: Sequence[str]) -> list[str]:
     """Return the places whose name these words are in another transliteration, perhaps after «в»."""
-    return places_spelt_like("".join(word for word in own_words if word not in ("v", "in")))
+    return places_spelt_like("".join(word for word in own_words if not is_listed(word, "in.short")))

@@ -7,7 +7,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
+from keys.patterns import LETTER_RUN, LazyPattern
 from ledger.records.lookalikes import compact_number
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.plate_bounds import NUMBER_LIKE_PLATE
@@ -22,7 +22,6 @@ from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 
 _USUAL_PLATE: Final = LazyPattern(r"[0-9]{2} ?[A-Z] ?[0-9]{3} ?[A-Z]{2}")
-_LETTERS: Final = LazyPattern(r"[^\W\d_]+")
 _MAKE: Final = LazyPattern(  # folded. No plate has a word of five letters, so only the shorter makes are listed
     r"[a-z]{5,}|man|daf|bmw|bmv|kia|byd|jac|faw|gmc|audi|ford|opel|fiat|jeep|howo|xovo|lada|niva|tico|tiko|labo|onix"
     r"|benz|rav|[gvumzlp]az|liaz|kraz|ural|zil|mtz|ttz|reno|pejo|fura|oka"
@@ -106,7 +105,7 @@ def names_a_make(text: str) -> bool:
     """Return whether a text has a vehicle's make, or another word that is too long for a plate."""
     if _USUAL_PLATE.fullmatch(text):
         return False
-    return any(_MAKE.fullmatch(fold(word)) for word in _LETTERS.findall(text)) and read_plate(text) is None
+    return any(_MAKE.fullmatch(fold(word)) for word in LETTER_RUN.findall(text)) and read_plate(text) is None
 
 
 def split_plates(text: str) -> list[str]:

@@ -17,33 +17,27 @@ from ledger.search.language.gazetteer import (
     region_name,
     region_of,
 )
+from ledger.search.language.word_lists import WordPattern, expand, is_listed
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.place_names import PlaceName, read_place_names
 from node.text.i18n import _, language
 from protocol.codec import Value
 from protocol.country import COUNTRY
 
-_REGION_CODE: Final = LazyPattern(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region
-_SHORT_COUNTRIES: Final = frozenset(("РТ", "КР", "РК", "РФ", "ЮКО", "ГБАО", "TJ", "KG", "KZ", "TM", "AF"))
-_ABBREVIATED_COUNTRY: Final = LazyPattern(
-    r"^ ?(?:r(?:esp[a-z]*)?\.? ?)?(?:tadj|toj|[kq]irg|kaz|qoz|turkm|afg)(?:\.|-n\b|$)"
+_REGION_CODE: Final = LazyPattern(r"[A-Z]{2}-[A-Z0-9]{1,3}")  # of any country's region: TJ-SU
+# These three are for folded words. -sk- makes the adjective in «Согдийская область».
+_ABBREVIATED_COUNTRY: Final = WordPattern(r"^ ?(?:@abroad.republic\.? ?)?@abroad.start(?:\.|-n\b|$)")  # «Р. Тадж-н»
+_PROVINCE: Final = WordPattern(  # «Согдийская область», "So‘g‘d viloyati", «провинция Балх»
+    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} @area.province| @area.province_after)\b|\b@area.before (?P<name>[a-z]+)"
 )
-_BESIDE_A_COUNTRY: Final = LazyPattern(  # a border, a road or a street that bears its name; folded
-    "grani|chegara|border|yol|trass|dorog|road|kocha|ulis|ulits|street|fuqaro|citizen|tomon|yonalish|bozor|mahall"
+_DISTRICT: Final = WordPattern(  # «Кадамжайский район», "Qadamjoy tumani"
+    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} @area.district| @area.district_after)\b"
 )
-_BEFORE_A_COUNTRY: Final = LazyPattern(  # where somebody comes from or goes; folded
-    "iz|ot|from|to|ul|gr|(?:grajdan|storon|naprav|sled|poyezd|reys|viyezd|rin[ok]|kafe)[a-z]*"
+_OPPOSITE: Final = LazyPattern(  # as written: «напротив г. Термеза» may be abroad
+    r"(?i)\b(?:напротив|opposite) (?:г\. ?)?[\w-]+(?: (?:района|области))?"
 )
-_PROVINCE: Final = LazyPattern(
-    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:obl|kra[ye])[a-z]*| vil(?:oyati(?:da|ning)?)?| velayat)\b"
-    r"|(?<=\bprovinsiya )[a-z]+|(?<=\bprovinsii )[a-z]+"
-)
-_DISTRICT: Final = LazyPattern(
-    r"\b[a-z]{2,30}(?:sk[a-z]{2,3} (?:rayon|r-n)[a-z]*| tumani(?:da|ning)?)\b"
-)  # both folded
-_OPPOSITE: Final = LazyPattern(r"(?i)\b(?:напротив|opposite) (?:г\. ?)?[\w-]+(?: (?:района|области))?")  # may be abroad
+_BESIDE_A_COUNTRY: Final = ("beside_country.border", "beside_country.thing")
 _NOT_THERE: Final = ("dan", "ga", "lik")  # the Uzbek endings for from, to and a native of
-_OF_A_COUNTRY: Final = LazyPattern("respublik[a-z]*|resp|republic|of|the|vo?|in|na|territori[a-z]+")  # folded
 
 
 def find_regions(place: str) -> list[str]:
@@ -76,9 +70,13 @@ def find_regions(place: str) -> list[str]:
 def _list_outer_words(part: str) -> list[str]:
     """Return the words that can say where a place lies. The last one of «на границе с РТ» does not."""
     words = words_of(part)
-    if any(re.match("grani|chegara|[kq].ra[kq]alp", fold(word)) for word in words):  # «РК» is also Karakalpakstan
+    if any(is_listed(fold(word), "beside_country.border", "karakalpakstan") for word in words):  # it is «РК» too
         return []
     return words[:1] + (words[-1:] if "".join(words[-2:-1]).istitle() else [])
+
+
+def _has_foreign_initials(part: str) -> bool:
+    return any(re.fullmatch(expand("%abroad.initials"), word) for word in _list_outer_words(part))
 
 
 def _names_other_country(place: str) -> bool:
@@ -93,8 +91,8 @@ def _names_other_country(place: str) -> bool:
     if parts[1:] and not has_own_region and any(_is_only_foreign_name(words_of(fold(part))) for part in parts):
         return True  # «Худжанд, Гулистан»
     for part in parts:
-        words = [word for word in words_of(fold(part)) if not _OF_A_COUNTRY.fullmatch(word)]
-        if not has_own_region and words_of(place)[1:] and not _SHORT_COUNTRIES.isdisjoint(_list_outer_words(part)):
+        words = [word for word in words_of(fold(part)) if not is_listed(word, "of_a_country")]
+        if not has_own_region and words_of(place)[1:] and _has_foreign_initials(part):
             return True
         if _ABBREVIATED_COUNTRY.search(fold(part)):
             return True
@@ -120,8 +118,8 @@ def _names_other_country(place: str) -> bool:
 
 def _is_beside_country(words_after: list[str]) -> bool:
     """Only the next word says so: "Tojikiston bilan davlat chegarasi", but not a road in one of its districts."""
-    words = [word for word in words_after if word not in ("bilan", "davlat", "state") and not concepts([word])]
-    return any(map(_BESIDE_A_COUNTRY.match, words[:1]))
+    words = [word for word in words_after if not is_listed(word, "beside_country.link") and not concepts([word])]
+    return any(is_listed(word, *_BESIDE_A_COUNTRY) for word in words[:1])
 
 
 def _is_only_foreign_name(words: list[str]) -> bool:
@@ -131,7 +129,7 @@ def _is_only_foreign_name(words: list[str]) -> bool:
 
 def _ends_with_country(words: list[str]) -> bool:
     """Return whether words are like «с. Гулистан Таджикистан», and not like «груз из Таджикистана»."""
-    if any(_BESIDE_A_COUNTRY.match(word) or _BEFORE_A_COUNTRY.fullmatch(word) for word in words):
+    if any(is_listed(word, *_BESIDE_A_COUNTRY, "before_country") for word in words):
         return False
     last_names = (name for _start, end, names in named(words) if end == len(words) for name in names)
     return any(_is_foreign(name) and "/" not in name for name in last_names) and not words[-1].endswith(_NOT_THERE)
@@ -139,7 +137,7 @@ def _ends_with_country(words: list[str]) -> bool:
 
 def _has_unknown_area(place: str, kind: LazyPattern) -> bool:
     """Return whether a text names a province or a district that this country does not have."""
-    return any(_is_unknown_area(area[0]) for area in kind.finditer(fold(place)))
+    return any(_is_unknown_area(area[area.lastgroup or 0]) for area in kind.finditer(fold(place)))
 
 
 def _is_unknown_area(part: str) -> bool:

@@ -10,6 +10,7 @@ from ledger.search.language.birth_dates import find_birth, is_birth_word
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
 from ledger.search.language.selectors import plates
+from ledger.search.language.word_lists import is_listed
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.countries import country_written
 from node.app.forms.lots import check_lots, check_shared_qualifiers, check_words_between
@@ -176,9 +177,9 @@ def _split_without_separators(text: str) -> list[str]:
 def _denies_name(words: list[str]) -> bool:
     """Return whether words are like «не Каримов» or "Sobirov Anvar emas", and not like «не установлен»."""
     for index, word in enumerate(map(fold, words)):
-        if word in ("ne", "not") and has_surname([name for name in words[index + 1 :][:1] if name.istitle()]):
+        if is_listed(word, "not.before") and has_surname([name for name in words[index + 1 :][:1] if name.istitle()]):
             return True
-        if word == "emas" and has_surname(words[:index]) and words[index - 1].istitle():
+        if is_listed(word, "not.after") and has_surname(words[:index]) and words[index - 1].istitle():
             return True
     return False
 

@@ -10,7 +10,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold
-from ledger.search.language.word_kinds import COUNT_WORDS
+from ledger.search.language.word_kinds import count_of
 
 _TOKEN: Final = LazyPattern(r"\d+|[^\W\d_](?:[^\W\d_]|['‘’ʻʼ`])*")
 
@@ -36,5 +36,5 @@ def _list_numbers(text: str) -> Iterator[str]:
     for token in _TOKEN.findall(text):
         if token[0].isdecimal():
             yield token.lstrip("0") or "0"
-        elif token.casefold() not in ("a", "an", "on", "он") and (count := COUNT_WORDS.get(fold(token))):
+        elif token.casefold() not in ("a", "an", "on", "он") and (count := count_of(fold(token))):
             yield str(count)

@@ -11,11 +11,11 @@ from keys.errors import UsageError
 from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.lookalikes import LOOKALIKES
-from ledger.search.language.findings import read_finding
+from ledger.search.language.findings import CATHINONES, read_finding
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.gazetteer import concepts, substance_codes, substance_name, substance_names, substance_of
 from ledger.search.language.unused_words import SIGNS, WordReading, WordVerdict, denies, judge, meaningful_words
-from ledger.search.language.word_kinds import COLOUR, CONTAINER, MATERIAL, PRODUCT_WORDS
+from ledger.search.language.word_lists import WordPattern, expand, has_listed, is_listed, meaning_of
 from node.app.core.interaction import Choose, Unranked
 from node.app.forms.drug_forms import NEVER_IN_TABLETS, form_of
 from node.text.i18n import _, language, translate
@@ -27,33 +27,35 @@ _OFFERED_SIMILARITY_MIN: Final = 0.6  # a form offers these names too
 _NAME_CHARS_MAX: Final = 200
 _SLIP_CHARS_MIN: Final = 5  # shorter names that differ in one letter are different drugs, such as MDA and MDMA
 _CODE_CHARS_MAX: Final = 40  # the schema's limit
-_CODE: Final = LazyPattern(r"[a-z][a-z0-9_]{1,39}")
+_CODE: Final = LazyPattern(r"[a-z][a-z0-9_]{1,39}")  # as a record has it: "poppy_straw"
 _GREEK: Final = str.maketrans({"α": "alpha", "β": "beta", "γ": "gamma", "δ": "delta"})
-_BRACKETED: Final = LazyPattern(r"([^()]+)\(([^()]+)\)")
-_WORD: Final = LazyPattern(rf"[{SIGNS}]|(?i:не указано|non[- ]specified)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*")
+_BRACKETED: Final = LazyPattern(r"([^()]+)\(([^()]+)\)")  # «гашиш (смола)»
+_WORD: Final = LazyPattern(  # a sign, a word, or the one form that has two: «не указано»
+    rf"[{SIGNS}]|(?i:не указано|non[- ]specified)|[^\W_](?:[^\W_]|['‘’ʻʼ`])*"
+)
 STRENGTHS: Final = frozenset(("50", "75", "100", "120", "150", "200", "225", "250", "300"))  # of tablets, in mg
-_CONJUNCTION: Final = LazyPattern(r"[,;+&/\n]| (?:and|va|и|ва) ")
-_UZBEK_CASE: Final = LazyPattern("(?<=.{4})(?:ga|га|ning|нинг)$")  # which the gazetteer does not take off slang
+_CONJUNCTION: Final = LazyPattern(r"[,;+&/\n]| (?:and|va|и|ва) ")  # as written: «героин и опий»
+_UZBEK_CASE: Final = LazyPattern("(?<=.{4})(?:ga|га|ning|нинг)$")  # "nashaga"; the gazetteer leaves it on slang
 _NEGATIVE_SIGN: Final = LazyPattern(r'[(\[«"] ?[-–—−] ?[)\]»"]|[≠✗✘❌]')  # a test's result: «героин (-)»
-_BUSHES: Final = LazyPattern(r"^куст(?:ы|ов)?(?= (?:конопли|каннабиса|марихуаны|мака)\b)", re.IGNORECASE)
-_NUMBERED_ABBREVIATION: Final = LazyPattern(r"\b\d-?[^\W\d]{1,4}(?:-[^\W\d]{1,4})?\b")
+_BUSHES: Final = WordPattern(r"^%bushes.itself(?= %bushes.of\b)", re.IGNORECASE)  # «кусты конопли»
+_NUMBERED_ABBREVIATION: Final = LazyPattern(r"\b\d-?[^\W\d]{1,4}(?:-[^\W\d]{1,4})?\b")  # «4-ММС»
+_WITH_OR_IN: Final = ("li", "ли", "da", "да", "dagi", "даги", "ами")  # as written, since «смолы» folds to -li
 _NAME_WORDS_MAX: Final = 4
-# The patterns below are for folded words.
-_ENDING: Final = LazyPattern(r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$")
-_CHEMICAL: Final = LazyPattern(  # the parts of a longer chemical name
-    r"\d+[a-z]{0,2}|[a-z]|para|meta|orth?o|al(?:f|ph)a|beta|nor|iso|izo|cis|trans"
-    r"|[a-z]*(?:yl|[tnrpz]il|fluoro?|ftor|chloro?|xlor|bromo?|oxy|oksi|nitro|hydro|gidro|thio)"
+# The patterns below are for folded words. Their endings are grammar, and fit any drug's name.
+_ENDING: Final = LazyPattern(  # «опия», «опием», «героином», "geroinni"
+    r"(?<=.{3})(?:ya|yem|om|oy|(?<![aeiou])ni|ning|dan|ga|[aiyus])$"
 )
-_LIKE_A_CHEMICAL: Final = LazyPattern(  # by its ending, as a code, or as an abbreviation such as JWH
-    r"[a-z]{4}(?:in|[iyoa]l|on|am|id|at|[zf]en)[ae]?\b|kislot|acid|_|\b[a-z]?[b-df-hj-np-tv-xz]{2,}\b"
+_CHEMICAL: Final = WordPattern(r"\d+[a-z]{0,2}|[a-z]|@chemical.prefix|[a-z]*@chemical.radical")  # «4», «метил»
+_LIKE_A_CHEMICAL: Final = WordPattern(  # by its ending, as «толуол»; as a code; or as an abbreviation such as JWH
+    r"[a-z]{4}(?:in|[iyoa]l|on|am|id|at|[zf]en)[ae]?\b|@chemical.acid|_|\b[a-z]?[b-df-hj-np-tv-xz]{2,}\b"
 )
-_DERIVED: Final = LazyPattern(r"(.{3,}?)(?:o?soderja[a-z]*|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)")  # «гашишная»
-_BESIDE: Final = LazyPattern(rf"\b(?:so?|vo?(?! vide| forme)|in|with|ichida(?:gi)?|{CONTAINER})\b")
-_WITH_OR_IN: Final = LazyPattern("(?:li|ли|da|да|dagi|даги|ами)$", re.IGNORECASE)  # as written: «смолы» folds to -li
-_NO_NAME: Final = LazyPattern(
-    "(?:nayden|obnaruj|nenarko|neizvestn|neustanovl|topil|ushlan|nomalum|found|unknown)[a-z]*"
+_DERIVED: Final = WordPattern(  # «опийсодержащий», «гашишная», "geroinli"
+    r"(.{3,}?)(?:o?@containing|(?:n|ov|yn)(?:aya|iy|oye|iye|oy)|li|simon)"
 )
-_PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of another
+_BESIDE: Final = WordPattern(  # «с семенами» and «в пакете», but not «в виде масла»
+    r"\b(?:@beside_drug.link(?! @beside_drug.as)|@container)\b"
+)
+_PRODUCTS: Final = {  # the listed drug that a word of the group "product" makes of another
     ("cannabis", "resin"): "hashish", ("cannabis", "oil"): "cannabis_oil", ("hashish", "oil"): "cannabis_oil",
     ("cannabis", "seeds"): "cannabis_seeds", ("cannabis", "synthetic"): "synthetic_cannabinoid",
     ("poppy", "straw"): "poppy_straw", ("poppy", "seeds"): "poppy_seeds", ("cocaine", "base"): "cocaine_base",
@@ -61,21 +63,15 @@ _PRODUCTS: Final = {  # the listed drug that a word of `PRODUCT_WORDS` makes of 
     ("opium", "acetylated"): "acetylated_opium", ("cathinone", "synthetic"): "synthetic_cathinone",
 }  # fmt: skip
 _FROM_PLANTS: Final = (NEVER_IN_TABLETS - {"lsd"}) | {"thc", "psilocybin", "kratom", "morphine", "codeine"}
-_LIKE_OR_NOT: Final = LazyPattern(
-    r"\b(?:geroin|gashish|opi[yu]|kokain|nasha|marixuan)[a-z]{0,2}(?:podobn|simon|(?:mas|siz|dek|day|mi)\b)"
-    r"| (?:ili|libo|yoki) "
+_LIKE_OR_NOT: Final = WordPattern(  # «героиноподобное», "nashamas", «героин или опий»
+    r"\b@like_a_drug.drug[a-z]{0,2}@like_a_drug.ending\b| @like_a_drug.either "
 )
 _HOW_TO_QUALIFY: Final = translatable("if it is in doubt, type its name with a question mark")
-_OF_HERB: Final = LazyPattern(  # «анаша» is listed as hashish, but many call the herb so
-    r"\b(?:trav|(?:ne)?(?:vi)?sush|su[xh]|list|rastit|izmelch|zel[yeo]+n|sosvet"
-    r"|quri|quruq|maydalan|barg|yashil|dried|herb)"
-)
-_CATHINONES: Final = ("synthetic_cathinone", "alpha_pvp", "mephedrone", "mdpv")
-_SLANG_FOR_SEVERAL: Final = {  # no drug is signed for these unless a person chooses it
-    r"sol(?:i|yu|ey)?|tuz(?:i|lar)?|(?:bath )?salts?|soli? dlya vann": _CATHINONES,
-    r"travk[aiu]|plana?|shish(?:ki|ek)": ("cannabis", "hashish"),
-    r"skorost(?:i|yu)?": (*_CATHINONES, "amphetamine"),
-    r"sintetik[aiu]|ximi(?:ya|i|yu)": ("synthetic_cathinone", "synthetic_cannabinoid", "nps"),
+_SLANG_FOR_SEVERAL: Final = {  # by the meanings of the group "slang"
+    "salt": ("synthetic_cathinone", *CATHINONES),
+    "grass": ("cannabis", "hashish"),
+    "speed": ("synthetic_cathinone", *CATHINONES, "amphetamine"),
+    "synthetics": ("synthetic_cathinone", "synthetic_cannabinoid", "nps"),
 }
 
 
@@ -104,12 +100,17 @@ def read_drug(name: str) -> WordReading[NamedDrug]:
     if len(words) == 1 and (code := substance_of(name)):  # the usual cell needs none of the tables below
         return WordReading(NamedDrug(code))
     reading = _read_words(_WORD.findall(_in_listed_words(name)))
-    if "anash" in fold(name) and ("plant" in reading.value.forms or _OF_HERB.search(fold(name))):
+    if _may_be_herb(name) and ("plant" in reading.value.forms or has_listed(fold(name), "herb.sign")):
         return WordReading(NamedDrug(None, reading.value.forms), tuple(word for word in words if not form_of(word)))
     bracketed = _BRACKETED.fullmatch(name)
     if bracketed is None or (reading.value.code and judge(reading.unused, "drug") == "ignore"):
         return reading
     return _read_with_remark(bracketed, words, reading.value.forms)
+
+
+def _may_be_herb(name: str) -> bool:
+    """«анаша» is listed as hashish, but many call the herb so."""
+    return re.search(expand("@herb.name"), fold(name)) is not None
 
 
 def _in_listed_words(name: str) -> str:
@@ -141,7 +142,7 @@ def _may_name_another(remark: Sequence[str], name: str) -> bool:
 
 @lru_cache(1 << 10)
 def _product_of(word: str) -> str:
-    return next((product for product, pattern in PRODUCT_WORDS.items() if re.fullmatch(pattern, fold(word))), "")
+    return meaning_of(fold(word), "product")
 
 
 def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
@@ -158,7 +159,7 @@ def _read_words(words: Sequence[str]) -> WordReading[NamedDrug]:
         codes, others = [whole_name[0]], whole_name[1]
         unused = [word for word in others if not form_of(word)]
     forms = [*filter(None, map(form_of, others))] or [*filter(None, map(form_of, words))]
-    has_leaves = any(fold(word).startswith(("list", "trav")) for word in others)  # «листья, семена конопли»
+    has_leaves = any(is_listed(fold(word), "leaves") for word in others)  # «листья, семена конопли»
     if len(codes) != 1 or (has_leaves and codes[0].endswith("_seeds")):
         codes, unused = [], [word for word in words if not form_of(word)]
     else:
@@ -178,10 +179,12 @@ def _names_product(product_word: str, words: Sequence[str], others: Sequence[str
     between = " ".join(folded[min(index, nearest) + 1 : max(index, nearest)])
     following = "".join(folded[index + 1 : index + 2])
     previous = "".join(folded[:index][-1:])
-    if _BESIDE.search(between) or previous in ("v", "in") or following == "bilan" or _WITH_OR_IN.search(product_word):
+    if _BESIDE.search(between) or is_listed(previous, "in.short") or is_listed(following, "with.after"):
+        return False
+    if product_word.lower().endswith(_WITH_OR_IN):
         return False
     is_adjective = product_word.endswith(("ом", "ой", "ого", "ых", "их", "ik", "ик", "ic"))
-    return not (index > nearest and is_adjective and re.fullmatch(f"{CONTAINER}|{MATERIAL}|{COLOUR}", following))
+    return not (index > nearest and is_adjective and is_listed(following, "container", "material", "colour"))
 
 
 def _without_restating_words(unused: list[str], code: str) -> list[str]:
@@ -251,12 +254,11 @@ def _stem(word: str) -> str:
 def _drugs_meant(name: str) -> list[str]:
     """Return the listed drugs that a name may stand for. A longer chemical name stands for none of them."""
     codes, other_words = _drugs_within(words_of(fold(name)))
-    if codes == ["hashish"] and "anash" in fold(name):
+    if codes == ["hashish"] and _may_be_herb(name):
         return ["cannabis", "hashish"]
     bare_name = " ".join(word for word in meaningful_words(other_words, "drug") if not form_of(word))
-    for pattern, several in _SLANG_FOR_SEVERAL.items():
-        if not codes and re.fullmatch(pattern, bare_name):
-            return [*several]
+    if not codes and (slang := meaning_of(bare_name, "slang")):
+        return [*_SLANG_FOR_SEVERAL[slang]]
     if (
         len(codes) == 1
         and all(map(_CHEMICAL.fullmatch, other_words))
@@ -345,7 +347,7 @@ def substance_in_line(name: str, line: str, choose: Choose) -> str:
     likely_codes = [code] if code else [concept for concept in concepts(fold(name)) if concept in substance_codes()]
     likely_codes += [*_drugs_meant(name), *_one_letter_away(name)]
     own_words = meaningful_words(reading.unused, "drug")
-    if all(_NO_NAME.fullmatch(fold(word)) for word in own_words):  # «найден белый порошок» is no name
+    if all(is_listed(fold(word), "no_name") for word in own_words):  # «найден белый порошок» is no name
         likely_codes.append("other")
     codes = list(dict.fromkeys([*likely_codes, *_similar(name, _OFFERED_SIMILARITY_MIN)]))[: list_limits.OFFERED_DRUGS]
     return _ask_which(name, codes, new_code, choose, needs_answer=bool(likely_codes))

@@ -10,7 +10,7 @@ from keys.patterns import LazyPattern
 from ledger.search.language.date_words import is_time_word
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.unused_words import UnusedWordsError, changes_meaning, may_be_confirmed, may_be_number
-from ledger.search.language.word_kinds import CONTAINER, HIDING_PLACE
+from ledger.search.language.word_lists import WordPattern
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
@@ -22,14 +22,14 @@ _PLACE: Final = LazyPattern(  # or an occasion; folded
     r"(?:post|kpp|tp|grani|chegara|trass|dorog|yol|vokzal|stan[st]|aeroport|bozor|rin[ok]|uli[st]|kocha|bojxona"
     r"|tamojn|punkt|pereval|dovon|tintuv|tekshiruv|reyd|dosmotr|obisk|uy)[a-z]*\W*$"
 )
-_HIDING_PLACE: Final = LazyPattern(  # folded
-    rf"\b(?:(?:(?:vo?|na|pri|pod|okolo|vozle|iz|u|za|in|under) "
-    rf"(?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?{HIDING_PLACE}"
+_HIDING_PLACE: Final = WordPattern(  # folded
+    r"\b(?:(?:(?:vo?|na|pri|pod|okolo|vozle|iz|u|za|in|under) "
+    r"(?:[a-z]+(?:om|em|oy|ey|im|go) |the |a |his |her )?)?@hiding_place"
     r"(?: (?:ostida|tagida|ichida)n?)?"
-    rf"|(?:so?|vo?) [a-z]+(?:im|om|oy|ey) {CONTAINER}"
+    r"|(?:so?|vo?) [a-z]+(?:im|om|oy|ey) @container"
     r"|(?:obnaruj|nayden|spryatan|sokrit|topil|yashiril)(?!ma)[a-z]*|found|hidden)\b"
 )
-_CHANGES_AMOUNT: Final = LazyPattern(rf"\b(?:so?|with) {HIDING_PLACE}|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
+_CHANGES_AMOUNT: Final = WordPattern(r"\b@with.before @hiding_place|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
 
 
 def confirm_reading(

@@ -1,14 +1,10 @@
 """Tell an entry's id from words to search for, where an officer may type either."""
 
-from typing import Final
-
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
+from keys.patterns import ID_PREFIX
 from node.api.calls.checkpoints import ReceiptsRequest
 from node.api.request import send
 from node.app.core.session import Session
-
-_ID_PREFIX: Final = LazyPattern("[0-9a-f]{7,64}")  # no id is shown with fewer digits
 
 
 def typed_id(session: Session, words: str) -> str | None:
@@ -17,7 +13,7 @@ def typed_id(session: Session, words: str) -> str | None:
     Their form does not decide it: the plate 01a777bc and the phone number 2334455 could be ids too.
     """
     prefix = words.strip().lower()
-    if not _ID_PREFIX.fullmatch(prefix):
+    if not ID_PREFIX.fullmatch(prefix):
         return None
     try:
         receipts = send(session, ReceiptsRequest(prefix=prefix))  # it reads no content, so nothing is logged

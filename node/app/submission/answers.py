@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import ISO_DAY
 from ledger.records.field_values import names
 from ledger.records.qualifiers import split_tag, store_qualifiers
 from node.app.core.interaction import choose
@@ -29,7 +30,6 @@ from protocol.field_meanings import kind_of
 from protocol.own_fields import OWN
 from protocol.schema import record_problems, type_schema
 
-_DAY: Final = re.compile(r"\d{4}-\d{2}-\d{2}")
 _BARE_NUMBERS: Final = re.compile(r"\d+(?:[, ]+(?:[^\W\d]{1,3} )?\d+)+")
 
 
@@ -87,7 +87,7 @@ def read_answer(
 
 def _check_against_schema(type_name: str, question: Question, value: Value) -> None:
     value = split_tag(value)[0] if question.name in DAY_ONLY_FIELDS and isinstance(value, str) else value
-    is_day = question.name in DAY_ONLY_FIELDS and bool(_DAY.fullmatch(str(value)))  # it gets its hour later
+    is_day = question.name in DAY_ONLY_FIELDS and bool(ISO_DAY.fullmatch(str(value)))  # it gets its hour later
     if is_day or question.name in ("photos", "seized_at"):  # their parsers have checked them
         return
     fields: dict[str, Value] = {}

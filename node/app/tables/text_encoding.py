@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from itertools import chain
 from typing import Final
 
+from keys.patterns import LETTER_RUN
 from node.system.encodings import CYRILLIC, encoding_of
 
 _SAMPLE_BYTES: Final = 1 << 16
@@ -24,7 +25,6 @@ _ALPHABETS: Final = {  # the letters beyond ASCII of the languages that each enc
     "cp1256": ("".join(map(chr, range(0x621, 0x6D3))),),
 }
 _SIGNS: Final = frozenset("№«»“”„‘’‚–—…°§±·•€©®™×µ\u00a0\u00ad،؛؟")  # any other sign is a misread letter
-_WORD: Final = re.compile(r"[^\W\d_]+")
 _USUAL_CYRILLIC_WORD: Final = re.compile(r"[А-ЯЁЎЄІЇҐ]*[а-яёўєіїґ]*")
 _USUAL_WORDS_SHARE_MIN: Final = 0.8  # the rest may be plates that mix two alphabets
 _CHAOS_MARGIN: Final = 0.01
@@ -79,7 +79,7 @@ def _is_mostly_utf8(sample: bytes) -> bool:
 def _is_plain_cyrillic(sample: bytes) -> bool:
     """Return whether Windows-1251 gives Cyrillic words with their capitals first, and no unusual letter."""
     text = sample.decode(CYRILLIC, "replace")
-    words = [word for word in _WORD.findall(text) if not word.isascii()]
+    words = [word for word in LETTER_RUN.findall(text) if not word.isascii()]
     usual_count = sum(1 for word in words if _USUAL_CYRILLIC_WORD.fullmatch(word))
     return _fits_one_alphabet(text, CYRILLIC) and usual_count >= _USUAL_WORDS_SHARE_MIN * len(words)
 

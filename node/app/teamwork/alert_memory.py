@@ -5,7 +5,7 @@ from hashlib import sha256
 from threading import Lock
 from typing import Final, NamedTuple
 
-from keys.patterns import LazyPattern
+from keys.patterns import WHOLE_ID
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from protocol import list_limits
@@ -16,7 +16,6 @@ ENDED: Final = "ended"
 CANCELLATION: Final = "cancellation"  # it stands, and only ends another alert
 UNKNOWN: Final = ""  # release 0.5.0 remembered only which text was dismissed
 
-_ID: Final = LazyPattern("[0-9a-f]{64}")
 _WRITING: Final = Lock()
 
 
@@ -47,7 +46,7 @@ AlertMemory = dict[str, RememberedAlert]  # by the alert's id
 def read_alert_memory(session: Session) -> AlertMemory:
     """Return what is remembered, the oldest first. Damaged rows are left out, so their alerts get a card again."""
     stored = read_own(own_file(session, "dismissed"))
-    return {id_: alert for id_, raw in stored.items() if _ID.fullmatch(id_) and (alert := _parse_alert(raw))}
+    return {id_: alert for id_, raw in stored.items() if WHOLE_ID.fullmatch(id_) and (alert := _parse_alert(raw))}
 
 
 def save_alert_memory(session: Session, before: Mapping[str, RememberedAlert], after: AlertMemory) -> None:

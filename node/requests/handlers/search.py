@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
+from keys.patterns import WHOLE_ID
 from ledger.records.causes import alert_is_in_force
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import AlertChains
@@ -52,7 +52,6 @@ if TYPE_CHECKING:
     _Preloaded = tuple[Entry, RecordState]
 
 _BATCH_RECORDS: Final = 1000  # whose states are in memory at once
-_RECORD_ID: Final = re.compile("[0-9a-f]{64}")
 
 
 def find(sources: Sources, request: FindRequest) -> FindAnswer:
@@ -418,7 +417,7 @@ def imported(sources: Sources, request: ImportedRequest) -> list[str]:
 
     Marked records count only if a purpose is given, and their reading is then logged.
     """
-    record_ids = [import_id for import_id in request.ids if _RECORD_ID.fullmatch(import_id)]
+    record_ids = [import_id for import_id in request.ids if WHOLE_ID.fullmatch(import_id)]
     if request.file is None:
         rows_by_id = sources.index.imported_as(set(request.ids) - set(record_ids))
     else:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final, cast
 
 from keys.errors import FormatError
+from keys.patterns import WHOLE_ID
 from keys.signing import PublicKey
 from ledger.authority.evaluate import Authority
 from ledger.entries.ledger import Arrived
@@ -16,8 +17,6 @@ from ledger.records.document import RETRACTED, Operation, fold_steps
 from protocol.body import Step, encode_record, parse_record, parse_step
 from protocol.entry import Entry, EntryId
 from protocol.sealed_body import parse_padded_text
-
-_WHOLE_ID: Final = re.compile(r"[0-9a-f]{64}")
 
 # Each update of an alert takes a round. After so many, parsing all texts costs less than searching them again.
 _SEARCH_ROUNDS: Final = 20
@@ -43,7 +42,7 @@ class DecryptedRecords:
             self.items[entry.id] = arrived
             for earlier in _replaced_alert_ids(arrived):
                 self._sequels[earlier].append(arrived)
-                if _WHOLE_ID.fullmatch(earlier):
+                if WHOLE_ID.fullmatch(earlier):
                     self._related[entry.id].add(earlier_id := EntryId(bytes.fromhex(earlier)))
                     self._related[earlier_id].add(entry.id)
             if (step := _parse_step_entry(arrived)) is not None:

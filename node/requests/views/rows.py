@@ -6,13 +6,11 @@ tests/node/api/test_answers.py checks it against a real node.
 
 from __future__ import annotations
 
-import re
-from typing import TYPE_CHECKING, Final, TypedDict, cast, overload
+from typing import TYPE_CHECKING, TypedDict, cast, overload
 
+from keys.patterns import WHOLE_ID
 from ledger.records import view
 from ledger.search.remains import find_stored
-
-_WHOLE_ID: Final = re.compile("[0-9a-f]{64}")
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -101,7 +99,7 @@ def _note_ended(ledger: Ledger, links: Sequence[LinkRow]) -> None:
     """Say in each link whether the record at its other end is gone. That is public, even of a sealed record."""
     stored = find_stored(ledger) or ledger
     for link in links:
-        other = stored.entry(bytes.fromhex(link["to"])) if _WHOLE_ID.fullmatch(link["to"]) else None
+        other = stored.entry(bytes.fromhex(link["to"])) if WHOLE_ID.fullmatch(link["to"]) else None
         if other is None:
             continue
         if other.body is None and (text_state := stored.text_state(other)) != "kept":

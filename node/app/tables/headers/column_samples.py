@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import islice
 from typing import Final
 
+from keys.patterns import DIGIT
 from ledger.search.language.moments import moments
 from node.app.forms.regions import find_regions
 from node.app.forms.substances import known_substance
@@ -16,13 +17,12 @@ Samples = Mapping[int, Sequence[str]]  # some distinct values of each column tha
 _ROWS_MAX: Final = 2000
 _VALUES_MAX: Final = 30
 _VALUE_CHARS_MAX: Final = 200
-_DIGIT: Final = re.compile(r"\d")
 _FITS: Final[Mapping[str, Callable[[str], object]]] = {
     "seized_at": moments,
     "region": find_regions,
     SUBSTANCE: known_substance,
-    AMOUNT: _DIGIT.match,
-    "vehicles": _DIGIT.search,
+    AMOUNT: DIGIT.match,
+    "vehicles": DIGIT.search,
     "position": re.compile(r"\d[.,°] ?\d.*\d[.,°] ?\d").search,
 }
 

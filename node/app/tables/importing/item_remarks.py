@@ -7,6 +7,7 @@ from functools import lru_cache
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import LETTER
 from ledger.records.field_values import decimal, names
 from ledger.records.qualifiers import listed_qualifiers, with_qualifiers
 from ledger.records.seized_items import GRAMS
@@ -15,6 +16,7 @@ from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts, substance_codes
 from ledger.search.language.unused_words import denies, meaningful_words
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
+from ledger.search.language.word_lists import has_listed
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, list_opposed_qualifiers, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
@@ -27,14 +29,8 @@ from node.text.i18n import _
 from node.text.labels import describe_item
 from protocol.codec import Value
 
-_NOT_CONFIRMED: Final = re.compile(  # folded
-    r"\b(?:ne ?podtver|ne narkot|okaza|otrit?satel|tasdiqlanma|not confirmed|unconfirmed|negative"
-    r"|ne (?:yavlya|otnos|soderj)|oshiboch|annulir|otmen|dublikat|duplicate|cancel|mulyaj|imita"
-    r"|xato|bekor|emas|not a (?:drug|narcotic))"
-)
 _REMARK_CHARS_MAX: Final = 160  # a longer description tells a story
 _YEAR: Final = re.compile(r"\b(?:19|20)\d\d ?г")
-_HAS_WORD: Final = re.compile(r"[^\W\d_]")
 
 
 def doubt_remark(fields: Mapping[str, Value]) -> Iterator[str]:
@@ -96,7 +92,7 @@ def find_changing_clauses(
     remark: str, drugs: Sequence[Mapping[str, Value]], *, is_about_packaging: bool = False
 ) -> Iterator[str]:
     """Yield each part of a short remark that qualifies, denies, replaces or multiplies one of a row's drugs."""
-    if len(remark) > _REMARK_CHARS_MAX or not drugs or not _HAS_WORD.search(remark):
+    if len(remark) > _REMARK_CHARS_MAX or not drugs or not LETTER.search(remark):
         return
     amounts = "; ".join(str(drug.get("amount")) for drug in drugs)
     for clause in map(str.strip, re.split(r"[;:\n]|,(?!\d)", remark)):
@@ -147,6 +143,6 @@ def _denies_drug(clause: str) -> bool:
     """A lone «нет» may answer any question, such as whether somebody was detained."""
     clause = restore_uzbek_letters(clause)
     words = split_words(clause)
-    if _NOT_CONFIRMED.search(fold(clause)) or (len(words) > 1 and read_finding(clause) == "none"):
+    if has_listed(fold(clause), "withdrawn_row") or (len(words) > 1 and read_finding(clause) == "none"):
         return True
     return bool(_name_drug(clause)) and any(map(denies, words))

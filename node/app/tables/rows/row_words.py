@@ -4,6 +4,7 @@ import re
 from itertools import pairwise
 from typing import Final, Literal
 
+from keys.patterns import DIGIT, LETTER
 from ledger.search.language.birth_dates import is_birth_word
 from ledger.search.language.gazetteer import region_of
 from ledger.search.language.unused_words import multiplier_of
@@ -52,8 +53,6 @@ TELLING_WORD: Final = re.compile(
 )
 ANY_DITTO: Final = re.compile(rf"\x1f[ \u00a0]*+(?:{_DITTOS})[ \u00a0]*\x1f")
 HAS_WORD: Final = re.compile(r"[^\W\d]{3}")
-_DIGIT: Final = re.compile(r"\d")
-_LETTER: Final = re.compile(r"[^\W\d_]")
 _TOTAL_OR_NAME: Final = re.compile(r"\b(?:jami|жами|total|sum|summa)\b", re.IGNORECASE)
 _UNIT: Final = re.compile(  # the name of each group is the unit's code
     r"(?<!\d )\b(?:(?P<kg>(?:кг|(?-i:kg)|(?<=IN )KG)(?:да|da)?|килограмм\w*|kilogram\w*)|(?P<mg>мг|mg|миллиграмм\w*)"
@@ -126,11 +125,11 @@ def factor_stated(heading: str) -> int:
 
 
 def has_digit(text: str) -> bool:
-    return _DIGIT.search(text) is not None
+    return DIGIT.search(text) is not None
 
 
 def has_letter(text: str) -> bool:
-    return _LETTER.search(text) is not None
+    return LETTER.search(text) is not None
 
 
 def suggested_kind(text: str) -> SuggestedKind | None:

@@ -6,6 +6,7 @@ from typing import Final
 from xml.parsers import expat
 from zipfile import ZipFile
 
+from keys.patterns import TWO_LETTERS
 from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
     DIALLING_CODE,
@@ -22,7 +23,6 @@ from node.app.tables.workbooks.layout import (
 )
 
 _NUMBER_WITH_WORD: Final = re.compile(r"(\d[\d\s.,]{0,40}?)\s*([^\W\d_]{1,20}|%)\.?\s*")
-_WORD: Final = re.compile(r"[^\W\d_]{2}")
 _MONTH_AND_YEAR: Final = re.compile(r"(?:\w+\W+)?(\d{4}|\d\d)(?: ?г\.?)?")
 
 
@@ -147,7 +147,7 @@ class _Scanner:
         if digits != self._stored_number == digits.lstrip("0") and PADDED_NUMBER.fullmatch(zeros := "0" * len(digits)):
             self._add_format_word(zeros)
         if text[-1].isdigit() or (match := _NUMBER_WITH_WORD.fullmatch(self._shown_text)) is None:
-            if QUALIFYING_SIGN.search(text) or _WORD.search(text):
+            if QUALIFYING_SIGN.search(text) or TWO_LETTERS.search(text):
                 self._add_format_word(SCALED)
             return
         stored, digits = float(self._stored_number), re.sub(r"\D", "", match[1])

@@ -268,7 +268,8 @@ def explain_targets(
     known: Container[str], targets: Sequence[str], *, may_refuse: bool = False
 ) -> Iterator[RuleFinding]:
     """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
-    from node.text.targets import denies_target, describe_target  # imported late: it loads the readers of names
+    from ledger.search.language.target_doubts import denies_target  # imported late: it loads the readers of names
+    from node.text.targets import describe_target
 
     for target in (target for target in targets if target not in known):
         meaning, doubt = describe_target(target)

@@ -7,6 +7,7 @@ import pytest
 from ledger.hits.forms import forms_of
 from ledger.search.language.folding import fold
 from ledger.search.language.gazetteer import concepts
+from ledger.search.language.name_words import is_surname
 from ledger.search.language.person_comparison import Sameness
 from ledger.search.language.query_words import types_named
 from ledger.search.language.same_name import NameAgreement, compare_names, compare_words
@@ -175,3 +176,7 @@ def test_soviet_and_uzbek_form_are_one_name(names):
 @pytest.mark.parametrize("words", ["пакет faqat", "Белов Балов", "Сабиров Сафаров", "Назаров Назиров", "Bekzod Behzod"])
 def test_soviet_forms_join_no_other_words(words):
     assert compare_words(*fold(words).split()) == NameAgreement.DIFFERENT
+
+
+def test_word_that_folds_to_nothing_is_no_surname():
+    assert not is_surname(fold("ь"))

@@ -1,0 +1,1 @@
+"""What the readers of wording answer, here and at an earlier commit."""
