@@ -1,6 +1,7 @@
 """Mutants, and the switches through which the compiled source turns one of them on."""
 
 import ast
+import operator
 from collections import Counter, defaultdict, deque
 from dataclasses import dataclass
 from pathlib import Path
@@ -54,6 +55,13 @@ class Switches:
         if value is None:
             return False
         return True if value else self.swap(number, right=True, wrong=False)
+
+    def turn(self, number, truth):
+        return self.swap(number, truth, not truth)
+
+    def compare(self, number, left, right, operator_name, wrong_name):
+        truth, wrong = (getattr(operator, name)(left, right) for name in (operator_name, wrong_name))
+        return truth if truth == wrong else self.swap(number, truth, wrong)
 
     def first_only(self, number, items):
         for index, item in enumerate(items):

@@ -5,6 +5,7 @@ import ast
 import pytest
 
 from tests.mutants.omissions import Omitter
+from tests.mutants.slips import Slipper
 from tests.mutants.switches import Switches
 
 SOURCE = """
@@ -65,3 +66,20 @@ def test_comparison_with_none_becomes_a_test_of_truth(test, right):
     assert module["judge"](b"") == right[2]
     switches.active = 0
     assert [module["judge"](space) for space in (None, b"id", b"")] == [*right[:2], not right[2]]
+
+
+def test_slips_are_planted_only_in_changed_lines_and_each_changes_its_own_value():
+    source = "def pick(numbers):\n    old = len(numbers) > 9\n    return old, [n for n in numbers if n < 2]"
+    switches = Switches()
+    tree = Slipper("sample.py", source, switches, {3}).visit(ast.parse(source))
+    module = {"_switches": switches}
+    exec(compile(ast.fix_missing_locations(tree), "sample.py", "exec"), module)
+    picked = {}
+    for number, mutant in enumerate(switches.mutants):
+        switches.active = number
+        picked[mutant.name] = module["pick"]([1, 2, 3])
+    assert picked == {
+        "pick drops the condition n < 2": (False, [1, 2, 3]),
+        "pick is off by one in n < 2": (False, [1, 2]),
+        "pick turns n < 2": (False, [2, 3]),
+    }
