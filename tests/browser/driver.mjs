@@ -83,6 +83,13 @@ const ACTIONS = {
     });
   },
 
+  // The second tap lands on what the first has brought up.
+  async tapTwice(selector, text, second) {
+    await ACTIONS.click(selector, text);
+    await (await page.waitForSelector(second)).click();
+    await new Promise(done => setTimeout(done, 300));
+  },
+
   async press(keys) {
     const [key, ...held] = keys.split("+").reverse();
     for (const modifier of held) await page.keyboard.down(modifier);

@@ -105,6 +105,27 @@ def test_new_alert_rings_and_shows_its_text_over_a_form(units: Units, officer: O
     assert (alert["fields"]["instruction"], alert["fields"]["targets"]) == ("A second car fled", [PLATE])
 
 
+def test_summary_opens_at_its_top_outlasts_a_double_tap_and_takes_a_form(officer: Officer) -> None:
+    officer.follow("nav [href='/']")
+    officer.follow("#write [href='/new/seizure']")
+    officer.do("run", "window.readsSummary = true")
+    officer.do("resize", 390, 300)
+    officer.fill("[name=place]", "Sariosiyo posti")
+    officer.fill("[name=items]", "opiy 2 kg")
+    officer.click("#writing .primary")
+    officer.see("dialog .summary", "opiy 2 kg")
+    assert officer.do("run", "document.querySelector('dialog').scrollTop") == 0
+    repeated = "new KeyboardEvent('keydown', {key: 'Enter', repeat: true, bubbles: true, cancelable: true})"
+    assert not officer.do("run", f"document.activeElement.dispatchEvent({repeated})")
+    officer.do("resize", 1366)
+    officer.click("dialog button", "Add the form of a drug")
+    officer.do("tapTwice", "dialog button", "liquid", "dialog:has(.summary) [autofocus]")
+    officer.see("dialog .summary", "liquid")
+    officer.follow("dialog button", "Sign it as shown")
+    officer.see("h1", "opium")
+    officer.see("#fields", "liquid")
+
+
 def test_window_reaches_no_other_address(officer: Officer) -> None:
     hosts = [host for host in machine_hosts() if "." in host]
     if not hosts:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from contextlib import AbstractContextManager
 
+from node.app.core.interaction import OtherAnswerError
 from tests.support.sealed_town import Person, prompted
 
 
@@ -19,7 +20,10 @@ class Clerk(Person):
 
     def agree(self, question: str, *, default: bool) -> bool:
         self.questions.append(question)
-        return self.answers.pop(0) == "yes"
+        answer = self.answers.pop(0)
+        if answer == "+":
+            raise OtherAnswerError
+        return answer == "yes"
 
 
 def saying(*answers: str) -> AbstractContextManager[list[str]]:

@@ -26,6 +26,7 @@ class _Sheet:
     hidden_columns: Collection[int] = ()
     struck_lines: Collection[int] = ()
     merges: Collection[Merge] = ()
+    rule_strikes: bool | None = None  # whether a conditional format strikes text out; None if there is none
     stray: tuple[int, int] | None = None
 
     def lines(self) -> Iterator[tuple[int, list[tuple[int, Any]]]]:
@@ -47,6 +48,9 @@ def write_xlsx(path: Path, rows: Rows, **layout: Any) -> None:
                 sheet.write(at, column, *(("=Z9", None, cell) if cell == _ERROR else (cell,)))
         for line in content.struck_lines:
             sheet.write_row(line - 1, 0, rows[line - 1], book.add_format({"font_strikeout": True}))
+        if content.rule_strikes is not None:
+            look = book.add_format({"font_strikeout": content.rule_strikes, "bold": True})
+            sheet.conditional_format("A2:D9", {"type": "formula", "criteria": "=$D2=0", "format": look})
         for line in content.hidden_lines:
             sheet.set_row(line - 1, None, None, {"hidden": True})
         for column in content.hidden_columns:
@@ -115,6 +119,9 @@ def write_xls(path: Path, rows: Rows, **layout: Any) -> None:
             else:
                 sheet.append(record(0x203, place + pack("<d", cell)))
     sheet += [record(0xE5, pack("<5H", 1, first - 1, last - 1, at, at)) for first, last, at in content.merges]
+    if content.rule_strikes is not None:
+        font = bytes(68) + pack("<I46x", 0x80 * content.rule_strikes)
+        sheet.append(record(0x1B1, pack("<BB4xIH", 2, 0, 1 << 26, 0) + font))
     head = start(5) + record(0x42, pack("<H", 1200))
     if content.struck_lines:
         head += b"".join(record(0x31, pack("<HH12x", 200, flags)) for flags in (0, 0, 0, 0, 8))
@@ -184,9 +191,12 @@ def write_xlsb(path: Path, rows: Rows, **layout: Any) -> None:
             archive.writestr(
                 name, f'<Relationships><Relationship Id="rId1" Type="{base}/{kind}" Target="{target}"/></Relationships>'
             )
-        if content.struck_lines:
+        if content.struck_lines or content.rule_strikes is not None:
+            rule = record(507, pack("<4xH3HHHB", 2, 25, 6, 700, 29, 5, bool(content.rule_strikes)))
             fonts = [record(43, pack("<HH21x", 200, flags)) for flags in (0, 8)]
             styles = [record(47, pack("<4xH10x", font)) for font in (0, 1)]
-            archive.writestr("xl/styles.bin", b"".join([*fonts, record(617, pack("<I", 2)), *styles, record(618)]))
+            archive.writestr(
+                "xl/styles.bin", b"".join([*fonts, record(617, pack("<I", 2)), *styles, record(618), rule])
+            )
         archive.writestr("xl/workbook.bin", b"".join([*book, record(157, bytes(26)), record(132)]))
         archive.writestr("xl/worksheets/sheet1.bin", b"".join([*sheet, record(130)]))

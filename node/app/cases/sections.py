@@ -11,10 +11,11 @@ from node.app.subjects.events import RecordEvent, describe_event
 from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
-from node.text.labels import label, value_text
+from node.text.labels import label, page_lines, value_text
 from node.text.record_state import sender_name, state_word
 from node.text.summaries import describe_comparison, list_protections, row_text, with_protections
 from node.text.tasks import describe_officer, is_task
+from protocol.own_fields import OWN
 from protocol.zone import written
 
 
@@ -87,8 +88,9 @@ def _event_line(event: RecordEvent, *caveats: str) -> CaseLine:
     states = [] if event.is_step else [state_word(event.row)]
     title = " ".join(filter(None, (*states, event.title, *(f"[{word}]" for word in list_protections(event.row)))))
     is_seizure = event.row["type"] == "seizure" and not event.is_step
-    description = value_text(event.row["fields"].get("narrative", "")) if is_seizure else ""
-    details = " · ".join(filter(None, (description, event.details, *caveats)))
+    fields = event.row["fields"] if is_seizure else {}
+    own_lines = page_lines(OWN, fields[OWN]).splitlines() if OWN in fields else []
+    details = " · ".join(filter(None, (value_text(fields.get("narrative", "")), *own_lines, event.details, *caveats)))
     moment = written(event.at_ms).removesuffix(" 00:00")  # midnight is how a day without an hour is stored
     return CaseLine(moment, f"{title}: {event.text}", details, event.row["short"])
 

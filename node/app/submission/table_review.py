@@ -10,6 +10,7 @@ from pathlib import Path
 from keys.errors import UsageError
 from node.app.core.session import Session
 from node.app.forms.parse_values import UNITS
+from node.app.submission.table_questions import QuestionCollector, TableQuestion
 from node.app.tables.column_formats import same_name
 from node.app.tables.column_maps import FieldSource, Map, position_of
 from node.app.tables.import_file import import_records, preview_import
@@ -21,6 +22,8 @@ from node.app.tables.importing.preview_text import guess_notice, warning_notices
 from node.app.tables.importing.wanted_import import complete_address, list_missing_address
 from node.app.tables.propose_map import Guess
 from node.app.tables.sheet import in_memory
+from node.text.prompter import prompting
+from protocol import list_limits
 from protocol.own_fields import OWN
 
 
@@ -32,6 +35,7 @@ class DroppedTable:
     content: bytes = field(repr=False)
     options: ImportOptions = field(default_factory=ImportOptions)
     guesses: tuple[Guess, ...] = ()  # still undecided in `options.map`, which would otherwise count as confirmed
+    answers: Mapping[str, int] = field(default_factory=dict)  # about rows and values, by `key_of_question`
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +62,11 @@ class TableReview:
     guesses: tuple[Guess, ...]
     columns: Sequence[ReviewedColumn]
     doubts: Sequence[str]  # sentences, each of which must be confirmed before anything is signed
+    questions: Sequence[TableQuestion] = ()  # while one has no answer, the preview counts its rows as refused
+
+    @property
+    def has_open_questions(self) -> bool:
+        return any(question.answer is None for question in self.questions)
 
     @property
     def field_names(self) -> list[str]:
@@ -73,8 +82,7 @@ class TableReview:
 
 def review_table(session: Session, table: DroppedTable, *, compares: bool = False) -> TableReview:
     """Describe what signing would do. Raises what `preview_import` does."""
-    with in_memory(table.content) as path:
-        preview = preview_import(session, path, table.name, table.options, compares=compares)
+    preview, questions = _preview_with_answers(session, table, compares=compares)
     guesses = (*table.guesses, *preview.guesses)
     header, unread = preview.header, {column.position for column in preview.unread}
     column_map, columns = preview.map or Map(()), []
@@ -90,7 +98,31 @@ def review_table(session: Session, table: DroppedTable, *, compares: bool = Fals
     other_warnings = warning_notices(replace(preview, fields=(), differences=()))  # outliers are warned of by field
     outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
     doubts = [notice.text for notice in (*map(guess_notice, guesses), *outliers)]
-    return TableReview(preview, guesses, columns, [*doubts, *preview.telling_columns])
+    return TableReview(preview, guesses, columns, [*doubts, *preview.telling_columns], questions)
+
+
+def _preview_with_answers(
+    session: Session, table: DroppedTable, *, compares: bool
+) -> tuple[ImportPreview, list[TableQuestion]]:
+    """Return the preview, and its questions: all that are answered, and the first of the others."""
+    with in_memory(table.content) as path:
+        with prompting(collector := QuestionCollector(table.answers)):
+            preview = preview_import(session, path, table.name, table.options, compares=compares, asks=True)
+        session.memory.choices.clear()  # some of them nobody has made
+        open_keys = [key for key, question in collector.questions.items() if question.answer is None]
+        if open_keys:
+            preview = preview_import(session, path, table.name, table.options, compares=compares)
+    later_keys = set(open_keys[list_limits.PAGE_TABLE_QUESTIONS :])
+    return preview, [question for key, question in collector.questions.items() if key not in later_keys]
+
+
+def with_answers(table: DroppedTable, review: TableReview, chosen: Mapping[str, str]) -> DroppedTable:
+    """Return the table with the index of an option for some of its questions, by their keys."""
+    answers = dict(table.answers)
+    for question in review.questions:
+        if chosen.get(question.key, "") in map(str, range(len(question.options))):
+            answers[question.key] = int(chosen[question.key])
+    return table if answers == table.answers else replace(table, answers=answers)
 
 
 def change_columns(table: DroppedTable, review: TableReview, fields: Mapping[int, str]) -> DroppedTable:
@@ -147,6 +179,8 @@ def sign_table(
     """
     if unconfirmed := [doubt for doubt in review.doubts if doubt not in confirmed]:
         raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
+    if review.has_open_questions:
+        raise UsageError("Answer the questions in the table first.")
     options = replace(_settled_options(table, review), readers=readers, is_reviewed=True)
     if isinstance(options.map, Map) and review.missing_address:
         options = replace(options, map=complete_address(session, options.map, to=to, instruction=instruction))

@@ -14,9 +14,11 @@ from decimal import Decimal
 from typing import Final
 
 from keys.errors import UsageError
+from keys.patterns import PLAIN_DECIMAL
 from ledger.search.language.moments import moments
 from node.app.core.interaction import Unranked, can_ask, choose
 from node.app.forms.amounts import LIKE_THOUSANDS
+from node.app.tables.cell_question import CellQuestion
 from node.app.tables.cells import unguard_cell
 from node.app.tables.read_workbook import NumberCell
 from node.text.i18n import _
@@ -37,7 +39,6 @@ _EMPTY: Final = frozenset((
 ))  # fmt: skip
 _EMPTY_CHARS_MAX: Final = max(map(len, _EMPTY))
 _SPACES: Final = re.compile(r"[ '’\u00a0\u202f\u2009]")
-_PLAIN: Final = re.compile(r"-?\d+(\.\d+)?")
 _ONE_READING: Final = re.compile(r"\d+([.,])\d{1,2}")  # as most amounts are written; a shortcut
 _PLAIN_DATE: Final = re.compile(r"\d\d\.\d\d\.\d{4}(?: \d\d:\d\d)?|\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?)?")
 _NUMBER_BY_SEPARATOR: Final = {
@@ -119,7 +120,7 @@ class Column:
                 self.has_thousands |= len(fitting_formats) == 1 and bool(
                     {".", ","}.intersection(text) - fitting_formats
                 )
-            self.plain = self.plain and _PLAIN.fullmatch(text) is not None
+            self.plain = self.plain and PLAIN_DECIMAL.fullmatch(text) is not None
         else:
             if _PLAIN_DATE.fullmatch(text):
                 return
@@ -198,7 +199,9 @@ class Column:
 
     def _ask(self, text: str, options: Sequence[str]) -> int:
         question = _("{text}: which do you mean?").format(text=f"{self.name}: {text}")
-        return choose(f"{question} {_('The answer applies to the whole column.')}", options)
+        return choose(
+            CellQuestion(f"{question} {_('The answer applies to the whole column.')}", column=self.name), options
+        )
 
     def _ask_about_separator(self, text: str) -> str:
         """Ask whether 2.345 or 2,345 has thousands. Raises UsageError if nobody can be asked."""

@@ -34,6 +34,7 @@ from node.app.tables.importing.change_map import ask_for_change
 from node.app.tables.importing.complete_map import (
     ask_about_places,
     complete_map,
+    decide_unclear_rows,
     decide_unread_columns,
     describe_telling_columns,
     find_unitless_amounts,
@@ -83,13 +84,13 @@ _ROWS_BEFORE_CONFIRMING: Final = 3  # withheld or changed rows that are shown wi
 
 
 def preview_import(
-    session: Session, path: Path, file_name: str, options: ImportOptions, *, compares: bool = False
+    session: Session, path: Path, file_name: str, options: ImportOptions, *, compares: bool = False, asks: bool = False
 ) -> ImportPreview:
-    """Describe what importing a file would do. It asks nothing, shows nothing but progress, and writes nothing.
+    """Describe what importing a file would do. It shows nothing but progress, and writes nothing.
 
     To decide a guess, preview again with a changed `preview.map` as `options.map`, or with a map that only ignores a
     column. `import_records` with the map and type of a preview signs what that showed. With `compares`, the rows are
-    compared with the wanted list, as in a dry run.
+    compared with the wanted list, as in a dry run. With `asks`, it asks about rows and values, and about nothing else.
 
     Raises:
         SheetChoiceError: `options.sheet` must name one of its `sheets`.
@@ -98,7 +99,10 @@ def preview_import(
     """
     options = replace(options, dry_run=True, refused=None)
     with _opened(session, path, file_name, options, may_ask=False) as (source, choice):
-        plan, preview = plan_rows(session, source, options, may_ask=False)
+        rows = source
+        if asks and source.table and (decided := decide_unclear_rows(source.table)) is not source.table:
+            rows = _rows_of(decided)
+        plan, preview = plan_rows(session, rows, options, may_ask=asks)
         if compares and preview.type != "alert":
             with prompting(unattended := Unattended()):
                 carry_out(session, plan)

@@ -14,10 +14,9 @@ from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions
 from node.app.subjects.person_groups import OtherName, load_groups
 from node.app.writing.change import RecordChange
 from node.app.writing.protection import Protector
+from node.app.writing.read import with_assigned
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
-from protocol.body import encode_record
-from protocol.codec import Value
 
 _TARGETS_MAX: Final = 200  # the schema's limit
 
@@ -48,8 +47,7 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
 def with_targets(alert: RecordChange, further: Sequence[str]) -> RecordChange:
     if not further:
         return alert
-    fields: dict[str, Value] = {**alert.fields, "targets": [*names(alert.fields.get("targets")), *further]}
-    return replace(alert, fields=fields, after=fields, draft=("record", encode_record("alert", fields), alert.draft[2]))
+    return with_assigned(alert, {"targets": [*names(alert.fields.get("targets")), *further]})
 
 
 def _list_offers(session: Session, alert: RecordChange, wanted: list[Subject]) -> Iterator[tuple[Subject, OtherName]]:

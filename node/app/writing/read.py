@@ -33,7 +33,7 @@ from node.text.i18n import translate
 from node.text.labels import type_label
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
-from protocol.body import CORRECTING_STEPS, encode_record, encode_step
+from protocol.body import CORRECTING_STEPS, encode_record, encode_step, parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
@@ -121,6 +121,19 @@ def with_filled_fields(step: RecordChange, filled: Mapping[str, Value]) -> Recor
     assert step.target is not None, "a step has a record"
     fields = {**step.fields, **filled}
     return replace(step, fields=fields, draft=_encode_step(step.target, step.step, fields))
+
+
+def with_assigned(change: RecordChange, values: Mapping[str, Value]) -> RecordChange:
+    """Return a new record or a correction that sets these values too. They are not read as words."""
+    kind, body, refs = change.draft
+    fields: dict[str, Value]
+    if change.target is None:
+        fields = {**change.fields, **values}
+        body = encode_record(change.type, fields)
+    else:
+        fields = {**change.fields, "set": {**change.assigned, **values}}
+        body = encode_step(change.target.record, change.step, fields, parse_step(body).saw)
+    return replace(change, fields=fields, after={**change.after, **values}, draft=(kind, body, refs))
 
 
 def _encode_step(target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()) -> Draft:

@@ -8,8 +8,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ledger.records.qualifiers import with_qualifiers
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import OtherAnswerError, YesOrNo, agreed, notify
 from node.app.core.session import Session
+from node.app.writing.added_forms import add_form, list_formless_drugs
 from node.app.writing.change import RecordChange
 from node.text.formatting import shorten_ids
 from node.text.i18n import _
@@ -45,17 +46,26 @@ def with_words(value: str, words: str) -> str:
     return f"{value}  ← «{words}»" if words not in ("", value) else value
 
 
-def confirm_summary(session: Session, changes: Sequence[RecordChange], *, is_forced: bool = False) -> bool:
-    """Return whether a person agrees to sign. They are asked only if a value was read from words, or `is_forced`."""
+def confirm_summary(
+    session: Session, changes: Sequence[RecordChange], *, is_forced: bool = False
+) -> list[RecordChange] | None:
+    """Return the changes that a person agrees to sign, with any forms of drugs that they add; None if they decline.
+
+    They are asked only if a value was read from words, or `is_forced`.
+    """
     typed_changes = [change for change in changes if not (change.is_imported or change.position)]
     rows = [*dict.fromkeys(row for change in typed_changes for row in summarize(change, session.memory.typed_words))]
     if not (is_forced or any(row.words for row in rows)):
-        return True
+        return [*changes]
     for row in rows:
         notify(Notice(row.text, kind=SUMMARY))
-    if any(map(_lacks_form, typed_changes)):
-        notify(Notice(_("To state the form of a drug, type it after the amount, as in: heroin 5 g powder")))
-    return agreed(YesOrNo(_("Is this right?"), _("Sign it as shown")))
+    formless = next(filter(list_formless_drugs, typed_changes), None)
+    other = _("Add the form of a drug") if formless else ""
+    try:
+        return [*changes] if agreed(YesOrNo(_("Is this right?"), _("Sign it as shown"), other=other)) else None
+    except OtherAnswerError:
+        changes = [add_form(change) if change is formless else change for change in changes]
+    return confirm_summary(session, changes, is_forced=True)
 
 
 def summarize(change: RecordChange, form_words: Mapping[str, str]) -> Iterator[SignedValue]:
@@ -115,10 +125,3 @@ def _describe(name: str, value: Value) -> str:
     if name == "items" and isinstance(value, list):
         return "; ".join(map(describe_item, value))
     return amount_text(value, "g") if name.endswith("_g") and isinstance(value, str) else code_label(name, value)
-
-
-def _lacks_form(change: RecordChange) -> bool:
-    items = change.assigned.get("items")
-    return isinstance(items, list) and any(
-        isinstance(drug, dict) and drug.get("form") == "unspecified" for drug in items
-    )

@@ -9,7 +9,7 @@ from textwrap import wrap
 from typing import Final
 
 from keys.errors import UsageError
-from node.app.core.interaction import Likeliest, Unranked, notify
+from node.app.core.interaction import Likeliest, OtherAnswerError, Unranked, YesOrNo, notify
 from node.cli.terminal.output import alarm, flowing, note, terminal_width
 from node.cli.terminal.progress import ProgressBar
 from node.cli.terminal.prompt import is_no, line, waiting_line, yes_or_no
@@ -49,10 +49,15 @@ class TerminalPrompter(Prompter):
             note(notice.with_advice())
 
     def agree(self, question: str, *, default: bool) -> bool:
+        other = question.other if isinstance(question, YesOrNo) else ""
+        if other:
+            note(_("{action}: type +").format(action=other))
         while True:
             answer = line(f"{question} {_('[Y/n]') if default else _('[y/N]')} ").casefold()
             if not answer:
                 return default
+            if other and answer == "+":
+                raise OtherAnswerError
             if (meaning := yes_or_no(answer)) is not None:
                 return meaning
 

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
 
-from node.app.core.interaction import Unranked, YesOrNo
+from node.app.core.interaction import OtherAnswerError, Unranked, YesOrNo
+from node.app.submission.table_questions import key_of_question
 from node.app.writing.summary import SUMMARY
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -64,6 +65,7 @@ class Dialogue(PagePrompter):
         self._texts = dict(texts or {})
         self._text_questions = 0
         self._notices: list[Notice] = []
+        self.table_answers: Mapping[str, int] = {}  # that were given on the screen, by `key_of_question`
         self.confirmed_notices: list[Notice] = []  # those that stood above the summary, as details of the outcome
 
     def take_notices(self) -> list[Notice]:
@@ -92,14 +94,19 @@ class Dialogue(PagePrompter):
         return self._texts[field]
 
     def choose(self, question: str, options: Sequence[str]) -> int:
+        if (answer := self.table_answers.get(key_of_question(question, options))) is not None:
+            self._notices = [notice for notice in self._notices if notice.is_alarm]  # the others explained it
+            return answer
         return self._answer(question, options, None if isinstance(options, Unranked) else 0)
 
     def agree(self, question: str, *, default: bool) -> bool:
         """A question that does not label its buttons confirms what is about to be signed."""
-        yes, no = (question.yes, question.no) if isinstance(question, YesOrNo) else (_("Sign it as shown"), "")
-        if no:
-            return self._answer(question, [yes, no], 0 if default else 1) == 0
-        return self._answer(question, [yes], 0 if default else None) == 0
+        labels = question if isinstance(question, YesOrNo) else YesOrNo(question, _("Sign it as shown"))
+        options = [*filter(None, (labels.yes, labels.no, labels.other))]
+        index = self._answer(question, options, 0 if default else 1 if labels.no else None)
+        if options[index] == labels.other:
+            raise OtherAnswerError
+        return index == 0
 
     def _answer(self, question: str, options: Sequence[str], likeliest: int | None) -> int:
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""

@@ -9,6 +9,7 @@ from starlette.responses import Response
 from keys.errors import UsageError
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup
 from node.api.calls.seizures import StatsRequest
+from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import send
 from node.app.core.interaction import notify
 from node.app.core.kept_entries import send_kept_entries
@@ -16,11 +17,12 @@ from node.app.core.results import WriteResult
 from node.app.forms.points import describe_vicinity
 from node.app.hits.summaries import target_text
 from node.app.records.local_cleanup import forget_erased_locally
+from node.app.teamwork.alarm_cards import AlarmCards
 from node.app.teamwork.decisions import load_decisions
 from node.app.teamwork.endings import list_endings, load_lapsing_alerts
 from node.app.teamwork.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
 from node.app.teamwork.news import reader_list_notices
-from node.app.teamwork.signal_cards import reveal_marked
+from node.app.teamwork.signal_cards import SignalCard, reveal_marked
 from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties, own_unit
 from node.client import Node
 from node.system.clock import wall_ms
@@ -69,7 +71,7 @@ def now(call: PageCall) -> Response:
     call.shift.waiting += decisions.short_ids()
     call.shift.waiting_unlisted = count_unlisted_duties(inbox.unlisted_work)
     others = _list_other_news(inbox, settled, is_brief=limits is not None)
-    answered_alerts = [row for row in settled if row["steps"]]
+    answers, awaited = _list_own_records(inbox, settled, cards)
     work = inbox.unlisted_work
     return call.screen(
         "now",
@@ -87,12 +89,27 @@ def now(call: PageCall) -> Response:
         hits=hits,
         list_changes=[notice.text for notice in list_notices if notice.text],
         review_due=status.get("review_due"),
-        answers=[*answered_alerts, *inbox.answers, *inbox.mine],
+        answers=answers,
         awaited=cut_list(
-            inbox.awaited, limits.own if limits else None, unlisted=work["awaited_alerts"] + work["awaited_questions"]
+            awaited, limits.own if limits else None, unlisted=work["awaited_alerts"] + work["awaited_questions"]
         ),
         others=others,
     )
+
+
+def _list_own_records(
+    inbox: OfficerInbox, settled_alerts: Sequence[InboxRow], cards: AlarmCards
+) -> tuple[list[InboxRow], list[AlertRow | RfiRow]]:
+    """Return the records that have answers, and the others for which the unit waits. None repeats what a card says."""
+    signal_cards = [card for card in cards.cards[: list_limits.PAGE_ALARMS] if isinstance(card, SignalCard)]
+    steps_on_cards = {signal.entry["id"] for card in signal_cards for signal in card.latest}
+    answers = [
+        row
+        for row in (*(row for row in settled_alerts if row["steps"]), *inbox.answers, *inbox.mine)
+        if not (row["steps"] and steps_on_cards.issuperset(step["id"] for step in row["steps"]))
+    ]
+    shown_ids = {row["id"] for row in answers} | {card.row["id"] for card in signal_cards}
+    return answers, [row for row in inbox.awaited if row["id"] not in shown_ids]
 
 
 def _tidy_up(call: PageCall, node: Node, arrived: int) -> None:

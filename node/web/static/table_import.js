@@ -3,4 +3,4 @@ const form = document.querySelector("#review");
 let usesPointer = false;
 form.addEventListener("pointerdown", () => (usesPointer = true));
 form.addEventListener("keydown", () => (usesPointer = false));
-form.addEventListener("change", ({ target }) => usesPointer && target.matches("select") && form.requestSubmit(document.querySelector("#apply")));
+form.addEventListener("change", ({ target }) => usesPointer && target.matches("select:not([name^=answer-])") && form.requestSubmit(document.querySelector("#apply")));

@@ -69,6 +69,15 @@ def ties_of(html: str) -> dict[frozenset[str], tuple[int, bool]]:
     }
 
 
+def choose_answers(html: str, *options: str) -> dict[str, str]:
+    """Return the fields that answer a preview's questions in turn, each with the option that begins so."""
+    questions = re.findall('(?s)<select name="(answer-[^"]*)"(.*?)</select>', html)
+    return {
+        name: re.search(f'value="([0-9]+)"[^>]*>{option}', listed)[1]
+        for (name, listed), option in zip(questions, options, strict=True)
+    }
+
+
 def drop(window: Window, name: str, content: bytes) -> str:
     token = window.request("POST", "/upload", content, X_Name=name).json["token"]
     return window.send("/import", {":file": token})
@@ -263,8 +272,27 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
     assert confirmed == ["the total in line 6 is 700, but its rows add up to 650"]
     form = {"do": "sign", "readers": EVERY_AGENCY, "confirmed": confirmed}
-    assert "2 written" in window.get(window.send(address, form, press=["not a record: leave it out", "g", AGREE]))
+    assert "Answer the questions in the table first" in window.post(address, form).json["dialog"]
+    address = window.send(address, {"unit": "g", **choose_answers(screen, "not a record")})
+    form["confirmed"] = [*map(unescape, re.findall('name="confirmed" value="([^"]*)"', window.get(address)))]
+    assert "2 written" in window.get(window.send(address, form, press=[AGREE]))
     assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_doubtful_values_are_asked_beside_their_cells_and_signed_as_answered(units: Units, window: Window) -> None:
+    rows = "01.07.2018;Бухара;героен;2\n02.07.2018;Навои;опий;3\n"
+    address = drop(window, "slips.csv", f"Дата;Область;Вид;Вес, кг\n{rows}".encode())
+    screen = window.get(address)
+    assert re.search("2 01.07.2018 Бухара героен 2 .*героен is not a known drug", text_of(screen, "columns"))
+    assert "New, will be signed 1" in text_of(screen, "outcomes")
+    address = window.send(address, {"do": "sign", **choose_answers(screen, "heroin")})
+    screen = window.get(address)
+    assert "Nothing is signed yet" in screen
+    assert "New, will be signed 2" in text_of(screen, "outcomes")
+    assert "2 written" in window.get(window.send(address, {"do": "sign", "readers": EVERY_AGENCY}))
+    assert len(units.run("karimov", "find", "substance:heroin", "since:2018", "until:2018")["hits"]) == 1
 
 
 @pytest.mark.slow

@@ -41,6 +41,24 @@ def test_banner_leads_to_a_form_that_knows_the_target_and_the_stop_joins_its_sto
     assert "Boysun" not in window.get(window.send("/find", {"words": "01A777BC"})).partition('<ol class="events">')[2]
 
 
+def test_summary_of_a_stop_shows_the_point_that_was_read_from_a_link(window):
+    alert = send(TOSHEVA, "mia-hq", "01A778BC")
+    fields = {"outcome": "seen", "target": "01A778BC", "position": "https://osm.org/search?lat=37.2841&lon=67.3583"}
+    dialog = window.post(f"/r/{alert}/step/sighting", fields).json["dialog"]
+    assert re.search("37.2841.{1,20}67.3583.* ← «https", dialog)
+
+
+def test_own_stopped_alert_stands_once_on_the_first_screen(window):
+    alert = KARIMOV.add(
+        "alert", None, kind="alert", status="actual", to=["scc-hq", "sss-hq"], instruction="Once", targets=["60C416DA"]
+    )
+    TOSHEVA.step(alert, "sighting", outcome="stopped", target="60C416DA")
+    screen = window.get("/")
+    assert screen.count(": Once") + screen.count(">Once") == 1
+    window.send("/dismiss", {"card": re.findall('name="card" value="([^"]*)"', screen)})
+    assert re.findall(f'id="(answer|awaited)-{alert[:7]}', window.get("/")) == ["answer"]
+
+
 def test_senders_card_cancels_the_alert_only_after_naming_all_its_targets(town, window):
     alert = send(KARIMOV, "scc-hq", "60C414DA", "60C415DA")
     TOSHEVA.step(alert, "sighting", outcome="stopped", target="60C414DA")

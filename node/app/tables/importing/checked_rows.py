@@ -22,6 +22,7 @@ from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import record_filler
 from node.app.forms.phones import impossible_phone_error, list_stored_phones
+from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.field_names import FieldNames
 from node.app.tables.importing.kept_values import with_kept_values
 from node.app.tables.importing.options import ImportOptions
@@ -182,7 +183,8 @@ class RowChecker:
         if key not in choices:
             if can_ask() and (cells := " | ".join(filter(None, map(str.strip, self._row.cells)))):
                 notify(Notice(_("line {line}: {reason}").format(line=self._row.line, reason=cells[:_ROW_CHARS_MAX])))
-            choices[key] = choose(self._names.in_question(question), options)
+            placed = CellQuestion(self._names.in_question(question), line=self._row.line, cells=self._row.cells)
+            choices[key] = choose(placed, options)
         return choices[key]
 
 

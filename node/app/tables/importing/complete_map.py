@@ -18,6 +18,7 @@ from node.app.forms.ledger_names import find_agencies
 from node.app.forms.parse_values import UNITS
 from node.app.forms.regions import ask_region, region_question
 from node.app.reading.reader import agency_titles
+from node.app.tables.cell_question import CellQuestion
 from node.app.tables.column_formats import is_empty
 from node.app.tables.column_maps import AMOUNT, UNIT, FieldSource, Map
 from node.app.tables.headers.header_names import is_same_mass_in_other_unit, normalize, split_unit
@@ -46,11 +47,17 @@ def complete_map(
 
     `last_unit` is the one that was given for the last table with this header. It is only mentioned.
     """
-    while can_ask() and (unclear_rows := table.sorter.listed(are_unclear=True)):  # an answer changes the sums
-        table = table.with_map(_ask_about_rows(table.map, unclear_rows))
+    table = decide_unclear_rows(table)
     table = table.with_map(decide_unread_columns(table, is_users_map=is_users_map))
     table = table.with_map(_add_unit(table, last_unit)) if asks_unit else table
     return table if is_users_map else table.with_map(_add_agencies(session, table))
+
+
+def decide_unclear_rows(table: Table) -> Table:
+    """Return the table with a person's answers about the rows that may be no records."""
+    while can_ask() and (unclear_rows := table.sorter.listed(are_unclear=True)):  # an answer changes the sums
+        table = table.with_map(_ask_about_rows(table.map, unclear_rows))
+    return table
 
 
 def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:
@@ -63,7 +70,8 @@ def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:
         choice = choose(question, Unranked([_("all are records"), _("leave them out"), _("ask about each")]))
         choices = [choice] * len(rows) if choice < len(options) else None
     question = _("Line {line} may be a heading, a total or a signature: «{text}». What is it?")
-    choices = choices or [choose(question.format(line=row.line, text=row.text), options) for row in rows]
+    questions = (CellQuestion(question.format(line=row.line, text=row.text), line=row.line) for row in rows)
+    choices = choices or [choose(question, options) for question in questions]
     lines = {name: [*column_map.options.get(name, ())] for name in ("data_lines", "skip_lines")}
     for row, choice in zip(rows, choices, strict=True):
         lines["skip_lines" if choice else "data_lines"].append(row.line)

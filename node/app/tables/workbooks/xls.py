@@ -18,10 +18,12 @@ from node.app.tables.workbooks.xls_texts import find_texts_with_fonts
 _LAST_SECTOR: Final = 0xFFFFFFFA  # greater numbers end a chain, or mark a free sector
 _DIRECTORY_ENTRY_BYTES: Final = 128
 _MINI_SECTOR_BYTES: Final = 64
+_FONT_BLOCK_BYTES: Final = 118
 _BOF, _EOF, _BOUND_SHEET, _ROW, _COLUMN_INFO, _MERGE_CELLS = 0x809, 0x0A, 0x85, 0x208, 0x7D, 0xE5
 _FORMULA, _BOOL_OR_ERROR, _MULTIPLE_NUMBERS, _FILE_PASS = 0x06, 0x205, 0xBD, 0x2F
 _FONT, _FORMAT, _STYLE = 0x31, 0x41E, 0xE0
 _SHARED_TEXTS, _CONTINUE, _SHARED_TEXT_CELL = 0xFC, 0x3C, 0xFD
+_RULE_FORMAT_STARTS: Final = {0x1B1: 6, 0x87A: 22}  # where the DXFN is in a CF and in a CF12 record
 _VALUES: Final = frozenset({_FORMULA, _BOOL_OR_ERROR, 0x203, 0x27E, 0xFD, 0x204, 0xD6})  # also numbers and texts
 
 
@@ -101,10 +103,25 @@ def _scan_sheet(stream: memoryview, start: int, words: Mapping[int, str], struck
                 layout.hidden_lines.add(unpack_from("<H", record)[0] + 1)
             elif kind == _COLUMN_INFO and record[8] & 1:
                 layout.hide_columns(*unpack_from("<HH", record))
+            elif kind in _RULE_FORMAT_STARTS:
+                layout.may_strike_out |= _strikes_out(record[_RULE_FORMAT_STARTS[kind] :])
             elif kind == _MERGE_CELLS:
                 for first_row, last_row, column, last_column in iter_unpack("<4H", record[2:]):
                     layout.add_merge(first_row + 1, last_row + 1, column, last_column)
     return layout
+
+
+def _strikes_out(rule_format: memoryview) -> bool:
+    """Return whether a conditional format has a font that strikes text out ([MS-XLS] 2.5.93 to 2.5.95)."""
+    if len(rule_format) < _FONT_BLOCK_BYTES:
+        return False
+    flags, number_flags, number_bytes = unpack_from("<IHH", rule_format)
+    has_number_format, has_font, is_own_format = flags >> 25 & 1, flags >> 26 & 1, number_flags & 1
+    font = rule_format[6 + has_number_format * (number_bytes if is_own_format else 2) :]
+    if not has_font or len(font) < _FONT_BLOCK_BYTES:
+        return False
+    style, ignored_style = font[68], font[88]
+    return bool(style & ~ignored_style & 0x80)
 
 
 def _error_in(kind: int, record: memoryview) -> str:

@@ -19,6 +19,7 @@ from node.app.tables.workbooks.xlsx import relationships, styles_member
 
 _ROW, _COLUMN_INFO, _BUNDLE_SHEET, _MERGE_CELL = 0, 60, 156, 176
 _FONT, _FORMAT, _STYLE, _BEGIN_CELL_STYLES, _END_CELL_STYLES = 43, 44, 47, 617, 618
+_RULE_FORMAT, _STRIKES_OUT = 507, 29  # a record, and one of its properties
 _VALUES: Final = frozenset({*range(2, 12), 62})
 _ERRORS: Final = (3, 11)
 
@@ -35,7 +36,7 @@ def binary_sheet_members(archive: ZipFile, workbook: str) -> dict[str, str]:
 
 def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
     """Return the layout of the sheet in the archive's file `member`."""
-    layout, line, words = SheetLayout(name), 1, _format_words(archive)
+    layout, line, words = SheetLayout(name, may_strike_out=_has_striking_rule(archive)), 1, _format_words(archive)
     with layout.scanning():
         for kind, record in _records(archive, member) if member else ():
             if kind in _VALUES:
@@ -51,6 +52,22 @@ def scan_binary_sheet(archive: ZipFile, name: str, member: str) -> SheetLayout:
                 first_row, last_row, column, last_column = unpack_from("<4I", record)
                 layout.add_merge(first_row + 1, last_row + 1, column, last_column)
     return layout
+
+
+def _has_striking_rule(archive: ZipFile) -> bool:
+    records = _records(archive, member) if (member := styles_member(archive)) else ()
+    return any(kind == _RULE_FORMAT and _strikes_out(record) for kind, record in records)
+
+
+def _strikes_out(rule_format: bytes) -> bool:
+    """Return whether a conditional format strikes text out. Each of its properties has a kind, a size and a value."""
+    start = 6
+    while start + 5 <= len(rule_format):
+        kind, size, value = unpack_from("<HHB", rule_format, start)
+        if kind == _STRIKES_OUT and value:
+            return True
+        start += max(size, 4)
+    return False
 
 
 def _format_words(archive: ZipFile) -> dict[int, str]:

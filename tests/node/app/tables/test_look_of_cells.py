@@ -290,3 +290,11 @@ def test_table_of_refused_rows_has_every_row_of_a_merged_record(town):
     assert [drug["amount"] for drug in merged["items"] + single["items"]] == ["5", "7", "9"]
     assert merged["suspects"] == ["Ким Олег", "Пак Иван"]
     assert town.run("import r.csv --yes", "Karimov")[0] == 0
+
+
+@pytest.mark.parametrize("strikes", [True, False])
+@pytest.mark.parametrize("write", [write_xlsx, write_xls, write_xlsb])
+def test_conditional_format_is_noticed_only_if_it_strikes_text_out(tmp_path, write, strikes):
+    path = tmp_path / write.__name__.replace("write_", "book.")
+    write(path, [HEADER, ROW], rule_strikes=strikes)
+    assert sheet_of(path, path.name).layout().may_strike_out == strikes

@@ -5,13 +5,14 @@ from pathlib import Path
 import pytest
 import xlsxwriter
 
+import hamkor
 from node.app.tables.propose_map import proposed
 from node.text.labels import page_lines
 from protocol.field_meanings import texts_holding
 from protocol.schema import record_problems
 from tests.support.clerk import saying
 from tests.support.open_store import store_stays_open as store_stays_open
-from tests.support.sealed_town import Town, town  # noqa: F401
+from tests.support.sealed_town import PASSPHRASE, Town, town  # noqa: F401
 
 pytestmark = pytest.mark.usefixtures("store_stays_open")
 JOURNAL = "Дата;Место;Вид;Вес, г;КУСП;Дежурный\n02.02.2025;Термез;героин;12;0045;Умаров\n"
@@ -119,3 +120,25 @@ def test_row_that_differs_only_in_its_own_fields_is_not_taken_for_known(town):  
         Path("t.csv").write_text(JOURNAL.replace("0045", number), "utf-8")
         answer = town.json("import t.csv --map m.toml --yes", "Karimov")
     assert answer["known"] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_own_text_is_printed_proven_sealed_and_erased_with_its_record(town):  # noqa: F811
+    case = town.ok("add case title=Burgut status=open", "Karimov").split()[0]
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    seizure = {"seized_at": "2025-03-14", "region": "UZ-SU", "items": "heroin 5 g", "own": {"КУСП": "zebrafish"}}
+    client.add("seizure", seizure | {"links": [{"relation": "part_of", "to": case}]})
+    plain = town.json("find zebrafish")["hits"][0]["short"]
+    sealed = town.ok("add vehicle plate=01A124BC own.КУСП=pangolin --to Karimov --yes", "Karimov").split()[0]
+    assert "КУСП: zebrafish" in town.ok(f"show {case}", "Karimov")  # the lines of the printed case file
+    town.run(f"prove {plain} --partial -o proof.html", "Karimov")
+    assert "zebrafish" in Path("proof.html").read_text("utf-8")
+    town.carry("mia-hq", "scc-hq")
+    assert town.json("find pangolin", "Karimov")["hits"][0]["id"].startswith(sealed)
+    assert "pangolin" not in town.run(f"show {sealed}", "Tosheva", "scc-hq")[1]
+    assert town.json("find pangolin", "Tosheva", "scc-hq")["hits"] == []
+    for signer in ("Karimov", "mia"):
+        town.ok(f"erase {plain} --reason mistake --yes", signer)
+    assert town.json("find zebrafish")["hits"] == []
+    assert not [path for path in Path("mia-hq").rglob("*") if path.is_file() and b"zebrafish" in path.read_bytes()]

@@ -7,6 +7,7 @@ from node.app.forms.coordinates import read_coordinates
 from node.app.forms.questions import MASS_FIELDS, questions_of, step_questions
 from node.app.writing.summary import was_read
 from protocol.schema import step_schemas, type_names, type_schema
+from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
@@ -57,6 +58,19 @@ def test_nothing_is_asked_if_no_value_was_read_or_the_person_has_said_yes(town):
         town.ok(f"evidence give {bag.id} --to scc-hq --seal A1 --mass 1000", "Karimov")
         seizure = town.ok(f"{SEIZURE} items='марихуана 43 г' --yes", "Karimov").split()[0]
     assert town.json(f"show {seizure}")["fields"]["items"][0]["form"] == "unspecified"
+
+
+def test_summary_lets_a_person_add_the_form_of_one_drug_in_a_new_record_and_in_a_correction(town):
+    def list_forms_signed():
+        return [drug["form"] for drug in town.json(f"show {seizure}")["fields"]["items"]]
+
+    with saying("+", "opium", "liquid", "yes"):
+        seizure = town.ok(f"{SEIZURE} items='героин 5 г; опий 7 г'", "Karimov").split()[0]
+    assert list_forms_signed() == ["unspecified", "liquid"]
+    with saying("+", "powder", "yes") as questions:
+        town.ok(f"fix {seizure} items='героин 6 г'", "Karimov")
+    assert list_forms_signed() == ["powder"]
+    assert questions[1].startswith("heroin 6 g")
 
 
 def test_link_gives_its_one_point_and_its_middle_only_if_it_is_just_a_view():
