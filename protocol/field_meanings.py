@@ -111,7 +111,7 @@ def declared_kind(schema: Schema) -> FieldKind | None:
 def fields_holding(*kinds: FieldKind) -> Mapping[str, FieldMeaning]:
     """Return, by name, the fields that hold one of `kinds` in any type or step, in the order of `kinds`.
 
-    A reader goes by the name alone, and so understands the `vehicles` of a type that only a newer peer knows. For the
+    A reader uses the name alone, and so understands the `vehicles` of a type that only a newer peer knows. For the
     kinds that name somebody or something, a test makes sure that a name means the same in every type.
     """
     return {field.name: field for kind in kinds for field in _list_all_fields() if field.kind == kind}

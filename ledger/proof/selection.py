@@ -112,7 +112,7 @@ def _find_needed_withdrawals(steps: Sequence[Operation], chosen_ids: Collection[
     ids, files = {step.id.hex() for step in chosen}, {str(step.fields.get("chunks")) for step in chosen}
     replacing = []
     for _step in steps:  # a refusal that replaces a chosen answer may be replaced or withdrawn in turn
-        replacing = [step for step in steps if not ids.isdisjoint(list_replaced_answers(step))]
+        replacing = [step for step in steps if not ids.isdisjoint(list_replaced_answers(step.step, step.fields))]
         if ids >= (replacing_ids := {step.id.hex() for step in replacing}):
             break
         ids |= replacing_ids

@@ -110,7 +110,7 @@ def _add_second_thoughts(
     row_by_id, step_by_id = {row["id"]: row for row in rows}, {step.id: step for step in steps}
     later_steps: dict[str, list[Operation]] = {}
     for step in steps:
-        for replaced_id in list_replaced_answers(step):
+        for replaced_id in list_replaced_answers(step.step, step.fields):
             later_steps.setdefault(replaced_id, []).append(step)
         if step.step == "withdraw":
             row_by_id[step.id.hex()]["withdrawal"] = plain_map(dict(step.fields))

@@ -1,6 +1,6 @@
 """Puts the handovers of an exhibit in order, without any clock (SPEC.md 11.4).
 
-Two things are known: a step follows the earlier steps of its log and those that it names, and a place hands on only
+Two things are known: a step follows the earlier steps of its log and those that it names, and a place gives only
 what it has received. Every order that fits both is tried. Usually there is one. Where there are several, the result
 says which handovers they concern, and every receipt that each of these may follow.
 """

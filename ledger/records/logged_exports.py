@@ -39,7 +39,7 @@ def read_export(reading: Consultation, time_ms: int) -> LoggedExport | None:
         return None
     if len(reading.records) < CONSULTED_MAX and reading.command not in ("backup", "copy"):
         return None  # such bundles name all their marked records, and each may have others
-    # An earlier release named only the latest records. For the others, its clock is all that there is to go by.
+    # An earlier release named only the latest records. For the others, only its clock can tell.
     return LoggedExport(reading.command, purpose, time_ms if len(reading.records) == CONSULTED_MAX else -1)
 
 

@@ -111,7 +111,7 @@ class Sought(NamedTuple):
 
     @classmethod
     def unpack(cls, packed: str) -> "Sought":
-        """Undo `pack`, apart from the doubt. Any other text gives something that is looked for in vain."""
+        """Undo `pack`, apart from the doubt. Any other text gives something that matches nothing."""
         kind, _space, rest = packed[:_PACKED_CHARS_MAX].partition(" ")
         born, _space, value = rest.partition(" ")
         if kind in get_args(NumberKind):
@@ -470,7 +470,7 @@ def _with_other_words(names: Sequence[str], text: str) -> list[str]:
 
 
 def select_candidates(query: Query, sought: Iterable[Sought]) -> Query:
-    """Return a query for the alerts that may want one of these, by the keys that the list itself goes by."""
+    """Return a query for the alerts that may want one of these, by the keys that the list itself uses."""
     terms: list[str] = []
     for sought_value in sought:
         terms += (f'"{net_token(key)}"' for _strength, key in _list_net_keys(sought_value))

@@ -18,11 +18,11 @@ _Source = TypeVar("_Source", bound=int | HasDescriptor)
 def wait_readable(sources: Iterable[_Source], wait_s: float | None = None) -> list[_Source]:
     """Return the sources on which a read would not block: input, its end or an error has come.
 
-    Returns an empty list after `wait_s`. With None it waits for ever.
+    Returns an empty list after `wait_s`. With None it waits without a limit.
     """
     by_descriptor = {source if isinstance(source, int) else source.fileno(): source for source in sources}
     poll = select.poll()
     for descriptor in by_descriptor:
         poll.register(descriptor, select.POLLIN)
-    events = poll.poll(None if wait_s is None else max(0, wait_s) * 1000)  # a negative time would mean for ever
+    events = poll.poll(None if wait_s is None else max(0, wait_s) * 1000)  # a negative time would mean no limit
     return [by_descriptor[descriptor] for descriptor, _ in events]

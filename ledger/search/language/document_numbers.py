@@ -42,7 +42,7 @@ _AFTER_SERIES: Final = LazyPattern(
     r"(?<=\b[A-ZА-Я]{2})(?i:,? ?(?:№|номер|nomer|raqami|number)| (?:seriya|серия)\w{0,2},?(?: №| raqami)?) ?(?=\d{7}\b)"
 )
 _CYRILLIC_SERIES: Final = LazyPattern(r"\b(?:[А-Я]{2}(?=[ -]?(?:№ ?)?\d{7}\b)|[а-я]{2}(?=\d{7}\b))")
-# A customs declaration: the post, the date, and a number that begins anew every year.
+# A customs declaration: the post, the date, and a number that restarts every year.
 DECLARATION: Final = LazyPattern(r"(?<!\d)\d{5,8} ?/ ?\d\d\.?\d\d\.?(?:\d\d){1,2} ?/ ?\d{6,7}(?!\d)")
 
 

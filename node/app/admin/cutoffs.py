@@ -58,7 +58,7 @@ def wait_for_logs(session: Session, keys: Collection[PublicKey], explicit_comman
         return True
     for reason in missing.reasons:
         notify(Notice(reason, is_alarm=True))
-    if session.is_answering and agreed(_("Go on without them? They become void for ever."), default=False):
+    if session.is_answering and agreed(_("Go on without them? They become void permanently."), default=False):
         return False
     if missing.may_arrive:
         notify(Notice(_("waiting for them, for up to {seconds} s ...").format(seconds=WAIT_S)))

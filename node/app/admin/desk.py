@@ -74,7 +74,7 @@ def _choose_unit(
     if local_node is None:
         return unit
     unit = unit or authority.unit_of(local_node.key)
-    # A node without a unit goes by its own name, such as "server", which may be no unit of any agency.
+    # A node without a unit uses its own name, such as "server", which may be no unit of any agency.
     is_node_name = not local_node.unit and unit == local_node.name
     if is_node_name and owner_of(unit, authority.agencies) is None:
         return f"{agency}-desk"

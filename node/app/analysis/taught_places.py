@@ -1,6 +1,6 @@
 """The names that `location` records teach the map, such as those of the border posts, which no public list has.
 
-They are read anew for each map, by an ordinary search. So a reader learns only from the records that they may read, a
+They are read again for each map, by an ordinary search. So a reader learns only from the records that they may read, a
 marked one is logged, and one that is erased, retracted or void teaches nothing. They never reach a signed value.
 """
 

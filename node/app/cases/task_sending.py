@@ -9,7 +9,6 @@ from dataclasses import replace
 
 from keys.errors import UsageError
 from ledger.records.field_values import named_officer, names
-from ledger.records.sharing_limits import limits_sharing
 from node.app.core.interaction import confirmed, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -21,7 +20,7 @@ from node.app.writing.path import DeclinedError, WriteBatch, write_changes
 from node.app.writing.read import read_record
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import target_of
-from node.text.consent import consent_notice
+from node.text.consent import warn_of_limit
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
@@ -111,8 +110,9 @@ def _add_readers_of_case(
     text = _("Each task is sealed for its unit and for the readers of the case. The case itself is not shared.")
     notify(Notice(text))
     units = [unit for task in tasks for unit in names(task.fields.get("to"))]
-    if case.agency != session.officer.agency and limits_sharing(case.mark) and planner.list_shut_out(audiences, units):
-        notify(consent_notice(case.short, case.mark, case.agency))
+    if planner.list_shut_out(audiences, units):
+        for warning in warn_of_limit(case.short, case.mark, case.agency, session.officer.agency):
+            notify(warning)
     if not confirmed(yes=session.yes):
         raise UsageError("nothing was signed")
     return widened

@@ -1,6 +1,6 @@
 """Builds the invitation with which another machine can reach this network (SPEC.md 8.3).
 
-It goes by mail to a machine that nobody has certified, and its size is limited. So it holds nothing that grows with the
+It is mailed to a machine that nobody has certified, and its size is limited. So it holds nothing that grows with the
 daily work: no node's log, and no body that may be withheld.
 """
 

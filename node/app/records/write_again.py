@@ -38,7 +38,7 @@ def write_again(session: Session, id_prefix: str, readers: Readers) -> WriteResu
     if document.is_given_up:
         raise UsageError("{id} was retracted, cancelled or replaced, so it is not written again", id=record["short"])
     if document.conflicts():
-        raise UsageError("the corrections of {id} disagree; write it anew", id=record["short"])
+        raise UsageError("the corrections of {id} disagree; write a new record", id=record["short"])
     fields = _copy_fields(document)
     if record["type"] == "evidence" and "record" in fields:
         fields["record"] = _find_copy(session, str(fields["record"])) or fields["record"]

@@ -7,7 +7,7 @@ from keys.errors import LocalError
 from ledger.compartments.lists import members_of
 from ledger.compartments.scope import compartment
 from ledger.records.handling import handling_level
-from ledger.records.sharing_limits import forbids_sharing
+from ledger.records.sharing_limits import needs_consent
 from node.api.calls.records import HistoryRequest, ShowRequest
 from node.api.request import send
 from node.api.source_ids import list_linked_ids, list_source_ids, list_source_ids_ever
@@ -15,7 +15,7 @@ from node.app.core.session import Session
 from node.app.reading.sealed import decrypt_thread
 from node.client.connection import borrow_node
 from node.client.sealed_access import DecryptedView
-from node.text.consent import consent_notice
+from node.text.consent import warn_of_limit
 from node.text.notices import Notice
 from protocol.body import parse_record
 from protocol.compartment import Definition, Grantee
@@ -27,7 +27,7 @@ def check_inherited_limits(
 ) -> None:
     """Raise LocalError if another agency's mark on a sealed source forbids the officer to add these audiences."""
     for source in _list_sealed_sources(session, view, record):
-        if _forbids(session, view, source, audiences):
+        if needs_consent(source.mark, source.agency, session.officer.agency, _judge_further(view, source, audiences)):
             raise LocalError(
                 "{id} comes from {source}, which is marked {mark}. {agency} must share that with them first.",
                 id=record.hex()[:7],
@@ -46,15 +46,15 @@ def warn_of_mentioned_limits(
         source = (
             _load_source(session, view, record, EntryId(bytes.fromhex(id_))) if len(id_) == 2 * len(record) else None
         )
-        if source is not None and _forbids(session, view, source, audiences):
-            yield consent_notice(id_[:7], source.mark, source.agency)
+        if source is not None:
+            further = _judge_further(view, source, audiences)
+            yield from warn_of_limit(id_[:7], source.mark, source.agency, session.officer.agency, further)
 
 
-def _forbids(session: Session, view: DecryptedView, source: "_SealedSource", audiences: Sequence[Definition]) -> bool:
-    return source.agency != session.key[1].agency and any(
-        forbids_sharing(source.mark, stays_in_agency=stays_in_agency(view, audience))
-        and adds_readers(source.view, source.read_as, audience)
-        for audience in audiences
+def _judge_further(view: DecryptedView, source: "_SealedSource", audiences: Sequence[Definition]) -> Iterator[bool]:
+    """Yield, for each audience that adds readers to a source, whether it stays in the officer's agency."""
+    return (
+        stays_in_agency(view, audience) for audience in audiences if adds_readers(source.view, source.read_as, audience)
     )
 
 

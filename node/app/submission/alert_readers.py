@@ -19,7 +19,7 @@ from protocol.codec import Value
 
 def offer_readers_of_alerts(session: Session, type_name: str, fields: Mapping[str, Value], readers: Readers) -> Readers:
     """Return the writer's unit and the alerts' senders if the person agrees to them, and otherwise `readers`."""
-    if type_name != "seizure" or not session.is_answering or not named_in(fields):
+    if type_name != "seizure" or not named_in(fields):
         return readers
     if is_sealed(fields, readers=readers):
         return _offer_senders(session, fields, readers)

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from keys.errors import HamkorError, UsageError, is_kept
@@ -14,7 +14,7 @@ from node.app.forms.questions import Answers, Question
 from node.app.records.drafts import drop, is_gone, note_record_id
 from node.app.submission.answers import add_implied_answers, move_plate_words
 from node.app.submission.readers import choose_readers
-from node.app.writing.change import PendingTie
+from node.app.writing.change import PendingTie, RecordChange
 from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_record
 from node.text.i18n import _
@@ -60,11 +60,12 @@ def submit_form(
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
     readers = choose_readers(session, answers, readers)
-    record, batch = read_record(session, answers.type, answers.fields(questions), readers=readers), WriteBatch()
+    record = _offer_readers(session, read_record(session, answers.type, answers.fields(questions), readers=readers))
+    batch = WriteBatch()
     record.ties, batch.confirms = tuple(ties), False if is_reviewed else None
     preview(session, [record], batch)
     protector = batch.protector(session)
-    protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, readers))
+    protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, record.readers))
     batch.before_submit = lambda _node, _drafts, ids: note_record_id(session, answers, ids[-1])
     try:
         written = write_changes(session, [record], batch)
@@ -75,6 +76,19 @@ def submit_form(
         raise
     _forget_draft(session, answers)
     return attach_files(session, written, files)
+
+
+def submit_record(session: Session, record: RecordChange, files: Sequence[FormFile] = ()) -> SubmittedRecord:
+    """Sign a record that a person or a script has given whole, and attach the files."""
+    return attach_files(session, write_changes(session, [_offer_readers(session, record)]), files)
+
+
+def _offer_readers(session: Session, record: RecordChange) -> RecordChange:
+    if not session.is_answering:
+        return record
+    from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
+
+    return replace(record, readers=offer_readers_of_alerts(session, record.type, record.fields, record.readers))
 
 
 def _forget_draft(session: Session, answers: Answers) -> None:

@@ -300,7 +300,7 @@ def _import_table(session: Session, table: Table, choice: MapChoice, options: Im
     if not is_asking:
         refuse_doubtful_guesses(choice.guesses)
     table, plan, preview = _preview_and_ask(session, table, choice, options)
-    if not options.dry_run and (error := find_stopping_error(plan)):  # before a confirmation that would be in vain
+    if not options.dry_run and (error := find_stopping_error(plan)):  # before a useless confirmation
         raise error
     is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, preview))
     while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):

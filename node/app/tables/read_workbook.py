@@ -200,7 +200,7 @@ class _Workbook:
         return self._whole_book().get_sheet_by_index(self.sheet_indexes[name])
 
     def _repacking(self, load: Callable[[], _Loaded]) -> _Loaded:
-        """Return what `load` does. If calamine refuses the file, try once more with a copy that is packed anew.
+        """Return what `load` does. If calamine refuses the file, try once more with a copy that is repacked.
 
         An archive describes each of its files twice. Some programs let the two differ, which only calamine minds.
         """

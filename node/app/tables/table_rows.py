@@ -372,7 +372,7 @@ class Table:
 
 
 def describe_fixing() -> str:
-    return _("type each cell that has {mark} anew").format(mark=TO_BE_FIXED.strip())
+    return _("retype each cell that has {mark}").format(mark=TO_BE_FIXED.strip())
 
 
 def unclear_header_problem() -> str:

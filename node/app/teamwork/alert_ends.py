@@ -189,7 +189,7 @@ def _list_undoing_steps(session: Session, chain: AlertChain, latest_ids: Collect
     for member in chain.members.values():
         if member["relation"] == "cancels":
             continue
-        alert = _load_alert(session, member["id"])  # anew, since retracting a cancellation may have written its end
+        alert = _load_alert(session, member["id"])  # again, since retracting a cancellation may have written its end
         slots = [ENDED + cause for cause in END_CAUSES if cause == "cancelled" or member["id"] in latest_ids]
         if len(refs := alert.refs(slots)) > 1:
             steps.append(read_step(session, alert, "end", {"undo": True}, refs))

@@ -137,7 +137,7 @@ def _check_may_hand_on(session: Session, unit: str, agencies: Sequence[str]) -> 
     own = [chain[0] for chain in send(session, WhoRequest(name=own_key)) if chain[0]["key"] == own_key]
     if not own or own[0]["agency"] not in agencies or "coordinator" not in own[0]["roles"]:
         raise UsageError(
-            "{unit} holds this exhibit, but no officer serves there now. A coordinator of {agencies} can hand it on.",
+            "{unit} holds this exhibit, but no officer serves there now. A coordinator of {agencies} can pass it on.",
             unit=unit,
             agencies=", ".join(agencies),
         )

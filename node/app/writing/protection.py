@@ -9,10 +9,9 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from keys.errors import HamkorError, UsageError
+from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.handling import handling_level, is_weaker, list_stated_parts
-from ledger.records.sharing_limits import limits_sharing
 from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
 from node.api.source_ids import list_linked_ids, list_source_ids
@@ -25,7 +24,7 @@ from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target
 from node.app.writing.twin_replies import refuse_sealed_reply
-from node.text.consent import consent_notice
+from node.text.consent import warn_of_limit
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.body import encode_record
@@ -137,12 +136,13 @@ class Protector:
         """A form that was begun on a record mentions it. That is no source, but its plates and names were copied."""
         for id_ in list_linked_ids(protection.fields, ("mentions",)):
             source = self.finder.find_readable(id_) if self.finder.find_sealed(id_) else None
-            if source is None or source.agency == self._agency or not limits_sharing(source.mark):
-                continue
-            try:
-                self.planner.check_sources(self._list_audiences(type_name, protection), [source])
-            except HamkorError:
-                yield consent_notice(source.short, source.mark, source.agency)
+            if source is not None and source.view is not None:
+                from node.app.sealing.inherited_limits import stays_in_agency  # imported late: few commands seal
+
+                audiences = self._list_audiences(type_name, protection)
+                further = self.planner.list_further(audiences, source.audiences)
+                stay_in_agency = [stays_in_agency(source.view, audience) for audience in further]
+                yield from warn_of_limit(source.short, source.mark, source.agency, self._agency, stay_in_agency)
 
     def is_secret_from_node(self, type_name: str, protection: Protection) -> bool:
         """Return whether the home's node will be unable to read a new record."""

@@ -1,4 +1,4 @@
-"""Signs changes, in plain or sealed for their readers. Only `path.write_changes` calls this."""
+"""Signs changes, unencrypted or sealed for their readers. Only `path.write_changes` calls this."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,6 +1,6 @@
 """Says which steps this program has code for. A schema only describes a step's fields: by itself, a step does nothing.
 
-So a step without a row here is refused, instead of being signed in vain. Add the row together with the code.
+So a step without a row here is refused, instead of being signed to no effect. Add the row together with the code.
 """
 
 from typing import Final

@@ -81,23 +81,23 @@ def plan_takeover(session: Session, first: Target) -> TakeoverPlan:
 
 def write_own_case(session: Session, first: Target, plan: TakeoverPlan, unit: str, write: WriteChanges) -> str:
     """Sign what is missing of the receiver's case and its ties, and return that case's id."""
-    unasked = copy(session)
-    unasked.yes = True  # the officer has been shown what follows, and a question must not cut it short
+    agreeing = copy(session)
+    agreeing.yes = True  # the officer has been shown what follows, and a question must not cut it short
     if plan.begun_case is None:
         link: Value = {"to": first.record.hex(), "relation": CONTINUES}
         fields: dict[str, Value] = {"title": plan.title, "status": "open", "lead_unit": unit, "links": [link]}
-        own_id, tied_ids = write(unasked, [read_record(unasked, "case", fields)]).ids[0].hex(), set[str]()
+        own_id, tied_ids = write(agreeing, [read_record(agreeing, "case", fields)]).ids[0].hex(), set[str]()
     else:
         own_id, tied_ids = plan.begun_case["id"], {*member_ids(plan.begun_case), plan.begun_case["id"]}
-    _share_like(unasked, target_of(unasked, own_id), first)
-    own_case = target_of(unasked, own_id)
+    _share_like(agreeing, target_of(agreeing, own_id), first)
+    own_case = target_of(agreeing, own_id)
     new_ids = [id_ for id_ in plan.member_ids if id_ not in tied_ids]
     with progress(_("records")) as bar:
         ties = []
         for done, id_ in enumerate(new_ids, 1):
-            ties += read_ties(unasked, own_case, id_, is_by_name=id_ in plan.by_name_ids)
+            ties += read_ties(agreeing, own_case, id_, is_by_name=id_ in plan.by_name_ids)
             bar.count(done, len(new_ids))
-    write(unasked, ties)
+    write(agreeing, ties)
     return own_id
 
 

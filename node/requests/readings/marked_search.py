@@ -52,7 +52,7 @@ class Searched:
         self.outside = Elsewhere()
 
     def with_outside(self, outside: Elsewhere) -> "Searched":
-        """Return a copy for one request, which also goes by what other indexes know of these records."""
+        """Return a copy for one request, which also uses what other indexes know of these records."""
         searched = copy(self)
         searched.outside, searched.elsewhere = outside, lambda marked: {**self.elsewhere(marked), **outside.counted_as}
         return searched

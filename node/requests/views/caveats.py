@@ -54,7 +54,7 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
         _add_comparisons(state, rows)
     else:
         caveats = dict.fromkeys(outdated_responses(type_name, document.agency, steps), "changed_since")
-    if type_name == "rfi" and any(map(list_replaced_answers, steps)):
+    if type_name == "rfi" and any(list_replaced_answers(step.step, step.fields) for step in steps):
         units = compute_request_progress(document.fields(), steps, index.voices(ledger), document.agency)
         caveats |= {answer: "replaced" for unit in units for answer in unit.replaced}
     if type_name == "alert":

@@ -14,7 +14,6 @@ from starlette.responses import JSONResponse, Response
 from keys.errors import HamkorError, UsageError
 from keys.translatable import TranslatableMessage
 from keys.workplace import workplace_of
-from ledger.records.sharing_limits import limits_sharing
 from node.api.calls.search import SearchMatch
 from node.app.core.interaction import YesOrNo, agreed
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -28,7 +27,6 @@ from node.app.records.correct import current_answers
 from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
-from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record
@@ -40,7 +38,7 @@ from node.app.writing.protection import Protector
 from node.app.writing.record_readers import ReaderPlanner
 from node.app.writing.target import target_of
 from node.system.clock import wall_ms
-from node.text.consent import consent_notice
+from node.text.consent import warn_of_limit
 from node.text.formatting import shorten_ids
 from node.text.i18n import _, noted
 from node.text.notices import Notice, notice_of
@@ -120,9 +118,9 @@ def new_from_record(call: PageCall) -> Response:
         record = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
     if record is None or record.get("masked") or "summary" not in record:
         return call.go(f"/r/{call.part('id')}")  # that screen says why
-    agency = record["author"]["agency"]
-    if record.get("sealed") and limits_sharing(record["marked"]) and agency != call.shift.owner.agency:
-        call.shift.announce([(consent_notice(record["short"], record["marked"], agency).text, True)])
+    if record.get("sealed"):
+        warnings = warn_of_limit(record["short"], record["marked"], record["author"]["agency"], call.shift.owner.agency)
+        call.shift.announce([(warning.text, True) for warning in warnings])
     return open_form(call, call.part("type"), start_from_record(record, call.part("type"), call.shift.owner.unit))
 
 
@@ -239,8 +237,6 @@ def write(call: PageCall) -> Response:
         fields, ties = answers.fields(questions), _list_ties(call, case)
         if call.field(":origin") == "sealed" and not is_sealed(fields, readers=readers):
             _confirm_if_plain(call, answers.type, fields, readers)
-        else:
-            readers = offer_readers_of_alerts(session, answers.type, fields, readers)
         try:
             with open_uploads(call) as files:
                 written = submit_form(session, questions, answers, readers=readers, files=files, ties=ties).written

@@ -59,7 +59,7 @@ export async function release({ owner, secret, lockS }) {
   const key = await importKey(secret);
   let screen = "/";
   for (const { parts: [head, ...contents] } of held) {
-    const bytes = await decrypt(key, head).catch(() => null); // it is another officer's if the browser was paired anew
+    const bytes = await decrypt(key, head).catch(() => null); // it is another officer's if the browser was paired again
     if (!bytes) continue;
     const kept = JSON.parse(new TextDecoder().decode(bytes));
     for (const [index, [token, name]] of kept.names.entries()) {

@@ -38,7 +38,7 @@ def _take(records: deque[memoryview], size: int) -> bytes:
 
 
 def _skip_characters(records: deque[memoryview], length: int, flags: int) -> None:
-    """Where a text goes on in the next record, that says anew whether a character takes one byte or two."""
+    """Where a text goes on in the next record, that says again whether a character takes one byte or two."""
     while (width := 2 if flags & _IS_WIDE else 1) * length > len(records[0]):
         length -= len(records.popleft()) // width
         (flags,) = _take(records, 1)

@@ -109,7 +109,7 @@ class SeizureRules(Rules):
         if target is None or target.agency != self.agency or not change.alters(*FIGURE_FIELDS):
             return None
         if change.is_imported and not any(slot.startswith(LINK) for slot in target.members or ()):
-            return None  # most rows of a table would cost a request in vain
+            return None  # most rows of a table would cost a needless request
         linked = self._load_linked(target)
         counted = linked.counted_for(target.record) if target.record in linked.reports else None
         return None if counted is None or counted == target.record else linked.reports[counted]

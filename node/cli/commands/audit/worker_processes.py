@@ -76,7 +76,7 @@ def _init_worker(checker: Checker) -> None:
 
 
 def _end_with_parent() -> None:
-    """End this worker when the audit is killed. It would wait for ever, and keep the audit's temporary files open."""
+    """End this worker when the audit is killed. It would wait forever, and keep the audit's temporary files open."""
     parent = parent_process()
     assert parent is not None
     parent.join()

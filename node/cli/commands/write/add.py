@@ -1,7 +1,6 @@
 """`hamkor add`: write a record, or many from a file."""
 
 import sys
-from dataclasses import replace
 from io import BufferedReader
 from pathlib import Path
 from typing import Final, cast
@@ -93,9 +92,9 @@ def add(
     records = given_fields(empty=False, fields=fields, file=file)
     changes = read_records(session, type_, records, readers)
     if len(changes) == 1 and session.is_answering:
-        from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
+        from node.app.submission.submit import submit_record  # imported late: it loads the forms
 
-        changes = [replace(changes[0], readers=offer_readers_of_alerts(session, type_, changes[0].fields, readers))]
+        return submit_record(session, changes[0]).written
     return write_changes(session, changes)
 
 

@@ -26,10 +26,9 @@ from node.app.records.drafts import (
     open_draft,
     references_in,
 )
-from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.app.submission.readers import choose_readers, describe_readers, must_choose_readers
-from node.app.submission.submit import FormFile, SubmittedRecord, attach_files, submit_form
-from node.app.writing.path import preview, write_changes
+from node.app.submission.submit import FormFile, SubmittedRecord, submit_form, submit_record
+from node.app.writing.path import preview
 from node.app.writing.protection import Protector
 from node.app.writing.read import check_named_fields, read_record
 from node.cli.parsing.arguments import Parser, add_key, add_yes, list_of
@@ -111,9 +110,8 @@ def new(
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
-        readers = offer_readers_of_alerts(session, type_, filled, readers)
         record = replace(read_record(session, type_, filled, readers=readers), typed=typed_fields)
-        return _to_outcome(session, attach_files(session, write_changes(session, [record]), files))
+        return _to_outcome(session, submit_record(session, record, files))
     answers = Answers(type_, given=filled if typed_fields else {}, began_ms=now_ms)
     if photo:
         answers.lines["photos"] = [str(path) for path in photo]
@@ -153,7 +151,6 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     )
     try:
         fill_in(session, questions, answers, readers=readers)
-        readers = _retry_key(partial(offer_readers_of_alerts, session, type_, answers.fields(questions), readers))
         session.memory.readers_shown = who_reads
         if session.yes:
             show_summary(questions, answers, with_given=True)
