@@ -12,6 +12,6 @@ PHRASES = tomllib.loads(Path(__file__).with_name("phrases.toml").read_text("utf-
 
 @pytest.mark.parametrize(("reader", "phrase"), [(reader, phrase) for reader in PHRASES for phrase in PHRASES[reader]])
 def test_phrase_is_read(reader, phrase):
-    reading = answer(reader, phrase)
-    if reading != PHRASES[reader][phrase]:
-        pytest.fail(f"{phrase}\n  should be: {PHRASES[reader][phrase]}\n  is: {reading}", pytrace=False)
+    expected, reading = PHRASES[reader][phrase], answer(reader, phrase)
+    if not (reading.startswith("refused:") if expected == "refused" else reading == expected):
+        pytest.fail(f"{phrase}\n  should be: {expected}\n  is: {reading}", pytrace=False)

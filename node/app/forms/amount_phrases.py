@@ -74,7 +74,8 @@ _PATTERNS: Final = {
     "one container": "(?:1|@one.subject) @container",  # «один пакет»
     "pieces": "@pieces.unit",
     "in wrapping": "@in_wrapping",
-    "each": r"@each|dan(?! @more)|[x×*@](?= \d)",  # «по 5 г», "5 grammdan", "3 x 5 g"
+    # «по 5 г», "5 grammdan", "3 x 5 g", "bags of 5 g"
+    "each": r"@each|dan(?! @more)|(?:[x×*@]|@container:en(?<=s) @of_each)(?= \d)",
     "number word": r"(?!an?(?!\S))@count",  # «два», but not the English article
     # «полтора кг», but not "o‘n bir yarim kg". Looking back needs a word of one length
     "one and a half": "(?<!on )@half.one_and_a_half(?= @half.unit)",
