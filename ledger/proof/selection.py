@@ -10,8 +10,8 @@ from ledger.entries.ledger import Ledger
 from ledger.proof.sealed_entries import decrypt_entry
 from ledger.records.document import RETRACTED, Document, Operation, fold
 from ledger.records.exhibits import ANSWER_STEPS
+from ledger.records.field_values import list_replaced_answers
 from ledger.records.missing_steps import may_be_custody
-from ledger.records.workflow import list_replaced_answers
 from ledger.search.operations import find_cause_of_absence, operation
 from ledger.search.remains import list_removers
 from protocol.body import parse_record

@@ -17,9 +17,9 @@ from ledger.proof.selection import OmittedStep, explain_omission
 from ledger.proof.signers import ProofSigners
 from ledger.proof.verdict import Proved, Verdict, Witness
 from ledger.records.document import ENDED, FIELD, FILE, LINK, TAG, WITHDRAWN, Document, Operation, SlotValue, fold
+from ledger.records.field_values import list_replaced_answers
 from ledger.records.missing_steps import may_be_custody
 from ledger.records.view import described, plain, plain_map, replacing, slot_name, summary, writer_view
-from ledger.records.workflow import list_replaced_answers
 from protocol.body import Record, parse_record, parse_step, rebuild_alert_end, time_of
 from protocol.charter import Charter
 from protocol.codec import Value

@@ -67,7 +67,12 @@ class WordPattern(LazyPattern):
 @cache
 def expand(pattern: str) -> str:
     """Return a regular expression in which each name of a group is replaced by its words."""
-    return _NAME.sub(lambda name: _join(list_entries(name[2]), is_folded=name[1] == "@"), pattern)
+    return _NAME.sub(lambda name: _expand_name(name[1], name[2]), pattern)
+
+
+@cache
+def _expand_name(sign: str, name: str) -> str:
+    return _join(list_entries(name), is_folded=sign == "@")
 
 
 def is_listed(folded: str, *names: str) -> bool:
@@ -105,8 +110,8 @@ def list_entries(name: str) -> tuple[WordEntry, ...]:
     path, _colon, language = name.partition(":")
     group, _point, meaning = path.partition(".")
     entries = (entry for entry in _parse_group(group) if language in ("", entry.language))
-    if found := tuple(entry for entry in entries if meaning in ("", entry.meaning)):
-        return found
+    if named_entries := tuple(entry for entry in entries if meaning in ("", entry.meaning)):
+        return named_entries
     raise KeyError(f"no file in {FOLDER} has the words {name}")
 
 

@@ -92,6 +92,7 @@ _PATTERNS: Final = {
     f"(?=(?: (?:{kinds.ABOUT}))? {_MASS}(?: (?:{kinds.GROSS}|{kinds.NET}))?$)",
     "adjective ending": "lik",  # "980 grammlik"
 }
+_NEEDS_ONE_OF: Final = {"total mass": ("total",), "gross or net": ("gross", "net")}  # or they are not even compiled
 _ADJECTIVE_ENDINGS: Final = tuple(fold("ый ая ым ой").split())
 _IN_SEVERAL_ENDINGS: Final = tuple(fold("ах larda").split())
 _DOSE_UNITS: Final = frozenset(("mg", "ml", "tablet", PIECES))
@@ -427,6 +428,8 @@ def _split_tokens(text: str) -> tuple[list[re.Match[str]], list[str]]:
 
 def find_phrases(kind: str, text: str) -> list[_Phrase]:
     """Return the phrases of one kind in a text."""
+    if kind in _NEEDS_ONE_OF and not any(find_phrases(part, text) for part in _NEEDS_ONE_OF[kind]):
+        return []
     tokens, words = _split_tokens(text)
     joined, phrases = " ".join(words), []
     for match in _compile(kind).finditer(joined):

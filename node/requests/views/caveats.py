@@ -13,9 +13,10 @@ from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
 from ledger.records.document import ENDED, WITHDRAWN, Document
 from ledger.records.exhibits import Receivers
+from ledger.records.field_values import list_replaced_answers
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
-from ledger.records.workflow import compute_request_progress, list_replaced_answers
+from ledger.records.workflow import compute_request_progress
 from ledger.search.alert_ends import list_ends
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.index import Index

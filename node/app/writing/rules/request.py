@@ -8,8 +8,7 @@ from keys.errors import UsageError
 from keys.workplace import workplace_of
 from ledger.authority.units import owner_of
 from ledger.records.called import list_called_officers, list_meant_officers
-from ledger.records.field_values import named_officer, names, request_kind
-from ledger.records.workflow import REPLACING_STEPS
+from ledger.records.field_values import REPLACING_STEPS, named_officer, names, request_kind
 from ledger.search.language.folding import fold
 from node.api.calls.teamwork import RfisRequest
 from node.api.request import send
