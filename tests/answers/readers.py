@@ -21,6 +21,7 @@ from ledger.search.language.person_text import read_person
 from ledger.search.query import parse_query, with_period, without_question_words
 from node.app.forms.end_times import parse_end
 from node.app.forms.normalize import record_filler
+from node.text.field_problems import problem_message
 from node.text.targets import describe_target
 from protocol.schema import record_problems
 
@@ -38,7 +39,7 @@ def _sign(field, text):
     fill = record_filler("seizure", _OWNER, NOW_MS, _ask_nobody, typed=True, keep=lambda _text: None)
     record = fill({**_SEIZURE, field: text})
     if problems := record_problems("seizure", record):
-        raise UsageError(str(problems))
+        raise UsageError("{why}", why=problem_message(problems[0]))
     return with_qualifiers(record)[field]
 
 

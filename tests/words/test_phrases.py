@@ -10,8 +10,12 @@ from tests.answers.readers import answer
 PHRASES = tomllib.loads(Path(__file__).with_name("phrases.toml").read_text("utf-8-sig"))
 
 
-@pytest.mark.parametrize(("reader", "phrase"), [(reader, phrase) for reader in PHRASES for phrase in PHRASES[reader]])
-def test_phrase_is_read(reader, phrase):
-    expected, reading = PHRASES[reader][phrase], answer(reader, phrase)
-    if not (reading.startswith("refused:") if expected == "refused" else reading == expected):
-        pytest.fail(f"{phrase}\n  should be: {expected}\n  is: {reading}", pytrace=False)
+@pytest.mark.parametrize("reader", PHRASES)
+def test_phrases_are_read(reader):
+    faults = []
+    for phrase, expected in PHRASES[reader].items():
+        reading = answer(reader, phrase)
+        if not (reading.startswith("refused:") if expected == "refused" else reading == expected):
+            faults.append(f"{phrase}\n  should be: {expected}\n  is: {reading}")
+    if faults:
+        pytest.fail("\n".join(faults), pytrace=False)

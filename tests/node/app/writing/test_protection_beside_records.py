@@ -15,7 +15,6 @@ from node.app.station.guests import refuse_guest
 from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.client import open_node
 from node.home import open_home
-from node.text.consent import consent_notice
 from tests.support.sealed_town import answering, town
 from tests.support.writing_officers import UMAROV, listening
 
@@ -255,7 +254,7 @@ def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town
 def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(town, unit, is_warned):
     case = write(town, "add case title=Burgut handling.codes=H1 --to scc-hq --yes")
     said = " ".join(town.ok(f"rfi task --case {case} --to {unit} Check --yes", "Tosheva").split())
-    assert (consent_notice(case[:7], "H1", "mia").text in said) == is_warned
+    assert (f"{case[:7]} is marked H1. Without the consent of mia," in said) == is_warned
 
 
 @pytest.mark.slow
