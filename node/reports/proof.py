@@ -204,9 +204,9 @@ def sealed_lines(view: Mapping[str, Any], _: Translate) -> list[str]:
     for compartment in view["sealed"]:
         readers, count = "; ".join(_reader_text(reader, _) for reader in compartment["readers"]), compartment["count"]
         message = (
-            _("This text was sealed for these readers only: {readers}.")
+            _("This text was first sealed for these readers: {readers}.")
             if count == total
-            else _("{count} of the {total} texts in this proof were sealed for these readers only: {readers}.")
+            else _("{count} of the {total} texts in this proof were first sealed for these readers: {readers}.")
         )
         lines.append(message.format(readers=readers, count=count, total=total))
         if compartment["owner"] is not None:

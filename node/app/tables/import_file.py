@@ -106,7 +106,8 @@ def preview_import(
         if compares and preview.type != "alert":
             with prompting(unattended := Unattended()):
                 carry_out(session, plan)
-            preview = replace(preview, wanted=tuple(alarm for alarm in unattended.alarms if "wanted" in alarm.kind))
+            wanted = (alarm for alarm in unattended.alarms if "wanted" in alarm.kind or alarm.kind == "sealed_lead")
+            preview = replace(preview, wanted=tuple(wanted))
         telling_columns = describe_telling_columns(source.table) if source.table else ()
         unitless = find_unitless_amounts(source.table) if source.table else {}
     if choice is None:

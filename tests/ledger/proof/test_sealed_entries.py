@@ -84,7 +84,7 @@ def test_the_page_says_that_it_was_sealed_and_for_whom(court: Court) -> None:
     alone, more = (" ".join(Page(page_of(court, proof)).words) for proof in (court.proof(), court.proof(*court.steps)))
     for text in (alone, more):
         assert WORD in text
-        assert "This text was sealed for these readers only" in text
+        assert "This text was first sealed for these readers" in text
         assert "all people of mia" in text
         assert "Saidova (scc)" in text
     assert "the key that decrypts this text" in alone
@@ -95,7 +95,7 @@ def test_of_a_plain_step_nobody_says_that_it_was_sealed(court: Court) -> None:
     step = court.step(court.officer, court.record, "comment", text="open")
     proof = build_proof(court.ledger, court.record, [step], {court.record: court.seal_of(court.record)})
     text = " ".join(Page(page_of(court, proof)).words)
-    assert "1 of the 2 texts in this proof were sealed for these readers only" in text
+    assert "1 of the 2 texts in this proof were first sealed for these readers" in text
 
 
 def test_a_plain_step_changes_nothing_in_a_sealed_record(court: Court) -> None:

@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from ledger.records.seized_items import GRAMS
+from node.app.forms.amount_phrases import split_amount_qualifiers
 from node.app.forms.amounts import merge_two_units
 from node.app.forms.substances import known_substance
 from node.app.tables.column_formats import number_in
@@ -17,6 +18,7 @@ from node.app.tables.headers.header_names import unit_named
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.header_columns import HeaderColumns
 from node.app.tables.rows.row_fields import cell_at
+from node.app.tables.rows.row_words import has_digit
 
 _AMOUNT: Final = re.compile(r"(\d[\d ',.\u202f]{0,30}?) ?(?:([^\W\d]{1,12})\.?)?")
 _SIMPLE: Final = re.compile(r"\d{1,12}(?:[.,]\d\d?)?", re.ASCII)  # as most amounts are written; a shortcut
@@ -78,7 +80,10 @@ def _number(cell: str, mark: str) -> tuple[str, str]:
         return cell, ""
     if _SIMPLE.fullmatch(cell):
         return cell.replace(",", "."), ""
-    if (match := _AMOUNT.fullmatch(cell) or _AMOUNT.fullmatch(merge_two_units(cell[:40])[0])) is None:
+    match = _AMOUNT.fullmatch(cell)
+    if match is None and has_digit(cell):  # «ок. 100», «1 кг 200 г»
+        match = _AMOUNT.fullmatch(merge_two_units(split_amount_qualifiers(cell[:40]).text)[0])
+    if match is None:
         return "", ""
     for separator in (mark, ".", ",") if mark else (",", ".") if "." not in cell else (".", ","):
         if digits := number_in(match[1], separator):

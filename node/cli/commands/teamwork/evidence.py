@@ -47,7 +47,16 @@ from node.cli.commands.teamwork.exhibit_results import (
     read_claims,
 )
 from node.cli.parsing.adapter import Adapter
-from node.cli.parsing.arguments import Parser, Words, add_id_or_choice, add_signing, add_why, command, subcommands
+from node.cli.parsing.arguments import (
+    Parser,
+    Words,
+    add_id_or_choice,
+    add_signing,
+    add_why,
+    add_yes,
+    command,
+    subcommands,
+)
 from node.cli.terminal.output import hanging_lines, note, say_lines, say_row, terminal_width
 from node.cli.terminal.prompt import needed
 from node.cli.terminal.row_lines import warning_lines
@@ -158,6 +167,7 @@ def _add_key(parser: argparse.ArgumentParser) -> None:
     key = argparse.SUPPRESS if can_ask() else None  # None would undo `evidence --key FILE give`
     parser.add_argument("--key", metavar="FILE", type=Path, default=key, help=_("your key file (default: HAMKOR_KEY)"))
     add_signing(parser)
+    add_yes(parser)
 
 
 def evidence_menu(session: TerminalSession) -> int | WriteResult:

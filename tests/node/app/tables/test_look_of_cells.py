@@ -298,3 +298,10 @@ def test_conditional_format_is_noticed_only_if_it_strikes_text_out(tmp_path, wri
     path = tmp_path / write.__name__.replace("write_", "book.")
     write(path, [HEADER, ROW], rule_strikes=strikes)
     assert sheet_of(path, path.name).layout().may_strike_out == strikes
+
+
+def test_approximate_amount_counts_towards_the_tables_total(tmp_path):
+    path = tmp_path / "t.csv"
+    path.write_text(";".join(HEADER) + "\n14.03.2026;Навои;опий;34\n15.03.2026;Навои;опий;ок. 100\nИтого;;;134\n")
+    table = Table(sheet_of(path, path.name), likeliest(HEADER, "seizure")[0].map, "seizure")
+    assert (len([*table]), table.sorter.differences) == (2, [])

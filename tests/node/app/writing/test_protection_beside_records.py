@@ -15,6 +15,7 @@ from node.app.station.guests import refuse_guest
 from node.app.submission.alert_readers import offer_readers_of_alerts
 from node.client import open_node
 from node.home import open_home
+from tests.support.clerk import saying
 from tests.support.sealed_town import answering, town
 from tests.support.writing_officers import UMAROV, listening
 
@@ -327,6 +328,18 @@ def test_seizure_is_offered_a_seal_even_if_only_the_locked_key_opens_the_alert(t
     _path, key = session.memory.unlocked.popitem()
     with patch.object(Session, "unlock", return_value=key), listening(answer=True):
         assert offer_readers_of_alerts(session, "seizure", {"vehicles": ["60C445CC"]}, None) == ["sss-hq", "scc-hq"]
+
+
+def test_script_is_warned_and_a_clerk_is_asked_before_a_plain_seizure_follows_a_sealed_alert(town):
+    town.ok("alert send --to mia-hq --target 60C446CC Quiet --sealed --yes", "Karimov")
+    seizure = "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' vehicles=60C446CC --yes"
+    assert "Only a sealed alert has named 60C446CC" in town.run(seizure, "Karimov")[2]
+    assert "Only a sealed alert" not in town.run(f"{seizure} --to mia-hq", "Karimov")[2]
+    Path("t.csv").write_text("date,region,drug,amount,plate\n15.03.2025,Buxoro,heroin,5 g,60C446CC\n")
+    with saying("yes", "no") as questions:
+        town.run("import t.csv", "Karimov")
+    assert questions == ["Is this right?", "Sign this?"]
+    assert town.json("find substance:heroin 60C446CC")["hits"] == []
 
 
 def test_look_up_leaves_no_file_that_ties_a_sealed_record_to_a_plate(town, monkeypatch):

@@ -56,6 +56,7 @@ def test_nothing_is_asked_if_no_value_was_read_or_the_person_has_said_yes(town):
     with answering():
         town.ok(f"comment {bag.id} dry", "Karimov")
         town.ok(f"evidence give {bag.id} --to scc-hq --seal A1 --mass 1000", "Karimov")
+        town.ok(f"evidence record {Bag(town).id} --what weighed --seal A1 --mass '1 кг' --yes", "Karimov")
         seizure = town.ok(f"{SEIZURE} items='марихуана 43 г' --yes", "Karimov").split()[0]
     assert town.json(f"show {seizure}")["fields"]["items"][0]["form"] == "unspecified"
 
