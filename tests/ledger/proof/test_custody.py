@@ -158,8 +158,6 @@ def play(seed, count, folder):
     return seen
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_proof_has_the_flags_of_the_list_or_cannot_tell(tmp_path):
     seen = play(0, 30, tmp_path)
     assert seen.keys() >= {"differs", "given_twice", "not_held", "no effect", "cannot tell"}

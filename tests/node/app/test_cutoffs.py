@@ -78,7 +78,7 @@ def test_a_person_may_choose_to_go_on(town, records):
         assert town.run("stolen Saidov", "mia")[0] == 9
     with answering("yes", "yes") as questions:
         assert "Revoked: Saidov" in town.ok("stolen Saidov", "mia")
-    assert "void for ever" in questions[0]
+    assert "void permanently" in questions[0]
 
 
 @pytest.mark.slow
@@ -87,8 +87,6 @@ def test_the_report_of_a_loss_warns_too(town, records):
     assert UNSEEN in town.ok("stolen Saidov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_revoke_waits_for_the_log_and_keeps_what_arrives(town, records, monkeypatch):
     monkeypatch.setattr(cutoffs, "fetch_holdings", lambda home: KnownHoldings(load_holdings(home), may_arrive=True))
     monkeypatch.setattr(cutoffs, "sleep", lambda _seconds: town.carry("scc-hq", "mia-hq"))
@@ -157,8 +155,6 @@ def test_a_node_that_has_only_its_invitation_does_not_void_the_node_that_it_repl
     assert town.json("revoke mia-hq --reason dead --yes", "mia", "new")["last"] is not None
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_proposal_that_ends_logs_refuses_and_a_vote_only_warns(town, records):
     refusal = town.refused("council propose remove mia --yes", "scc")
     assert UNSEEN in refusal
@@ -168,8 +164,6 @@ def test_a_proposal_that_ends_logs_refuses_and_a_vote_only_warns(town, records):
     assert UNSEEN in town.ok(f"council approve {proposal} --yes", "sss")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_new_root_key_is_not_proposed_on_a_part_of_the_old_ones_log(town):
     town.ok("agency new sss --title sss", "sss-2")
     expect(key_of("sss.key"), 9)
@@ -197,8 +191,6 @@ def test_a_stopped_node_says_what_it_lacks_until_a_bundle_brings_it(town, record
     assert "INCOMPLETE" not in town.ok("backup copies")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_stick_settles_a_total_that_a_revocation_has_made_unreachable(town):
     town.carry("mia-hq", "scc-hq")
     expect(None, 500)

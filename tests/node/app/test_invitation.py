@@ -150,8 +150,6 @@ def test_the_text_is_the_same_invitation(town, chief):
     assert town.json("invite --text")["text"] == to_text(Path("new.inv").read_bytes())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_preview_of_a_revocation_says_that_it_lacks_the_withheld_texts(town, chief):
     invite(town)
     town.ok(SETUP, at="post")

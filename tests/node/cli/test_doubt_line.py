@@ -52,8 +52,6 @@ def test_a_healthy_node_has_no_doubt(office: Office) -> None:
     assert "coverage" not in office.json(0, "find", "01A111AA")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_the_first_screen_warns_a_month_before_an_alert_lapses(office: Office, later: Later) -> None:
     later(55)
     assert "lapse" not in office.ok(0)
@@ -61,8 +59,6 @@ def test_the_first_screen_warns_a_month_before_an_alert_lapses(office: Office, l
     assert office.ok(0).count("alert lapses on") == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_only_hidden_records_that_could_be_in_the_answer_are_counted(office: Office, later: Later) -> None:
     later(95)
     for words, count in (("wanted",), 1), (("find", "type:vehicle"), 1), (("find", "01A111AA"), 4), (("stats",), 0):

@@ -61,8 +61,6 @@ def typing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Typing:
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, typing: Typing) -> None:
     town.ok(SEIZURE, "Karimov")
     town.ok("ask scc-hq 'what came this month'", "Karimov")
@@ -93,8 +91,6 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
     assert ("reported stolen" in status, "rekey" in status) == (True, False)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing: Typing) -> None:
     assert "Agency: scc; unit: imt-4" in typing("--home imt-4 help writing")
     screen = typing("--home imt-4 officer new --kdf interactive", "Турсунов Азиз", "pw", "pw", "wrong words", "")
@@ -118,8 +114,6 @@ def test_enter_takes_the_inviters_agency_or_none(monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_news_of_a_period_has_ones_own_and_handover_counts_alerts_that_hold(
     town: Town, typing: Typing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -206,8 +200,6 @@ def test_mistakes_are_named_before_anything_is_asked(
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_an_alert_comes_first_and_outlives_a_foreign_cancellation(town: Town, typing: Typing) -> None:
     town.ok("alert send --to imt-4 --target 75D555DD 'Stop the Cobalt'", "Karimov")
     alert = town.json("alert list")["rows"][0]["short"]

@@ -57,8 +57,6 @@ def fields(town, screen, by="Karimov"):
     return town.json(f"show {screen.out.split()[0]}", by)["fields"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_intelligence_for_one_agency_takes_a_text_and_two_grades(town, sit):
     screen = sit("--lang ru new", "1", "3", "Синяя фура", "В", "2", "7", "срочно", "9", "Термез", "6", "14.03.2025", "")
     sent = fields(town, screen, "Tosheva")
@@ -96,8 +94,6 @@ def test_person_is_asked_whether_a_point_marks_thousands_and_a_script_is_not(tow
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town, sit):
     record = town.json(SEIZURE, "Karimov")["ids"][0]
     assert "a factor of 975" in sit(f"fix {record} items[0].amount=2.410 items[0].unit=g", "1", "", status=2).err
@@ -107,8 +103,6 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
     assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.usefixtures("store_stays_open")
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
@@ -135,8 +129,6 @@ def test_a_seizure_without_an_exhibit_leads_to_registering_one(town, sit):
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_lines_with_several_answers_are_taken_apart(town, sit):
     screen = sit(
         "seizure", "14.03.2025 at 2 pm", "Termiz", "75 A 128 BB white Nexia", "", "Ergashev Botir 1988, Qodirov Aziz",
@@ -173,8 +165,6 @@ def test_the_seizure_that_happened_last_comes_first_and_a_taker_hears_that_all_a
     assert told.index("ведомств") < told.index("пломбы")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.usefixtures("store_stays_open")
 def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "2.45").replace("Buxoro", "Andijon"), "Karimov")["ids"][0]
@@ -190,8 +180,6 @@ def test_kilograms_typed_as_grams_are_questioned_and_a_giver_hears_of_changes(to
     assert "seal F2, 2400 g" in " ".join(town.ok("handover", "Tosheva").split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_form_finds_a_phone_beside_a_name_in_sealed_records_or_says_that_it_did_not_look(town, sit, monkeypatch):
     town.report("'The courier uses +998 90 123 45 67' --to Karimov", "Tosheva")
     typed = ("now", "Termiz", "no", "Norqobilov +998 90 123 45 67", "no", "heroin 1 kg powder", "", "", "no", "")

@@ -116,8 +116,6 @@ def test_every_command_refuses_a_wrong_value_beside_a_right_one(office: Office, 
     assert (status, "the nearest is substance:opium" in out + err, [*tmp_path.iterdir()]) == (2, True, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_program_is_refused_too_and_a_watch_is_only_warned_of_what_may_yet_come(node: Node) -> None:
     with pytest.raises(UsageError, match="region:UZ-SU"):
         find(node, "region:Termiz")

@@ -64,8 +64,6 @@ def test_drafts_go_with_their_record_and_others_stay(network: Network, command: 
     assert len(holders(network, "giraffe")) == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_drafts_go_with_a_correction_that_they_quote(network: Network) -> None:
     record = network.write("tosheva", "add", "vehicle", "plate=01Z987ZZ", "narrative=horse")
     correction = network.write("tosheva", "fix", record, "narrative=zebra")

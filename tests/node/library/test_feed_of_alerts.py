@@ -1,13 +1,9 @@
 """A feed says what has become of an alert whose row has come back."""
 
-import pytest
-
 from tests.support.library_network import ALERT
 from tests.support.library_network import net as net
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_row_that_is_back_is_said_not_to_be_wanted_if_an_officer_has_cancelled_its_alert(net):
     client = net.client("mia")
 

@@ -154,8 +154,6 @@ def test_threads_that_use_the_same_name_write_one_record(net):
     assert [record["id"] for record in client.find("type:case")] == [*{written.id for written in results}]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_repeat_says_again_what_is_wanted(net):
     client = net.client("scc")
     alert = client.add("alert", {**ALERT, "targets": ["01A777BC", "01B222BB"]}).id

@@ -33,8 +33,6 @@ def test_a_look_up_has_the_records_of_a_joined_person(net):
     assert mia.find("Saidov Rustam").followed == ()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_two_reports_that_a_program_has_joined_count_once(net):
     client = net.client("mia")
     reports = [client.add("seizure", SEIZURE).id for _report in range(2)]

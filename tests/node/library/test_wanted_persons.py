@@ -29,8 +29,6 @@ def test_a_suspect_is_wanted_or_possibly_wanted_by_the_comparison_of_persons(net
         assert list_warnings(written) == dict.fromkeys(expected, (alert,)), suspect
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_persons_record_is_compared_with_its_date_of_birth_also_when_that_is_corrected(net):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["Бобоев Рустам 1975"]}).id
@@ -43,8 +41,6 @@ def test_a_persons_record_is_compared_with_its_date_of_birth_also_when_that_is_c
     assert list_warnings(fed) == {"wanted": (alert,)}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_patronymic_or_a_date_in_words_does_not_hide_the_alert_under_another_name(net):
     client = net.client("mia")
     client.add("person", {"names": [{"name": "Rahmonov Bobur"}, {"name": "Nazarov Timur"}], "date_of_birth": "1980"})

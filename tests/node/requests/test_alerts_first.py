@@ -88,8 +88,6 @@ situations = pytest.mark.parametrize("situation", ["received", "rebuilding", "re
 
 
 @situations
-@pytest.mark.slow
-@pytest.mark.ci
 def test_an_alert_and_its_end_reach_every_output_before_the_backlog(situation):
     node = BusyNode()
     unreported = node.become_busy(situation)

@@ -76,8 +76,6 @@ def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units
     assert "A1" not in held
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "--until=01.02.2020", "Long ago.")
     for officer in ("karimov", "tosheva"):
@@ -85,8 +83,6 @@ def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, win
     assert re.search("overlaps .*No longer in force .*Long ago", text_of(window.get("/board")))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> None:
     seize(units, "2024-02-05", "opium 500 g powder")
     seize(units, "2024-03-05", "heroin 1111.25 g powder")
@@ -135,8 +131,6 @@ def test_column_has_one_unit_and_one_number_of_decimals() -> None:
     assert [*map(mass_column(masses[2:]), masses[2:])] == ["40.0 g", "0.2 g", "0.0 g"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_namesakes_records_are_only_offered_and_keep_their_label(units: Units, window: Window) -> None:
     person = units.write("karimov", "add", "person", "names=Rahimov Aziz", "date_of_birth=1978", "phones=901112233")
     picked, other = (
@@ -181,8 +175,6 @@ def test_wide_chart_draws_the_main_points_and_counts_the_rest(
 # Tests that seal a record come last, because each later screen takes longer for decrypting it.
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_file_says_that_it_counts_a_sealed_record_and_lacks_its_text(units: Units, window: Window) -> None:
     seize(units, "2021-05-05", "heroin 9 g powder", "place=Burgut", "--to=imt-4", "--yes")
     screen = window.get(window.send("/picture/export?kind=month&first=20210501", {"format": "csv"}))

@@ -179,8 +179,6 @@ def test_location_teaches_only_its_readers_and_only_while_it_stands(night: tuple
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_sightings_are_joined_in_order_of_time_on_every_map(night: tuple[Units, Window]) -> None:
     units, window = night
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "--target=75K917MA", "--target=01A777BC", "Stop them")

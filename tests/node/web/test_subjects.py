@@ -43,8 +43,6 @@ def caveats(screen: str) -> dict[str, str]:
         ("plate:204", None), ("01B204CA heroin", None), ("01B204CA type:alert", None), ("Saidov", None), ("4567", None),
     ],
 )  # fmt: skip
-@pytest.mark.slow
-@pytest.mark.ci
 def test_only_one_whole_plate_phone_or_name_is_a_subject(words: str, text: str | None) -> None:
     subject = read_subject(words)
     assert (subject and subject.text) == text
@@ -113,8 +111,6 @@ def test_people_are_joined_by_name_and_year(units: Units, window: Window) -> Non
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_unknown_phone_says_so_and_fills_in_the_forms(window: Window) -> None:
     address = window.send("/find", {"words": "93 555 00 11"})
     assert "nothing on record here" in window.get(address).lower()
@@ -124,8 +120,6 @@ def test_unknown_phone_says_so_and_fills_in_the_forms(window: Window) -> None:
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_id_in_the_search_box_opens_its_record(units: Units, window: Window) -> None:
     record = units.write("karimov", *SEIZURE)
     assert window.send("/find", {"words": record[:7].upper()}) == f"/r/{record[:7]}"
@@ -213,8 +207,6 @@ def test_chart_opens_with_an_excerpt_that_keeps_its_alert(window: Window, courie
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_chart_loads_what_it_draws_and_counts_each_match_once(
     units: Units, window: Window, courier: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -235,8 +227,6 @@ def test_chart_loads_what_it_draws_and_counts_each_match_once(
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(list_limits, "CHART_MATCHES", 25)
     address = window.send("/links", {"entity": f"Person:{courier}"})
@@ -247,8 +237,6 @@ def test_chart_keeps_an_alert_beyond_all_bounds(window: Window, courier: str, mo
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_later_namesake_does_not_hide_a_person(units: Units, window: Window, monkeypatch: pytest.MonkeyPatch) -> None:
     for limit in ("PAGE_EVENTS", "CHART_FIRST_MATCHES"):
         monkeypatch.setattr(list_limits, limit, 2)
@@ -261,8 +249,6 @@ def test_later_namesake_does_not_hide_a_person(units: Units, window: Window, mon
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_ordinary_words_are_searched_as_a_name_only_if_their_table_has_it(
     units: Units, window: Window, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -300,8 +286,6 @@ def test_a_plate_with_many_records_keeps_its_older_alert_and_facts(
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_wanted_man_is_shown_by_any_spelling_and_before_not_on_record(units: Units, window: Window) -> None:
     units.write("karimov", *SEIZURE, "suspects=Юсупов Азиз 1987")
     sister = units.write("karimov", *SEIZURE, "suspects=Юсупова Азиза 1987")
@@ -316,8 +300,6 @@ def test_a_wanted_man_is_shown_by_any_spelling_and_before_not_on_record(units: U
 
 
 @pytest.mark.live
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_suspects_line_shows_a_declined_or_a_near_alert(units: Units, window: Window) -> None:
     units.write("karimov", "alert", "send", "--to=imt-4", "Задержать Щеглова Якова, вооружён")
     for name, caveat in (("Щеглов Яков", "similar spelling"), ("Щеглов Захар", "matches «Щеглов»")):

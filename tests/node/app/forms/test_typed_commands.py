@@ -137,8 +137,6 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
     assert "with a colon" in " ".join(str(town.run("import t.csv --dry-run", "Karimov")).split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(("columns", "cells", "expected"), [
     ("Изъято", "гашиш 2,5 г, героин 1,5 г", "two columns"),
     ("Изъято", "опий 5 г", "two columns"), ("Вид;Вес, г", "марихуана (кг);2", "another unit"),
@@ -186,8 +184,6 @@ def test_script_imports_the_qualifier_in_a_header(town, columns, qualifier):
     assert {*town.json("stats")["rows"][0]["qualified"]} == {qualifier}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_search_reads_an_abbreviated_region(town):
     record = town.json("add seizure seized_at=now region=UZ-TO items='опий 5 г'", "Karimov")["ids"][0]
     for words in ("Таш. обл.", "Таш. обл. опий"):

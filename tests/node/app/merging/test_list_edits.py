@@ -46,8 +46,6 @@ def test_words_stay_with_their_items(town: Correctors) -> None:
     assert words == [None, None, "gashish 1 kg kukun", "kokain 5 g kukun"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_one_element_is_in_conflict_and_is_settled_alone(town: Correctors) -> None:
     record = town.fix_apart("items[0].amount=2.5 items[2].amount=7", "items[0].amount=3 items[1].amount=300")
     shown = town.page(record)
@@ -115,8 +113,6 @@ def test_adding_to_a_text_in_conflict_is_refused(town: Correctors) -> None:
     assert town.fields(record)["narrative"] == "three"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_accepted_proposal_changes_only_what_it_proposed(town: Correctors) -> None:
     record = town.sign_seizure()
     town.ok(f"fix {record} suspects+=Boboev items[1].amount=300 items[2].amount=2", *OTHER_AGENCY)
@@ -212,8 +208,6 @@ def test_sealed_record_merges(town: Correctors) -> None:
     assert (suspects, amounts) == (["Aliev", "Boboev", "Choriev", "Davronov"], ["3", "250", "1"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_history_shows_each_change_as_its_writer_saw_it_and_a_proof_names_both_authors(town: Correctors) -> None:
     record = town.fix_apart("suspects+=Boboev items[0].amount=2.5", "suspects+=Choriev items[1].amount=300")
     history = town.ok(f"history {record}")

@@ -16,8 +16,6 @@ def revoke(town, last):
 
 
 @pytest.mark.parametrize("readers", ["", "--to scc-hq"])
-@pytest.mark.slow
-@pytest.mark.ci
 def test_copy_has_the_corrections_and_the_mark_and_its_exhibits_are_not_lost(town, readers):
     last = town.report("Earlier", "Saidov")
     seizure = write(town, f"add seizure seized_at=2026-03-14 region=UZ-SU items='geroin 700 kg kukun' {readers} --yes")
@@ -36,8 +34,6 @@ def test_copy_has_the_corrections_and_the_mark_and_its_exhibits_are_not_lost(tow
     assert town.json(f"show {exhibit} --why 'case 7'", "Karimov")["fields"]["record"] == shown["id"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_what_its_author_took_back_is_neither_offered_nor_written_again(town):
     last = town.report("Earlier", "Saidov")
     alert, person = write(town, "alert send --to scc-hq --target 20J777JJ Stop"), write(town, "add person names=Olimov")

@@ -94,8 +94,6 @@ def test_all_outputs_agree_with_the_list(net, seed, monkeypatch):
         assert certain or run(net, "mia", "alert", "sighting", value, "seen")[0] != 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_every_row_is_compared_and_only_the_print_is_cut(net, monkeypatch):
     monkeypatch.setattr(list_limits, "WANTED_NOTICES", 2)
     plates = [f"01A{number}BC" for number in range(100, 400)]
@@ -235,8 +233,6 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     assert feed({1: rows[1]}) == (0, 1, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_feed_does_not_retract_a_target_that_an_officer_has_added(net):
     client = net.client("mia")
     rows = {number: ALERT | {"targets": [f"46J46{number}JJ"]} for number in (1, 2, 3)}
@@ -320,8 +316,6 @@ def test_marked_seizure_gives_the_card_that_a_plain_one_would_and_no_other_is_re
     assert ["duty" in run(net, "mia", "consultations", id_)[1] for id_ in (wanted, other)] == [True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_it_stops_looking(net, monkeypatch):
     client = net.client("mia")
     client.add("person", {"names": [{"name": "Qodirov Akmal"}, {"name": "Bekov Timur"}], "date_of_birth": "1982"})
@@ -333,8 +327,6 @@ def test_alert_under_another_name_is_named_to_a_stop_and_a_long_feed_says_that_i
 
 
 @pytest.mark.parametrize("words", ['"01 A 777 BC"', '"+998 90 123 45 67"', '"Bobur Ergashev"'])
-@pytest.mark.slow
-@pytest.mark.ci
 def test_target_in_quotes_is_wanted(net, words):
     client = net.client("mia")
     alert = client.add("alert", ALERT | {"targets": ["01A777BC", "+998901234567", "Ergashev Bobur 1980"]}).id
@@ -343,8 +335,6 @@ def test_target_in_quotes_is_wanted(net, words):
 
 
 @pytest.mark.parametrize("words", ["Ergashev Nexia", "Ergashev Bob", "phone:4567"])
-@pytest.mark.slow
-@pytest.mark.ci
 def test_part_of_a_target_is_not_called_a_mention(net, words):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": ["+998901234567", "Ergashev Bobur 1980"], "instruction": "In a Nexia"})
@@ -452,8 +442,6 @@ def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
     assert "add --why" in town.ok("add vehicle plate=01A333AA", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
     alert = town.json("alert send --to mia-hq --target 01A777BC 'Call 93 555 00 11' --yes", "Karimov")["ids"][0]
     assert f"alert {alert[:7]}, which only possibly" in town.refused("alert sighting 935550011 stopped", "Karimov")
@@ -473,8 +461,6 @@ def send(town, *targets, more="Stop"):
     return town.json(f"alert send --to scc-hq {words} {more}", "Karimov")["ids"][0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_text_that_may_answer_a_sealed_alert_is_not_published_on_a_plain_one(town):
     plain = send(town, "33A102AA")
     send(town, "33A999AA", more="'It travels with 33A102AA' --sealed --yes")
@@ -568,8 +554,6 @@ def test_alert_that_only_the_key_opens_is_reported_once_signing_has_opened_it(to
     assert notices.index("your key is locked") < notices.index("80E844EA is WANTED")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_question_to_the_desks_shows_an_alert_that_only_the_askers_key_opens(town):
     town.ok(
         "add alert kind=alert status=actual to=mia-hq targets=80E845EA instruction=Stop --to Karimov --yes", "Tosheva"

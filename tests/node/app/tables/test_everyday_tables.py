@@ -101,8 +101,6 @@ def test_a_bad_or_doubtful_cell_concerns_only_its_row_and_its_line_is_named() ->
     assert "line 4: +998964901542: this operator code is not known" in warnings(described)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_own_tables_are_recognised(town: Town) -> None:
     for time in ("2024-03-14 03:10+03:00", "2024-03-15T19:00:00Z", "2024-03-16T10:00:00.750-08:00"):
         KARIMOV.add("seizure", seized_at=time, region="Navoiy", items="героин 5 г порошок; трамадол 20 таблеток")

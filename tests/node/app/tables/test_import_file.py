@@ -58,8 +58,6 @@ def session(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Iterator[Sess
     assert capsys.readouterr() == ("", "")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_table_is_previewed_imported_once_exported_and_retracted(session: Session, tmp_path: Path) -> None:
     person = ScriptedPerson("g", agrees=True)
     with prompting(person):

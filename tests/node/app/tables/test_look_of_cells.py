@@ -267,8 +267,6 @@ def test_slash_separates_whole_phones(read):
     assert fields["phones"] == ["90 111-22-33", "91 444-55-66"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_table_of_refused_rows_has_every_row_of_a_merged_record(town):
     rows = [
         ["№", *HEADER, "ФИО"],

@@ -62,8 +62,6 @@ def test_nothing_is_kept_without_an_answer_and_an_answer_is_remembered(town):  #
     assert only_fields(town, "0047")["own"] == {"КУСП": "0047"}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("file", ["out.csv", "out.xlsx"])
 def test_own_fields_are_corrected_by_label_and_survive_an_export(town, file):  # noqa: F811
     words = " ".join(f"'own.{label}={text}'" for label, text in TEMPTING.items())
@@ -76,8 +74,6 @@ def test_own_fields_are_corrected_by_label_and_survive_an_export(town, file):  #
     assert (answer["written"], answer["known"], answer["changed"]) == (0, 1, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_dialogue_reads_a_drug_and_its_amount_from_one_cell(town):  # noqa: F811
     Path("t.csv").write_text("Дата;Место;Находка\n02.02.2025;Термез;героин 12 г\n", "utf-8")
     with saying("it is one of", "drug and amount", "yes"):
@@ -85,8 +81,6 @@ def test_dialogue_reads_a_drug_and_its_amount_from_one_cell(town):  # noqa: F811
     assert [(drug["substance"], drug["amount"]) for drug in only_fields(town)["items"]] == [("heroin", "12")]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_book_without_any_known_column_is_no_dead_end(town):  # noqa: F811
     Path("t.csv").write_text("Шифр;Что принято;Стеллаж\nВД-17;телефон Nokia;4\n", "utf-8")
     with saying("exhibit", "it is one of", "exhibit number", "it is one of", "object", "keep it", "yes"):
@@ -122,8 +116,6 @@ def test_row_that_differs_only_in_its_own_fields_is_not_taken_for_known(town):  
     assert answer["known"] == 0
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_own_text_is_printed_proven_sealed_and_erased_with_its_record(town):  # noqa: F811
     case = town.ok("add case title=Burgut status=open", "Karimov").split()[0]
     client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)

@@ -220,8 +220,6 @@ def test_web_page_is_read_as_its_table(tmp_path: Path) -> None:
     assert (amounts(table), table.hidden_lines) == (["600.25 g", "1050.5 g", "7 g"], {4})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_garbled_web_page_is_read_or_refused(tmp_path: Path) -> None:
     rng, outcomes = Random(1), set()
     pieces = ("<", ">", "<![", "<!--", "</tr>", "<table>", " colspan=99999999", " rowspan=0", "&#x110000;", "\0", "²")
@@ -245,8 +243,6 @@ def test_document_without_a_table_gets_no_advice_on_maps(town: Town, content: st
 
 
 @pytest.mark.usefixtures("store_stays_open")
-@pytest.mark.slow
-@pytest.mark.ci
 def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: Town) -> None:
     Path("w.csv").write_text(f"Список\n{PERSONS}Особо опасные;\nJohn Smith;\nВсего: 3 человека;\n", "utf-8")
     answer: dict[str, Any] = town.json("import w.csv --yes --refused bad.csv", "Karimov")
@@ -293,8 +289,6 @@ def test_header_that_is_merged_into_a_row_gives_it_no_text(tmp_path: Path) -> No
     assert [row.fields.get("place") for row in table_in(tmp_path / "t")] == [None, "Термез"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_jumbled_rows_are_each_read_refused_or_left_out(tmp_path: Path) -> None:
     rng, headers = Random(1), [HEAD, "ФИО;Дата рождения", "№;Гос. номер;Марка", "Дата;Время;Героин, кг;Героин, г;Опий"]
     cells = [*";".join([*headers, TWO, PERSONS]).replace("\n", ";").split(";"), *[""] * 25, "Итого", "то же", "1", "2"]

@@ -176,8 +176,6 @@ def test_one_cancellation_stands_for_all_its_alerts_and_is_dismissed_with_them()
     assert list_cards() == {}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_search_goes_on_while_one_alert_that_a_cancellation_names_is_of_another_agency():
     own, foreign = send(), send(UMAROV, to=["scc-hq"])
     cancellation = cancel(own, foreign)
@@ -249,8 +247,6 @@ def test_writer_gets_a_card_once_a_teammate_has_changed_their_alert():
     assert [*list_cards()] == [alert]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_what_was_dismissed_in_release_0_5_stays_dismissed_until_its_text_changes():
     same, changed = send(), send()
     digests = {alert: sha256(alert.encode()).hexdigest()[:12] for alert in (same, changed)}

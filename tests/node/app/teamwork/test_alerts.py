@@ -113,8 +113,6 @@ def test_program_that_gives_no_text_is_refused(standing):
         send(None, cancels=standing)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_person_is_asked_for_units_only_for_a_new_alert_and_is_told_how_to_follow_it():
     sent = send(None, person=Typist("scc-hq", "", "Stop"))
     assert sent.alert.values == ALERT
@@ -222,8 +220,6 @@ def test_officer_is_warned_whenever_a_sealed_update_ends_a_plain_alert():
 # -- cancellations ------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_for_further_units():
     first = add_alert(to=["imt-4"])
     middle = add_update(first, to=["scc-hq"])
@@ -251,8 +247,6 @@ def test_chain_that_an_earlier_release_cancelled_gets_its_end_when_it_is_cancell
 # -- after the last officer of an agency has left -----------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_cancellation_leaves_out_a_dissolved_unit_unless_no_other_is_left(left_behind):
     assert send("Found", cancels=left_behind["also for sss"]).alert.to == ["scc-hq"]
     update = send("Follow", replaces=left_behind["for sss"])
@@ -272,8 +266,6 @@ def test_coordinator_ends_an_alert_that_nobody_answers_for_and_can_undo_that(lef
     assert list_causes(alert) == [""]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_officer_is_offered_the_alerts_of_their_agency_and_those_that_nobody_answers_for(left_behind, standing):
     own = add_alert(TOSHEVA)
     offered = {row["id"] for row in cancellable_alerts(TOSHEVA.start_session())}

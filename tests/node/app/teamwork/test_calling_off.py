@@ -129,8 +129,6 @@ def test_both_values_are_shown_if_a_give_of_an_earlier_release_does_not_say_what
         assert "recorded as 100 / 90, and it is unknown" in " ".join(text.split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_the_page_offers_each_side_its_own_way_out(town: Town) -> None:
     exhibit = register(town)
     write(town, f"fix {exhibit} net_mass_g=100.5")

@@ -101,8 +101,6 @@ def test_exhibit_that_is_given_twice_warns_everybody(town: Town) -> None:
     assert town.page(exhibit).count("GIVEN TWICE") == town.ok("evidence list").count("GIVEN TWICE") == 2
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(("latitude", "sealed"), [("38.4", ""), ("40.4", "--to mia-hq --yes")])
 def test_both_units_are_told_of_an_overlap_whoever_is_named_as_lead(town: Town, latitude: str, sealed: str) -> None:
     ours = write(town, f"op add {PLACE} --at {latitude},67.9")

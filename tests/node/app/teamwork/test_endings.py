@@ -56,8 +56,6 @@ def test_alert_is_listed_before_and_after_it_lapses_until_somebody_decides(town,
     assert list_ending(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_lapsed_alert_is_labelled_and_waits_for_nobody(town, later, monkeypatch):
     alert = send_alert(town)
     town.carry("mia-hq", "scc-hq")
@@ -89,8 +87,6 @@ def test_watch_is_listed_until_it_is_renewed_and_again_after_its_next_term(town,
 @pytest.mark.parametrize(
     "decision", ["hits --drop {} --yes", "retract {} mistake", f"hit {PLATE} --keep --why 'case 7' --wait 0"]
 )
-@pytest.mark.slow
-@pytest.mark.ci
 def test_other_decisions_take_an_ended_watch_off_the_list(town, later, decision):
     record = watch_record(town)
     later(200)
@@ -107,8 +103,6 @@ def test_list_does_not_show_the_words_of_a_marked_record(town, later):
     assert PLATE not in town.ok("") + town.run("news --json")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_officer_whose_key_is_locked_is_told_of_a_watch_that_only_it_opens(town, later, monkeypatch):
     town.ok("desk --unit scc-hq --phone '+998 71 120 76 00' --yes", "scc")
     town.carry("mia-hq", "imt-4")
@@ -131,8 +125,6 @@ def test_desk_is_told_of_a_watch_whose_unit_has_no_officer_left(town, later):
     assert len(list_ending(town)) == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_marked_alert_that_may_have_expired_says_so_and_a_purpose_settles_it(town, later):
     marked = f"add alert kind=alert status=actual to=scc-hq targets={PLATE} instruction=Stop handling.tlp=AMBER --yes"
     expired, cancelled = (town.json(f"{marked} {more}", "Karimov")["ids"][0] for more in ("valid_until=+2d", ""))
@@ -152,13 +144,11 @@ def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordin
     assert "endings" not in town.json("news", "Karimov")
     town.ok("revoke Tosheva --reason left --yes --clock-is-right", "scc")
     assert [ending["id"] for ending in town.json("news", "Karimov")["endings"]] == [alert]
-    assert "nobody answers for it, so send it anew" in town.ok("")
+    assert "nobody answers for it, so send it again" in town.ok("")
     town.ok(f"alert cancel {alert} 'sent anew' --yes --clock-is-right", "Karimov")
     assert "endings" not in town.json("news", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_case_shows_its_lapsed_alert(town, later):
     case = town.json("add case title=Burgut", "Karimov")["ids"][0]
     town.ok(f"link {send_alert(town)} {case} --relation part_of", "Karimov")
@@ -183,8 +173,6 @@ def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
     assert "reviewed: 1" in town.ok("review terms alert --months 12 --closed-days 10", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_update_does_not_take_over_a_review_day_that_has_passed(town, later):
     alert = send_alert(town)
     town.ok("review terms alert --months 12 --closed-days 0", "Karimov")
@@ -224,8 +212,6 @@ def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
     assert "at once" not in town.ok("review terms seizure --months 5 --clock-is-right", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.live
 def test_page_renews_a_watch_and_an_alert(town, later):
     record, alert, key = watch_record(town), send_alert(town), Path("Karimov.key").resolve()
@@ -290,8 +276,6 @@ def test_revocation_warns_if_it_voids_what_kept_an_old_alert_in_force(town, late
     assert list_wanted(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_news_tells_the_addressee_once_of_an_alert_that_has_become_void(town):
     alert = town.json(f"alert send --to mia-hq --target {PLATE} Stop", "Aliyev")["ids"][0]
     town.ok(f"alert ack {alert}", "Karimov")
@@ -351,8 +335,6 @@ def test_whatever_brings_a_lapsed_alert_back_says_so(town, later, line):
     assert list_wanted(town) == [PLATE]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_later_end_does_not_promise_that_a_lapsed_alert_is_in_force(town, later):
     alert = town.json(f"alert send --to scc-hq --target {PLATE} --until +2d --yes Stop", "Karimov")["ids"][0]
     later(470)
@@ -372,8 +354,6 @@ def test_record_that_is_corrected_after_its_watch_has_ended_is_renewed_as_it_is_
     assert list_ending(town) == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_renewal_names_silent_and_open_watches_apart(town, later):
     watch_record(town)
     town.run("hit 50A001AA --silent --why 'case 7' --wait 0", "Karimov")
@@ -514,8 +494,6 @@ def test_crossed_correction_is_shown_at_the_roadside_and_no_script_settles_it_by
     assert (list_wanted(town), list_kinds(town)) == ([PLATE], ["correction"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.live
 def test_page_takes_a_crossed_correction_into_a_new_update(town):
     alert, key = act_on_one_alert(town, "fix {} targets+=25A171MA", UPDATE), Path("Karimov.key").resolve()

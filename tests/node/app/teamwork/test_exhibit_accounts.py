@@ -115,16 +115,12 @@ def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
     assert "withdr" not in (bag.first_page() + bag.verified().split("Chain of custody")[1].split("\n\n")[0]).lower()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_only_the_holder_accounts_for_an_exhibit_that_is_not_on_its_way(bag):
     assert "mia-hq holds this exhibit" in bag.refuse("Tosheva", "record", "--what destroyed --seal A1 --mass 1000")
     bag.do("Karimov", "give", "--to scc-hq --seal A1 --mass 1000")
     assert "on its way to scc-hq" in bag.refuse("Karimov", "record", "--what destroyed --seal A1 --mass 1000")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_exhibit_that_is_gone_leaves_the_daily_lists_until_that_is_withdrawn(bag):
     town, case = bag.town, bag.write("Karimov", "add case title=Burgut status=open")
     town.ok(f"link {bag.id} {case} --relation part_of", "Karimov")
@@ -145,8 +141,6 @@ def test_erasing_an_exhibit_that_is_gone_does_not_bring_it_back_to_a_list(bag):
     assert bag.town.json("evidence list --all")["rows"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(("keys", "state"), [(["Karimov"], "CLOSED"), (["Karimov", "mia"], "ERASED")])
 def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
     bag = Bag(town, "Tosheva")
@@ -169,8 +163,6 @@ def test_erased_handover_is_said_first_with_who_ordered_that(town, keys, state):
         assert "No difference" not in text
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_last_step_that_is_left_out_of_a_proof_is_noticed_by_verify(bag):
     steps = bag.move("Karimov", "scc-hq", "Tosheva")
     bag.do("Tosheva", "record", "--what weighed --seal A1 --mass 700")
@@ -204,8 +196,6 @@ def test_proof_says_in_one_note_what_it_cannot_show_and_what_it_is(bag):
     assert "at the node mia-hq" in Path("proof.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_exhibit_that_a_transferred_officer_gives_twice_is_still_an_alarm(bag):
     bag.move("Karimov", "imt-4", "Yusupov")
     bag.town.ok("certify Karimov --unit imt-4", "mia")
@@ -253,8 +243,6 @@ def test_denial_of_one_drug_is_not_signed_as_a_finding(in_laboratory, words):
     assert "no drug" in in_laboratory.refuse("Tosheva", "result", options)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
     bag, town = in_laboratory, in_laboratory.town
     case = bag.write("Karimov", "add case title=Burgut status=open")
@@ -285,8 +273,6 @@ def test_proof_of_a_seizure_is_silent_about_an_exhibit_that_is_more_protected(to
     assert "tramadol" not in Path("proof.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_programs_and_tables_get_the_results(in_laboratory):
     bag, client = in_laboratory, hamkor.Client("mia-hq")
     cursor = [*client.changes("")][-1]["cursor"]
@@ -362,8 +348,6 @@ def test_purity_may_have_its_sign_and_needs_a_drug(in_laboratory):
     assert "no purity" in in_laboratory.refuse("Tosheva", "result", options)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_proof_of_a_plain_report_quotes_no_marked_report_of_the_same_seizure(town):
     plain = town.json(SEIZURE, "Karimov")["ids"][0]
     other = town.json(SEIZURE.replace("heroin", "fentanyl"), "Tosheva")["ids"][0]
@@ -389,8 +373,6 @@ def test_retracting_an_exhibit_hides_no_result(in_laboratory):
         assert "has found no drug" in " ".join(text.split())
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_proof_can_be_made_from_a_bundle(bag):
     bag.town.ok("export all.bundle")
     bag.town.ok(f"prove {bag.id} --partial -o proof.html --charter charter", at="all.bundle")
@@ -430,8 +412,6 @@ def test_statement_after_a_colleagues_second_take_is_in_the_sequence(town, left,
     assert bag.row()["gone"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_second_take_is_compared_with_the_handover(town):
     bag, _write_apart = take_apart(town, "--seal A1 --mass 700")
     town.carry("scc-hq", "mia-hq")
@@ -560,8 +540,6 @@ def test_seizures_proof_says_which_results_it_cannot_mention(town, in_laboratory
     assert "cannot mention a result on an exhibit that was erased" in Path("seizure.html").read_text()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_neither_a_remark_nor_a_retraction_takes_a_loss_out_of_the_case(town, in_laboratory):
     bag, case = in_laboratory, town.json("add case title=Shamol", "Karimov")["ids"][0]
     add_to_case(KARIMOV.start_session(), bag.seizure, case)

@@ -166,8 +166,6 @@ def test_an_erased_sealed_exhibit_stays_with_its_holder_if_the_order_names_nobod
         assert f"{held[:7]}  [sealed] its text is {state}" in town.run("handover", "Tosheva")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_joint_teams_node_does_not_list_an_erased_exhibit_that_is_sealed_for_one_agency(town: Town) -> None:
     exhibit = write(town, "add evidence exhibit_no=E-51 object=bag seal_no=A1 net_mass_g=3 --to scc-hq --yes", "Aliyev")
     write(town, f"evidence give {exhibit} --to scc-hq --seal A1 --mass 3", "Aliyev")

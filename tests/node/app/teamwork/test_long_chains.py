@@ -75,8 +75,6 @@ def test_old_updates_do_not_push_other_records_out_of_a_list(town):
     assert [hit["id"] for hit in town.json(f"find {PLATE} --limit 4")["hits"]] == chain[:-5:-1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_story_keeps_each_update_that_says_more_than_its_successor_and_every_sighting(town):
     chain = update(town, [send(town)], 3)
     town.ok(f"alert sighting {chain[3]} seen --place Denov", "Tosheva")
@@ -103,8 +101,6 @@ def test_short_list_of_later_alerts_names_every_unit_that_was_told_and_says_what
     assert (first["followed_by"][0]["updates_left_out"], units_owing(first)) == (3, [])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_first_screen_counts_the_updates_that_were_replaced_before_the_officer_looked(town, monkeypatch):
     chain = update(town, [send(town)], 2)
     town.ok(f"alert ack {chain[2]} 'text=It turned back'", "Tosheva")

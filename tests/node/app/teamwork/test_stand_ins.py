@@ -152,8 +152,6 @@ def test_nobody_hands_on_for_a_unit_that_has_an_officer(town, exhibit, writer):
     assert holders(town) == ["imt-7"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_unit_is_told_of_a_handover_in_its_place_and_reclaims_it(town, monkeypatch, exhibit):
     town.ok("certify Last.card --unit imt-4", "mia")
     town.carry("mia-hq", "scc-hq")

@@ -90,8 +90,6 @@ def test_sealed_task_is_refused_if_only_a_colleague_of_its_officer_could_read_it
     assert "scc Aliyev cannot read it" in town.refused(f"fix {task} officer=Aliyev", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("protection", ["", "handling.tlp=AMBER", "handling.tlp=RED --to Umarov"])
 def test_case_sends_each_unit_its_own_task_and_lists_those_that_are_open(town, monkeypatch, protection):
     case = town.json(f"add case title=Burgut {protection} --yes", "Karimov")["ids"][0]
@@ -112,8 +110,6 @@ def test_case_sends_each_unit_its_own_task_and_lists_those_that_are_open(town, m
     assert ("Zupost" in town.run(f"show {second}", at="scc-hq")[1]) == (not protection)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_program_gives_a_task_from_a_sealed_case_once(town):
     case = KARIMOV.add("case", ["mia-hq"], title="Burgut")
     client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
@@ -129,8 +125,6 @@ def state_of(town: Town, task: str) -> str:
     return list_requests(town)[task]["units"][0]["state"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_teammate_of_another_agency_replaces_done_and_its_return_is_shown_first(town):
     task = give(to=["imt-4"])
     done = town.json(f"rfi done {task}", "Aliyev")["ids"][0]
@@ -196,8 +190,6 @@ def test_done_and_a_refusal_that_were_written_apart_are_both_shown(town):
     assert "done, but ALSO REFUSED" in town.ok("rfi list")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_proof_labels_an_answer_that_was_withdrawn_or_replaced(town):
     task = give()
     done = town.json(f"rfi done {task} first", "Karimov")["ids"][0]

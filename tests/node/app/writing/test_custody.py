@@ -84,7 +84,7 @@ def test_only_a_coordinator_of_its_agency_hands_on_for_a_dissolved_unit_and_name
 
     assert check("Karimov", exhibit) == {"for_unit": "imt-7", "after": take}
     for officer in ("Saidov", "Uncertified"):
-        with pytest.raises(UsageError, match="A coordinator of mia can hand it on"):
+        with pytest.raises(UsageError, match="A coordinator of mia can pass it on"):
             check(officer, exhibit)
-    with pytest.raises(UsageError, match="A coordinator of sss can hand it on"):
+    with pytest.raises(UsageError, match="A coordinator of sss can pass it on"):
         check("Karimov", foreign_exhibit)

@@ -271,8 +271,6 @@ def test_seizure_on_one_line_is_offered_the_readers_of_a_sealed_alert(town, is_c
     assert town.json("find type:seizure 75L604TB", "Karimov")["hits"][0]["sealed"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("line", ["comment {} Brother --to scc-hq", "reply {} Brother --sealed"])
 def test_what_follows_a_sealed_statement_on_a_plain_record_is_not_published(town, line):
     question = town.json("rfi new --to mia-hq Whose --yes", "Tosheva")["ids"][0]
@@ -285,8 +283,6 @@ def test_what_follows_a_sealed_statement_on_a_plain_record_is_not_published(town
         assert "sealed apart from its record" in town.refused(step.format(statement), "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_handling_code_is_added_and_removed_like_any_item(town):
     person = write(town, "add person names=Lochin handling.codes=H1")
     for edit, mark in (("+=H2", "H1 H2"), ("-=H1", "H2")):
@@ -310,8 +306,6 @@ def test_purpose_for_a_sealed_record_does_not_reach_the_readers_of_its_case(town
     assert case in {read["id"] for row in rows if row["command"] == "show" for read in row["records"]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_seizure_that_is_sealed_already_is_offered_to_the_sender_of_its_alert(town):
     write(town, "alert send --to mia-hq --sealed --target 75L604TB --yes Stop", "Tosheva")
     line = "add seizure seized_at=now region=UZ-SU items='opium 5 g powder' vehicles=75L604TB --to mia-hq"

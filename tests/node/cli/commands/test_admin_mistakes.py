@@ -85,8 +85,6 @@ def test_unlock_is_suggested_only_where_it_would_work(network: Network, prompts:
     assert "once per shift: hamkor --home scc unlock --key tosheva.key\n" in errors_of_two_writes()
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_suggested_commands_keep_the_node_folder(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
     home = "it's {id}"
     (network.folder / "scc").rename(network.folder / home)

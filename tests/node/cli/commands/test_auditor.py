@@ -320,8 +320,6 @@ def test_cursor_that_was_set_back_changes_no_answer_and_hides_no_edit(ids):
     assert ids.seizure in {fault["id"] for fault in audit()["faults"]}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_text_that_the_store_hides_or_shows_against_the_orders_is_reported(ids):
     with closing(open_lmdb(Path("copy/store"))) as storage, storage.write() as txn:
         txn.put("meta", GONE + bytes.fromhex(ids.alert), CLOSED)
@@ -366,8 +364,6 @@ def test_change_to_any_table_of_an_index_is_found(ids):
 # -- the three questions ------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_who_knew_lists_writers_readers_and_acknowledgements(shared_ids):
     answer = ask(f"consultations --about '{PLATE[:2]} {PLATE[2:].lower()}' --why 'audit 7'")
     assert [record["id"] for record in answer["records"]] == [shared_ids.vehicle, shared_ids.alert]
@@ -380,8 +376,6 @@ def test_who_knew_lists_writers_readers_and_acknowledgements(shared_ids):
     assert (page["events"], page["total"], page["cursor"]) == (answer["events"][1:3], answer["total"], 3)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_who_knew_says_what_it_cannot_know(shared_ids):
     status, out, err = run(f"consultations {PHONE}")
     assert (status, shared_ids.alert[:7] in out, shared_ids.vehicle[:7] in out) == (0, True, False)
@@ -391,8 +385,6 @@ def test_who_knew_says_what_it_cannot_know(shared_ids):
     assert [run(f"consultations 01A999BC {more}")[0] for more in ("", "--why 'audit 7'")] == [2, 1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_who_knew_takes_a_name_or_a_record(shared_ids):
     assert shared_ids.seizure in [record["id"] for record in ask("consultations --about Олим Рахимов")["records"]]
     assert not ask("consultations --about Rahimov Anvar --why 'audit 7'")["records"], "these are two people"
@@ -405,8 +397,6 @@ def test_who_knew_takes_a_name_or_a_record(shared_ids):
     assert "events" not in ask("consultations Saidov"), "a bare officer keeps its meaning"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_log_of_a_period_has_what_an_officer_wrote_and_read(shared_ids):
     answer = ask("log --key Saidov --since 1d")
     assert [entry["id"] for entry in answer["entries"]] == [shared_ids.comment]
@@ -417,8 +407,6 @@ def test_log_of_a_period_has_what_an_officer_wrote_and_read(shared_ids):
     assert (page["entries"], page["total"]) == (whole["entries"][3:5], len(whole["entries"]))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_erased_lists_what_was_removed_by_whom_and_why(shared_ids):
     def summarize(line):
         return {row["id"]: (row["status"], *(by["reason"] for by in row["by"])) for row in ask(line)["rows"]}
@@ -432,8 +420,6 @@ def test_erased_lists_what_was_removed_by_whom_and_why(shared_ids):
     assert "shown: 1 of 6; more: --since-cursor 1" in run("erased --all --limit 1")[2]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_word_that_is_not_understood_is_refused(shared_ids):
     lines = [
         "consultations nobody-here",

@@ -50,8 +50,6 @@ def test_every_output_says_that_a_field_was_removed(town: Town) -> None:  # noqa
     assert "make: removed  (Karimov" in town.run("verify proof.html --charter charter")[1]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_only_what_is_attested_is_proven(town: Town, capsys: pytest.CaptureFixture[str]) -> None:  # noqa: F811
     fields = "exhibit_no=1 object=героин seal_no=A1 net_mass_g=24350"
     exhibit = town.json(f"add evidence {fields} --yes", "Karimov")["ids"][0]

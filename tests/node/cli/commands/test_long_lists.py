@@ -85,8 +85,6 @@ def test_the_oldest_exhibit_is_shown_while_it_waits_to_be_taken(hamkor: Run) -> 
     assert "E-01" not in short
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_handover_counts_the_questions_and_exhibits_that_it_leaves_out(hamkor: Run) -> None:
     short = hamkor("handover")
     assert "shown: 20 of 26; more: hamkor rfi due --all" in short

@@ -56,8 +56,6 @@ def hamkor(home: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.M
     return run
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_the_first_screen_counts_everything_and_builds_few_rows(hamkor: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     built_rows = []
     for owner, name in ((News, "_news_row"), (Boards, "_common_keys")):
@@ -80,8 +78,6 @@ def test_news_announces_the_duties_that_it_leaves_out(hamkor: Run) -> None:
     assert hamkor("news --since 1d", terminal=False).count("question-") == 69
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_an_import_is_one_line_and_does_not_hide_a_watched_record(hamkor: Run) -> None:
     screen = hamkor("news --since 1d")
     assert "oct imported cars.csv; records: 100" in screen

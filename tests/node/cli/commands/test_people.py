@@ -75,7 +75,7 @@ def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
     said = town.ok("certify Last.card --unit imt-4", "mia")
     assert all(text in said for text in ("No officer will serve in imt-7", "E-17", question[:7]))
     for outsider in ("Last", "Saidov", "Tosheva"):
-        assert "A coordinator of mia can hand it on" in town.refused(give, outsider)
+        assert "A coordinator of mia can pass it on" in town.refused(give, outsider)
     town.ok(give, "Karimov")
     town.ok(f"evidence take {exhibit} --seal A1 --mass 2000", "Tosheva")
     town.hire("Next", "mia", "imt-7")  # the handover stays valid
@@ -84,8 +84,6 @@ def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
     assert "for the dissolved unit imt-7" in town.ok("evidence list")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_node_names_void_records_until_a_colleague_writes_them_again(town: Town) -> None:
     town.carry("mia-hq", "imt-4")
     seizure = write(town, SEIZURE, "Aliyev", "imt-4")
@@ -144,8 +142,6 @@ def test_certify_shows_the_erasure_that_would_lapse_and_what_stays_readable(town
     assert [unit_of(town, record, "Karimov") for record in (secret, shared)] == ["imt-4", "imt-4"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_proof_and_audit_keep_the_old_unit(town: Town) -> None:
     seizure = write(town, SEIZURE, "Saidov")
     town.ok("certify Saidov.card --unit imt-5", "mia")
@@ -215,8 +211,6 @@ def test_advice_of_rekey_works_and_voids_nothing(town: Town, situation: str) -> 
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("home", ["mia-hq", "nowhere"])
 def test_advice_for_a_root_key_works_and_voids_nothing(town: Town, home: str) -> None:
     seizure = write(town, SEIZURE, "Umarov")
@@ -330,8 +324,6 @@ def test_readings_shares_targets_and_erasures_keep_the_old_unit(town: Town) -> N
     assert units(*before) == ["imt-5"] * 4
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_new_key_of_a_demoted_admin_is_no_admin(town: Town) -> None:
     town.ok(f"certify {town.card('Deputy', 'mia', 'mia-hq', more='--role admin')}", "mia")
     town.ok("certify Deputy.card --rank officer", "mia")
@@ -339,8 +331,6 @@ def test_new_key_of_a_demoted_admin_is_no_admin(town: Town) -> None:
     assert [chain[0]["rank"] for chain in town.json("who Deputy") if not chain[0]["ended"]] == ["officer"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(
     "words", ["--title Tashkent --region UZ-TK --region UZ-TO", "--title 'Tashkent HQ' --region UZ-TK"]
 )
@@ -350,8 +340,6 @@ def test_unit_refuses_a_part_of_what_the_root_key_has_said(town: Town, words: st
     assert "takes priority" in town.refused(f"unit mia-hq {words}", "Deputy")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_certify_takes_a_name_or_a_key_and_never_guesses(town: Town) -> None:
     town.hire("A. Saidova", "mia", "imt-9", "a")
     town.hire("B. Saidova", "mia", "mia-hq", "b")
@@ -382,8 +370,6 @@ def test_certify_takes_a_name_or_a_key_and_never_guesses(town: Town) -> None:
     assert all(map(has_consent, acts))
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_advice_of_backup_names_no_record_whose_file_was_withdrawn(town: Town) -> None:
     records = [write(town, f"add case title={name}", "Karimov") for name in ("kept", "withdrawn")]
     for record in records:

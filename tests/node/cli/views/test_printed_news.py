@@ -23,8 +23,6 @@ def look(printed, officer):
     return {title: " ".join(line for block in blocks for line in block) for title, blocks in sections}
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_case_that_waits_rings_once_and_its_giver_hears_only_of_the_answer():
     taker, giver = PrintedNews(), PrintedNews()
     case = KARIMOV.add("case", title="Burgut")

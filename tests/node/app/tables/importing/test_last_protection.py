@@ -23,8 +23,6 @@ def count_open(town):
     return len(town.json("find type:vehicle Olimov", at="imt-4")["hits"])
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize(("stamp", "readers", "word"), [("", "--to mia-hq", "sealed"), ("TLP:AMBER", "", "AMBER")])
 def test_script_is_refused_until_it_says_so_and_an_import_without_new_rows_forgets_nothing(town, stamp, readers, word):
     write_table(1, stamp=stamp)
@@ -58,8 +56,6 @@ def test_another_node_judges_the_last_import_by_its_records(town, stamp, readers
     town.ok(f"{IMPORT} --source other --yes", "Saidov", "scc-hq")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_person_is_asked_about_a_table_that_comes_again_but_not_about_another_of_its_name(town):
     write_table(1)
     town.ok(f"{IMPORT} --to mia-hq --yes", "Karimov")

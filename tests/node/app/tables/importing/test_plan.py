@@ -82,8 +82,6 @@ def test_changed_row_corrects_only_what_changed_at_the_source(feed: Feed) -> Non
         assert (shown["fields"].get("owner", ""), shown["fields"]["make"], shown["conflicts"]) == (owner, "DAF", {})
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(feed: Feed) -> None:
     feed.vehicles("", {1: "Olimov"})
     (changed,) = feed.vehicles("", {1: "Olimova"}, status=1)["changed"]
@@ -173,8 +171,6 @@ def test_changed_row_without_a_key_is_not_doubled(feed: Feed) -> None:
     assert feed.take(f"{SEIZURES}1;{first.format(70)}3;{second}", status=1)["changed_count"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> None:
     def table(*owners: str) -> str:
         rows = (f"K{feed.number}-{at},{feed.plate(at)},MAN,red,{owner}\n" for at, owner in enumerate(owners))
@@ -191,8 +187,6 @@ def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> 
     assert feed.take(table("Olimova"), options)["withdrawn"] == 1
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_next_weeks_list_that_differs_only_in_its_dates_is_new(feed: Feed) -> None:
     for day in ("03.11.2025", "10.11.2025"):
         table = SEIZURES + "".join(f"{at};{day};Хорезм;опий;{at};Мирзаев\n" for at in range(1, 6))
@@ -210,8 +204,6 @@ def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed
     assert "may be counted twice" in feed.take(table, "--dry-run")["warnings"][0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> None:
     sealed = f"{feed.source} --to scc"
     assert feed.vehicles(sealed, {1: "Maxfiyev", 2: "Aliyev", 3: "Toshev", 4: "Nurov"})["written"] == 4
@@ -353,8 +345,6 @@ def test_corrected_place_brings_its_region_although_the_map_has_none(feed: Feed)
     assert regions == ["UZ-SU", "UZ-SA"]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_vanished_column_of_one_drug_leaves_that_drug(feed: Feed) -> None:
     options, key = f"--map key.toml {feed.source}", f"K{feed.number}-1"
     feed.take(f"no;Дата;Героин, г;Опий, г\n{key};02.02.2026;5;7\n", options)
@@ -437,8 +427,6 @@ def test_key_that_is_still_in_the_file_is_never_retracted(feed: Feed) -> None:
     assert feed.record(feed.plate(2))["fields"]["owner"] == "Aliyev"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_description_that_is_not_understood_is_kept_as_written(feed: Feed) -> None:
     name = f"Бегматов{'а' * feed.number} Али"
     answer = feed.take(f"ФИО;Г.р.;Гражданство;Телефон;Примечание\n{name};1985, Термез;Tajik;12, 901234567;брат\n")
@@ -489,8 +477,6 @@ def test_value_that_was_kept_as_written_follows_its_source(feed: Feed) -> None:
 
 
 @pytest.mark.parametrize("suffix", ["csv", "jsonl"])
-@pytest.mark.slow
-@pytest.mark.ci
 def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: Feed, suffix: str) -> None:
     name = {"csv": "Ergashxonov", "jsonl": "Madaminov"}[suffix]
     feed.take(f"{SEIZURES}1;02.02.2026;Бухара;героин;250;{name} Ali\n")
@@ -511,8 +497,6 @@ def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: F
     assert (fields["region"], fields["place"], feed.take(edited)["known"]) == ("UZ-NW", "Karmana", 1)
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_cell_that_is_typed_into_a_masked_row_changes_nothing(feed: Feed) -> None:
     feed.town.ok(f"add vehicle plate={feed.plate(1)} make=MAN handling.tlp=AMBER", "Karimov")
     feed.town.ok(f"export m{feed.number}.jsonl type:vehicle", "Karimov")

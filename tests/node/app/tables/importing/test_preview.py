@@ -90,8 +90,6 @@ def test_preview_is_a_value_that_asks_and_writes_nothing(town: Town) -> None:
     assert town.json("find since:2025-03 until:2025-03")["hits"] == []
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) -> None:
     Path("g.csv").write_text("Дата рождения;Дата протокола;Вид;Вес, г\n04.03.1985;02.02.2024;героин;250\n", "utf-8")
     assert "several columns may be the field seized_at" in town.refused("import g.csv --yes", "Karimov")
@@ -102,8 +100,6 @@ def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) ->
     assert "1 was already imported" in town.ok("import g.csv", "Karimov"), "the answer is remembered"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_partial_match_warns_a_script_each_time_and_is_still_asked_at_a_terminal(town: Town) -> None:
     Path("w.csv").write_text("Дата регистрации;Вид;Вес, г\n02.02.2023;героин;250\n", "utf-8")
     for line in ("import w.csv --yes", "import w.csv"):
@@ -113,8 +109,6 @@ def test_partial_match_warns_a_script_each_time_and_is_still_asked_at_a_terminal
     assert questions[0] == "Is column «Дата регистрации» the field «seized on»?"
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_hidden_rows_are_left_out_until_somebody_wants_them(town: Town) -> None:
     rows = [["Гос. номер", "Марка"], ["01A111AA", "MAN"], ["01A222AA", "DAF"]]
     write_xlsx(Path("h.xlsx"), rows, hidden_lines=[3])
