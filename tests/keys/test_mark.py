@@ -27,6 +27,12 @@ def test_new_key_may_sign(tmp_path: Path) -> None:
         Mark.create(tmp_path / "m", KEY)
 
 
+def test_key_is_ahead_of_a_log_that_lacks_only_its_last_entry(tmp_path: Path) -> None:
+    mark = Mark.open(tmp_path / "m", KEY)
+    mark.adopt(5, identity(4))
+    assert [mark.is_ahead_of(size) for size in (4, 5)] == [True, False]
+
+
 def test_key_without_a_mark_is_lost_until_it_adopts_the_end_of_its_log(tmp_path: Path) -> None:
     mark = Mark.open(tmp_path / "m", KEY)
     assert mark.check(5, identity(4)) == "lost"
