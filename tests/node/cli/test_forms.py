@@ -111,7 +111,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
     assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "y", "", by="Tosheva").err
-    (row,) = (row for row in town.json("evidence list")["rows"] if row.get("record") == seizure)
+    (row,) = (row for row in town.json("evidence list")["rows"] if "E-1" in str(row))
     sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]
     assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
