@@ -103,6 +103,8 @@ def test_a_correction_keeps_the_form_and_a_thousandfold_one_is_asked_about(town,
     assert [(item["mass_g"], item["form"]) for item in items] == [("2410", "powder"), ("5", "powder")]
 
 
+@pytest.mark.slow
+@pytest.mark.ci
 @pytest.mark.usefixtures("store_stays_open")
 def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     seizure = town.json(SEIZURE.replace("2.35", "7").replace("Buxoro", "Navoiy"), "Karimov")["ids"][0]
@@ -111,7 +113,7 @@ def test_an_exhibit_is_registered_given_and_taken_by_questions(town, sit):
     sit(f"evidence give {seizure}", "", "scc", "", "", "")
     assert "no exhibit is waiting" in sit("evidence take", by="Aliyev", status=2).err
     assert "2.5 g LESS" in sit("evidence take --seal А 004411", "", "some", "2.408", "2", "y", "", by="Tosheva").err
-    (row,) = (row for row in town.json("evidence list")["rows"] if "E-1" in str(row))
+    (row,) = town.json("evidence list")["rows"]
     sit(f"evidence give --to lab --mass 2408 --seal B7 {row['short']}", "y", "y", by="Tosheva")
     first, second = town.json("evidence list")["rows"][0]["moves"]
     assert (first["give"]["to"], first["difference_g"], first["seal_differs"]) == ("scc-hq", "-2.5", False)
