@@ -118,11 +118,10 @@ class View:
 
     @cached_property
     def current_words(self):
-        """The words that records say now, on any side of a conflict. An exhibit's chain has its comments too."""
+        """The words that records say now, on any side of a conflict. A chain of custody has its whole story."""
         exhibits = [record for record in self.shown if record.type == "evidence"]
-        comments = [event for record in exhibits for event in record.all_events if event.kind == "comment"]
-        commented = {word for event in comments for word in words_in(event.value)}
-        return {word for record in self.shown for word in record.words} | commented
+        in_chains = {word for record in exhibits for event in record.all_events for word in words_in(event.value)}
+        return {word for record in self.shown for word in record.words} | in_chains
 
     @cached_property
     def allowed_words(self):

@@ -12,6 +12,7 @@ from keys.keyfile import load_key_file
 from node.client import open_node
 from node.client.writing import write
 from node.home import open_home
+from node.home.sureness import mark_sure
 from protocol.body import encode_step
 from tests.histories.model import AGENCY, HOME, NODES, Event, Item, View, Word
 from tests.support.sealed_town import Town
@@ -314,6 +315,7 @@ class Officers:
             return
         kept = frozenset(event for event in self.known[home] if event.author == officer)
         kept = kept if draw.random() < 0.5 else frozenset()
+        mark_sure(open_home(Path(home)))  # the bundles of a history are no sync, which a default cutoff needs
         self._type(
             agency, ["revoke", officer, "--reason=left", "--yes", *["--all"] * (not kept)], at=home, has_id=False
         )
