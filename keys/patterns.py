@@ -62,6 +62,7 @@ DIGIT: Final = LazyPattern(r"\d")
 LETTER: Final = LazyPattern(r"[^\W\d_]")
 TWO_LETTERS: Final = LazyPattern(r"[^\W\d_]{2}")
 LETTER_RUN: Final = LazyPattern(r"[^\W\d_]+")
+WORD: Final = LazyPattern(r"\w+")
 PLAIN_DECIMAL: Final = LazyPattern(r"-?\d+(\.\d+)?")  # as the schemas ask for it: a point, and never thousands
 ISO_DAY: Final = LazyPattern(r"\d{4}-\d{2}-\d{2}")
 WHOLE_ID: Final = LazyPattern("[0-9a-f]{64}")  # of an entry, or of a file's chunk

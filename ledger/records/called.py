@@ -3,16 +3,13 @@
 Taking, the lists and the write rules all ask here.
 """
 
-import re
 from collections.abc import Callable, Mapping
-from typing import Final
 
+from keys.patterns import WORD
 from ledger.authority.careers import Careers
 from ledger.authority.evaluate import Authority, Standing
 from ledger.records.field_values import named_officer, names
 from protocol.codec import Value
-
-_WORD: Final = re.compile(r"\w+")
 
 
 def is_called(authority: Authority, standing: Standing, name: str, fold: Callable[[str], str]) -> bool:
@@ -22,8 +19,8 @@ def is_called(authority: Authority, standing: Standing, name: str, fold: Callabl
     """
     if is_called_by_place(authority, standing, name):
         return True
-    words = set(_WORD.findall(name))
-    return standing.rank == "officer" and bool(words) and words <= set(_WORD.findall(fold(standing.name)))
+    words = set(WORD.findall(name))
+    return standing.rank == "officer" and bool(words) and words <= set(WORD.findall(fold(standing.name)))
 
 
 def is_called_by_place(authority: Authority, standing: Standing, name: str) -> bool:

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from ledger.search.language.date_words import date_parts, month_number
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import MONTH, MONTH_OR_GIVEN_NAME
-from ledger.search.language.word_lists import WordPattern
+from ledger.search.language.word_lists import WordPattern, is_listed
 
 # All patterns are for folded text.
 _YEAR: Final = r"(?:19|20)\d\d"
@@ -50,7 +50,6 @@ _RELATIVE_BEFORE: Final = WordPattern(  # «с дочерью 2020 г.р.». The
     r"(?<![a-z])@relative.before(?:om|[ey]*ryu|ok|kom|i|mi|a|oy|em|ka|koy)?(?![a-z])[^,;\d]*$"
 )
 _RELATIVE_AFTER: Final = WordPattern(r" *@relative.after(?![a-z])")  # "2020-yilda tug‘ilgan qizi"
-_BIRTH_WORD: Final = WordPattern(rf"{_YEAR_WORD}|{_BORN_WORD}|@born.after|@born.other")  # «дата», «рождения»
 _CONTEXT_CHARS: Final = 30  # that are read before a date
 _SHORT_YEAR_PIVOT: Final = 30  # 29 is 2029, and 30 is 1930
 
@@ -115,7 +114,9 @@ def without_birth_words(text: str) -> str:
 
 def is_birth_word(word: str) -> bool:
     """Return whether a word can only go with a date of birth, if it stands beside one."""
-    return _BIRTH_WORD.fullmatch(fold(word)) is not None
+    folded = fold(word)
+    is_year_or_born = is_listed(folded.removesuffix("."), "birth_year", "born.anywhere")
+    return is_year_or_born or is_listed(folded, "born.after", "born.other")
 
 
 def drop_birth_words(words: Sequence[tuple[str, bool]]) -> list[tuple[str, bool]]:

@@ -8,7 +8,6 @@ from ledger.search.language.word_lists import WordPattern, is_listed
 
 Finding: TypeAlias = Literal["named", "none", "unclear"]
 
-_DENIED_VERB: Final = WordPattern("@finding.denied_verb(?:madi|magan|maydi)")  # "topilmadi"
 _OTHER_DENIAL: Final = WordPattern(r"\w{3,}ma(?:di|gan|ydi)|@finding.unclear")  # "tekshirilmadi", «неустановлено»
 CATHINONES: Final = ("alpha_pvp", "mephedrone", "mdpv")  # those that are seized under a name of their own
 _CATHINONES: Final = "|".join((*CATHINONES, r"\w*cathinone", "methylone"))  # a laboratory names more
@@ -53,4 +52,6 @@ def read_finding(text: str) -> Finding:
 
 
 def _is_denial(word: str) -> bool:
-    return is_listed(word, "finding.denial", "negative_result") or _DENIED_VERB.fullmatch(word) is not None
+    stem, _ma, ending = word.rpartition("ma")  # "topilmadi"
+    is_denied_verb = ending in ("di", "gan", "ydi") and is_listed(stem, "finding.denied_verb")
+    return is_denied_verb or is_listed(word, "finding.denial", "negative_result")

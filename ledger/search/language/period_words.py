@@ -9,15 +9,12 @@ from ledger.search.language.gazetteer import region_of, substance_of
 from ledger.search.language.periods import Days, find_calendar_period, parse_last_hours, parse_period
 from ledger.search.language.query_words import check_neighbours, is_connecting_word, is_question_word
 from ledger.search.language.unused_words import WordReading, changes_meaning
-from ledger.search.language.word_lists import WordPattern
+from ledger.search.language.word_lists import WordPattern, is_listed
 from protocol.zone import local
 
 _PERIOD_WORDS_MAX: Final = 10
 _AGE_YEARS_MIN: Final = 14  # an older date beside a name is taken for that of a birth
-# These are for folded words.
-_REPORTING: Final = WordPattern("@period_beside_name.reported .+|.+ @period_beside_name.reported_after")  # «за 2010»
 _BOUNDING: Final = WordPattern("@period_beside_name.bound .+|.+(?:gacha|dan [a-z]+)")  # «до 2010», "2010 gacha"
-_PLACING: Final = WordPattern("@in .+|.+da")  # «в 2010», "2010 yilda"
 
 
 def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | None:
@@ -33,7 +30,7 @@ def read_period(words: Sequence[str], now_ms: int) -> WordReading[Days | int] | 
         for start in range(len(words) - size + 1):
             end, text = start + size, " ".join(words[start : start + size]).strip(",;?")
             is_alone = all(is_known[:start] + is_known[end:])
-            is_introduced = any(pattern.fullmatch(fold(text)) for pattern in (_REPORTING, _BOUNDING))
+            is_introduced = _is_introduced(fold(text))
             is_long = size > 1 and not text.replace(" ", "").isdecimal()
             is_at_edge = start == 0 or end == len(words)
             is_clear = is_alone or is_introduced or (is_long and is_at_edge)
@@ -54,9 +51,18 @@ def is_name_or_empty(word: str) -> bool:
     return bool(substance_of(word) or region_of(word))
 
 
+def _is_introduced(words: str) -> bool:
+    """Return whether folded words are like «за 2010», "2010 uchun" or «до 2010», which are no date of birth."""
+    if " " in words and is_listed(words.partition(" ")[0], "period_beside_name.reported"):
+        return True
+    is_reported = " " in words and is_listed(words.rpartition(" ")[2], "period_beside_name.reported_after")
+    return is_reported or _BOUNDING.fullmatch(words) is not None
+
+
 def _may_be_birth(words: str, days: Days, today: date) -> bool:
     """Return whether a period beside a name may say when that person was born."""
-    if _REPORTING.fullmatch(words) or _BOUNDING.fullmatch(words):
+    if _is_introduced(words):
         return False
     is_bare_year = words[:4].isdecimal() and days == find_calendar_period(days[0], "year")
-    return (is_bare_year and not _PLACING.fullmatch(words)) or days[1].year <= today.year - _AGE_YEARS_MIN
+    is_placed = words.endswith("da")  # "2010 yilda"
+    return (is_bare_year and not is_placed) or days[1].year <= today.year - _AGE_YEARS_MIN

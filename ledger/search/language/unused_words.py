@@ -19,7 +19,6 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.folding import fold
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
-from ledger.search.language.word_kinds import ABOUT
 from ledger.search.language.word_lists import WordPattern, is_listed, meaning_of
 
 ValueKind: TypeAlias = Literal[
@@ -57,7 +56,6 @@ _EXAMPLES: Final = {  # of what is accepted
     "phone": translatable("+998 90 123 45 67"),
     "period": translatable("heroin in Navoiy from 1 to 15 March 2026"),
 }
-_BOUND: Final = WordPattern(f"@other_bound|{ABOUT}")  # «после», «около»
 _MULTIPLYING_REMARK: Final = WordPattern(r"\b(?:x ?\d|\d+ ?x\b|@for_one)|\* ?\d")  # «х3», «за 1 шт»
 _BOUND_SIGNS: Final = frozenset("<>≤≥±")
 SIGNS: Final = "~≈<>≤≥±?×"  # each is a word by itself
@@ -115,7 +113,8 @@ def changes_meaning(word: str) -> bool:
     """Return whether a word is known to negate, bound or multiply what stands beside it."""
     if any(sign in word for sign in SIGNS):
         return True
-    return is_negation(word) or bounds_amount(word) or bool(_BOUND.fullmatch(_bare(word))) or multiplier_of(word) > 1
+    is_bound = bounds_amount(word) or is_listed(_bare(word), "other_bound", "about")
+    return is_negation(word) or is_bound or multiplier_of(word) > 1
 
 
 def may_be_confirmed(words: Iterable[str]) -> bool:

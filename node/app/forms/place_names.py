@@ -21,7 +21,6 @@ from ledger.search.language.unused_words import denies, is_negation
 from ledger.search.language.word_lists import expand, is_listed
 
 _ALSO_ELSEWHERE: Final = ("/yangiobod", "/boz", "/dostlik")  # districts with a town or post of that name far away
-_TO_OR_FROM: Final = LazyPattern(r".{3,}(?:dan|ga|gacha)")  # "Termizdan", "Buxoroga"
 _HOUSE: Final = LazyPattern(  # as written: «д. 12а», "12-uy"
     r"\s*(?:(?:д|дом|uy)\.? ?)?\d{1,3}[^\W\d]?(?:-uy|-уй)?\s*", re.IGNORECASE
 )
@@ -92,9 +91,14 @@ def _is_post(word: str) -> bool:
     return is_listed(word, "post")
 
 
+def _is_to_or_from(word: str) -> bool:
+    """Return whether a word is like "Termizdan" or "Buxoroga": three letters or more, and such an ending."""
+    return word[3:].endswith(("dan", "ga", "gacha"))
+
+
 def _is_post_passed(word: str) -> bool:
     """Return whether a word is "from the post" or "to the post" in Uzbek."""
-    return _is_post(word) and _TO_OR_FROM.fullmatch(word) is not None
+    return _is_post(word) and _is_to_or_from(word)
 
 
 def _key_of_words(words: Sequence[str]) -> NameKey:
@@ -183,7 +187,7 @@ def _is_stated(words: Sequence[str], start: int, end: int) -> bool:
 def _is_passed_through(words: Sequence[str], end: int) -> bool:
     """Return whether the name that ends here has the Uzbek ending for "from" or "to", perhaps on "shahri"."""
     last_word = words[end] if end < len(words) and _is_kind_in_any_case(words[end]) else words[end - 1]
-    return _TO_OR_FROM.fullmatch(last_word) is not None
+    return _is_to_or_from(last_word)
 
 
 def _is_kind_in_any_case(word: str) -> bool:

@@ -4,7 +4,7 @@ import re
 from itertools import pairwise
 from typing import Final, Literal
 
-from keys.patterns import DIGIT, LETTER
+from keys.patterns import DIGIT, LETTER, WORD
 from ledger.search.language.birth_dates import is_birth_word
 from ledger.search.language.gazetteer import region_of
 from ledger.search.language.unused_words import multiplier_of
@@ -64,7 +64,6 @@ _PARTICLES: Final = re.compile(
     rf"o{_APOSTROPHE}g{_APOSTROPHE}li|ug?li|qizi|[уў][гғ]ли|[кқ][иы]з[иы]|оглы|bin|ibn|al\b.*|van|von|de"
 )
 _SURNAME: Final = re.compile(r"\w\w(?:[ое]ва?|ёва?|вич|вна|зода|енко|[oe]va?|vich|vna|zoda)\b", re.IGNORECASE)
-_NAME_WORD: Final = re.compile(r"\w+")
 _INITIAL: Final = re.compile(r"\b[^\W\d]h?\.")
 _TEXT_CHARS_MAX: Final = 200
 _LABEL_WORDS_MAX: Final = 4
@@ -166,7 +165,7 @@ def has_surname(text: str) -> bool:
 
 def names_somebody(text: str) -> bool:
     """Return whether a text has two words in a row that may be a person's name, and no region's."""
-    words = _NAME_WORD.findall(text[:_TEXT_CHARS_MAX])
+    words = WORD.findall(text[:_TEXT_CHARS_MAX])
     return any(
         _is_name_word(first) and _is_name_word(second) and not _AREA.match(second) for first, second in pairwise(words)
     )
