@@ -103,7 +103,10 @@ class Dialogue(PagePrompter):
         """A question that does not label its buttons confirms what is about to be signed."""
         labels = question if isinstance(question, YesOrNo) else YesOrNo(question, _("Sign it as shown"))
         options = [*filter(None, (labels.yes, labels.no, labels.other))]
-        index = self._answer(question, options, 0 if default else 1 if labels.no else None)
+        likeliest = 0 if default else None
+        if labels.no and not default:
+            likeliest = 1
+        index = self._answer(question, options, likeliest)
         if options[index] == labels.other:
             raise OtherAnswerError
         return index == 0
