@@ -100,6 +100,7 @@ class Column:
     has_thousands: bool = False  # a value such as "1.250,5" has shown that the other separator marks thousands
     is_undecided: bool = False  # a value such as 1.250 was read as a program means it, and no other value decides
     counts_thousands: bool | None = None  # the answer about such a value that counts tablets; None: not asked yet
+    chosen_mark: str = ""  # the decimal separator that follows from a person's answer about a number, if any
     names_other_zone: bool = False
 
     def __post_init__(self) -> None:
@@ -210,6 +211,7 @@ class Column:
         self.has_thousands = self._ask(text, Unranked(map(amount_text, readings))) == 1
         if not self.has_thousands:
             self.ways = {".", ","} - self.ways
+        self.chosen_mark = min(self.ways)
         return readings[self.has_thousands]
 
     def _choose_reading(self, text: str, readings: Mapping[str, str]) -> str:
@@ -222,6 +224,7 @@ class Column:
             options = list(readings.values()) if self.kind == "date" else Unranked(readings.values())
             chosen_format = list(readings)[self._ask(text, options)]
             self.ways = {chosen_format}
+            self.chosen_mark = chosen_format if self.kind == "number" else ""
             return readings[chosen_format]
         return next(iter(values)) if len(values) == 1 else text
 

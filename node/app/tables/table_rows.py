@@ -22,7 +22,7 @@ from node.app.tables.rows.misleading_cells import find_misleading_cells
 from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time, see_weight
 from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
 from node.app.tables.rows.row_regions import RegionFinder
-from node.app.tables.rows.row_sorter import RowSorter
+from node.app.tables.rows.row_sorter import RowSorter, TotalDifference
 from node.app.tables.rows.row_units import UnitChecker, doubt_pieces, with_format_words
 from node.app.tables.rows.shown_cells import ShownRow, shown_rows, without_dittos
 from node.app.tables.rows.stamps import Stamp, find_stamps, stamped_mark
@@ -97,6 +97,18 @@ class Table:
     def total(self) -> int:
         """The line of the last row of totals, or 0."""
         return max((line for line, kind in self.sorter.kinds.items() if kind == "total"), default=0)
+
+    def list_total_differences(self) -> list[TotalDifference]:
+        """Return the totals that are not the sums of their rows. Call this once the rows are converted.
+
+        The first scan could only guess at a number such as 2.345. If a person has settled it since, and a total
+        differs, the table is added up again.
+        """
+        columns = [amount.column for amount, _substance, _unit in self.columns.items if amount.column is not None]
+        marks = {column.chosen_mark for column in columns} - {""}
+        if self.sorter.differences and len(marks) == 1:
+            return self.with_map(self.map.with_options(decimal=marks.pop())).sorter.differences
+        return self.sorter.differences
 
     def _scan(self) -> None:
         """Read all rows once, to sort and count them, and to find repeated rows and each column's format."""

@@ -240,7 +240,7 @@ class PreviewBuilder:
             left_out=left_out,
             doubts=(*heading_doubts, *preview.doubts),
             left_out_counts=tuple(left_out_counts),
-            differences=tuple(table.sorter.differences),
+            differences=tuple(table.list_total_differences()),
             fields=tuple(fields),
             unread=tuple(_unread_columns(table)),
             hidden_read_columns=tuple(hidden_names),

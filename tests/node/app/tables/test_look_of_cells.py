@@ -18,6 +18,7 @@ from node.app.tables.workbooks.xls_texts import find_texts_with_fonts
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import NOW, OWNER
 from tests.support.workbooks import write_ods, write_xls, write_xlsb, write_xlsx
+from tests.support.writing_officers import listening
 
 HEADER, ROW = ["Дата", "Область", "Вид", "Вес, г"], ["14.03.2026", "Навои", "героин", 5]
 
@@ -303,3 +304,17 @@ def test_approximate_amount_counts_towards_the_tables_total(tmp_path):
     path.write_text(";".join(HEADER) + "\n14.03.2026;Навои;опий;34\n15.03.2026;Навои;опий;ок. 100\nИтого;;;134\n")
     table = Table(sheet_of(path, path.name), likeliest(HEADER, "seizure")[0].map, "seizure")
     assert (len([*table]), table.sorter.differences) == (2, [])
+
+
+@pytest.mark.parametrize(
+    ("answer", "total", "is_disputed"), [(1, "2379,5", False), (0, "2379,5", True), (0, "36,845", False)]
+)
+def test_total_is_checked_with_the_persons_answer_about_a_separator(tmp_path, answer, total, is_disputed):
+    path = tmp_path / "t.csv"
+    rows = ["14.03.2026;Навои;опий;34,5", "15.03.2026;Навои;опий;2.345", f"Итого;;;{total}"]
+    path.write_text("\n".join([";".join(HEADER), *rows]))
+    table = Table(sheet_of(path, path.name), likeliest(HEADER, "seizure")[0].map, "seizure")
+    with listening(answer=answer == 0):
+        amounts = [row.fields["items"][0]["amount"] for row in table]
+    assert amounts == ["34.5", ("2.345", "2345")[answer]]
+    assert bool(table.list_total_differences()) == is_disputed
