@@ -15,9 +15,9 @@ class TableQuestion(NamedTuple):
     answer: int | None
 
 
-def key_of_question(question: str, options: Sequence[str]) -> str:
-    """Return the name under which an answer is kept. It fits only the very question that was shown."""
-    return sha256(repr((str(question), [*options])).encode()).hexdigest()[:16]
+def key_of_question(question: str, options: Sequence[str], lines: Sequence[str] = ()) -> str:
+    """Return the name under which an answer is kept. It fits only this very question, under these `lines`."""
+    return sha256(repr(([*lines], str(question), [*options])).encode()).hexdigest()[:16]
 
 
 class QuestionCollector(Unattended):

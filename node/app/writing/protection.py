@@ -15,19 +15,18 @@ from ledger.records.handling import handling_level, is_weaker, list_stated_parts
 from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
 from node.api.source_ids import list_linked_ids, list_source_ids
-from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
+from node.app.writing.read import with_record_fields
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import Target
 from node.app.writing.twin_replies import refuse_sealed_reply
 from node.text.consent import warn_of_limit
 from node.text.i18n import _
 from node.text.notices import Notice
-from protocol.body import encode_record
 from protocol.codec import Value
 
 if TYPE_CHECKING:
@@ -75,9 +74,7 @@ class Protector:
             return self._protect_step(change, change.target)
         protection = self.plan(change.type, change.fields, change.readers, named_mark_parts=change.named_mark_parts)
         if protection.fields is not change.fields:
-            with as_usage_error():
-                draft = change.draft[0], encode_record(change.type, protection.fields), change.draft[2]
-            change = replace(change, fields=protection.fields, after=protection.fields, draft=draft)
+            change = with_record_fields(change, protection.fields)
         if protection.readers:
             change = replace(change, readers=protection.readers, told=(*change.told, *protection.told))
         if change.new_links and not change.is_imported:  # the next import must find a row as it has written it

@@ -123,16 +123,20 @@ def with_filled_fields(step: RecordChange, filled: Mapping[str, Value]) -> Recor
     return replace(step, fields=fields, draft=_encode_step(step.target, step.step, fields))
 
 
+def with_record_fields(record: RecordChange, fields: Mapping[str, Value]) -> RecordChange:
+    """Return a new record with these fields instead of its own. They are not read as words. Raises UsageError."""
+    kind, _body, refs = record.draft
+    with as_usage_error():
+        return replace(record, fields=fields, after=fields, draft=(kind, encode_record(record.type, fields), refs))
+
+
 def with_assigned(change: RecordChange, values: Mapping[str, Value]) -> RecordChange:
     """Return a new record or a correction that sets these values too. They are not read as words."""
-    kind, body, refs = change.draft
-    fields: dict[str, Value]
     if change.target is None:
-        fields = {**change.fields, **values}
-        body = encode_record(change.type, fields)
-    else:
-        fields = {**change.fields, "set": {**change.assigned, **values}}
-        body = encode_step(change.target.record, change.step, fields, parse_step(body).saw)
+        return with_record_fields(change, {**change.fields, **values})
+    kind, body, refs = change.draft
+    fields: dict[str, Value] = {**change.fields, "set": {**change.assigned, **values}}
+    body = encode_step(change.target.record, change.step, fields, parse_step(body).saw)
     return replace(change, fields=fields, after={**change.after, **values}, draft=(kind, body, refs))
 
 

@@ -10,14 +10,13 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 from ledger.records.case_words import CONTINUES
 from ledger.records.handling import handling_level, is_weaker
-from node.app.core.input_errors import as_usage_error
 from node.app.reading.case_links import INCLUDES, PART_OF
 from node.app.writing.case_ties import is_tie_on_case
 from node.app.writing.change import PendingTie, RecordChange
+from node.app.writing.read import with_record_fields
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.text.i18n import _
 from node.text.notices import Notice
-from protocol.body import encode_record
 from protocol.entry import EntryId
 
 if TYPE_CHECKING:
@@ -75,9 +74,7 @@ def move_ties(protector: ProtectionFacts, record: RecordChange) -> RecordChange:
     fields = {name: value for name, value in record.fields.items() if name != "links"}
     if kept_links:
         fields["links"] = [*kept_links]
-    with as_usage_error():
-        draft = record.draft[0], encode_record(record.type, fields), record.draft[2]
-    return replace(record, fields=fields, after=fields, draft=draft, ties=tuple(ties))
+    return replace(with_record_fields(record, fields), ties=tuple(ties))
 
 
 def list_ties(protector: ProtectionFacts, change: RecordChange) -> list[CaseTie]:

@@ -7,7 +7,6 @@ the exact text that was shown: if the readers of a sealed record change meanwhil
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from hashlib import sha256
 
 from node.app.core.interaction import OtherAnswerError, Unranked, YesOrNo
 from node.app.submission.table_questions import key_of_question
@@ -88,7 +87,7 @@ class Dialogue(PagePrompter):
         """Return the text that the form carries for this question; without one, stop and ask for it."""
         lines = self.take_lines()
         self._text_questions += 1  # a question that is asked again must not get the rejected answer again
-        field = f":text.{_digest(lines, question, [str(self._text_questions)])}"
+        field = f":text.{key_of_question(question, [str(self._text_questions)], lines)}"
         if field not in self._texts:
             raise UnansweredError(question, {}, lines, None, field=field, initial=initial)
         return self._texts[field]
@@ -115,7 +114,7 @@ class Dialogue(PagePrompter):
         """Return the index of the option whose button was pressed. Raises UnansweredError if none was."""
         notices = self.take_notices()
         lines = [notice.text for notice in notices]
-        digest = _digest(lines, question, options)
+        digest = key_of_question(question, options, lines)
         tokens = {f"{digest}.{index}": option for index, option in enumerate(options)}
         for index, token in enumerate(tokens):
             if token in self._tokens:
@@ -126,8 +125,3 @@ class Dialogue(PagePrompter):
         unanswered.kinds = {notice.text: "problem" for notice in notices if notice.is_alarm}
         unanswered.kinds |= {notice.text: SUMMARY for notice in notices if notice.kind == SUMMARY}
         raise unanswered
-
-
-def _digest(lines: Sequence[str], question: str, options: Sequence[str]) -> str:
-    """Return a short hash of everything that the person sees with a question."""
-    return sha256(repr((lines, question, [*options])).encode()).hexdigest()[:16]
