@@ -21,13 +21,12 @@ def print_exposed_records(rows: Sequence[ExposedRecord]) -> None:
 
 
 def print_sealed_rows(rows: Sequence[ExposedRecord]) -> None:
-    """Print the first of these records, each with its readers."""
+    """Print the first of these records, each with the readers for whom it was first sealed."""
     listed = cut_list(rows, list_limits.DETAIL_ROWS, "--json")
     for row in listed.rows:
         kind = f"{type_label(row['type']) if row['type'] else '?'} {row['marked']}".strip()
-        say_row(
-            f"  {row['short']}  {when(row['time_ms'])[:10]}  {kind}  {who_of(row)}  {_('readers')}: {row['readers']}"
-        )
+        readers = f"{_('first readers')}: {row['readers']}"
+        say_row(f"  {row['short']}  {when(row['time_ms'])[:10]}  {kind}  {who_of(row)}  {readers}")
     say_lines(listed.lines("  "))
     if not all(row["type"] for row in rows):
         say("  " + _("?: this node cannot decrypt the entry; it is a record or a step on one"))
