@@ -81,6 +81,16 @@ def open_discreet_search(session: Session, node: Node) -> Iterator[DiscreetSearc
         yield DiscreetSearch(session, node, at_end, is_all_secret=False)
 
 
+def unlock_for_sealed_records(session: Session) -> None:
+    """Open the officer's key now if it hides records from a check. Once signing has opened it, it is too late."""
+    if reader(session) is not None:
+        return
+    with session.node() as node:
+        has_sealed_records = bool(fetch_officer_sealed_facts(session, node)["arrivals"])
+    if has_sealed_records:
+        session.signer(session.key[0])
+
+
 @contextmanager
 def open_search_for_writing(session: Session, *, is_secret: bool) -> Iterator[DiscreetSearch]:
     """Provide a search of the records that the officer reads without a prompt, for a check before signing.

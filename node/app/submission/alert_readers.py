@@ -8,9 +8,9 @@ from node.api.calls.rows import EntryView
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
-from node.app.reading.discreet_search import open_search_for_writing
-from node.app.subjects.prior_records import list_alerts_by_subject, named_in
-from node.app.submission.next_steps import list_sealed_leads, list_senders
+from node.app.reading.discreet_search import open_search_for_writing, unlock_for_sealed_records
+from node.app.subjects.prior_records import find_sealed_leads, named_in
+from node.app.submission.next_steps import list_senders
 from node.app.writing.protection import Protector
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -51,14 +51,6 @@ def _offer_senders(session: Session, fields: Mapping[str, Value], readers: Reade
 
 
 def _find_leads(session: Session, fields: Mapping[str, Value], *, is_secret: bool) -> list[EntryView]:
-    """Return the sealed alerts that name what a record does. A locked key is opened now, if it may hide one."""
-    leads, key_path = _search_leads(session, fields, is_secret=is_secret), session.key[0]
-    if session.memory.has_compared_while_locked and session.open_signer(key_path) is None:
-        session.signer(key_path)  # signing needs it anyway, and then it is too late to seal the record
-        return _search_leads(session, fields, is_secret=is_secret)
-    return leads
-
-
-def _search_leads(session: Session, fields: Mapping[str, Value], *, is_secret: bool) -> list[EntryView]:
+    unlock_for_sealed_records(session)
     with open_search_for_writing(session, is_secret=is_secret) as search:
-        return [alert for rows in list_alerts_by_subject(search, fields) for alert in list_sealed_leads(rows)]
+        return [*find_sealed_leads(search, fields)]

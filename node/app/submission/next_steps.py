@@ -20,11 +20,12 @@ from node.app.forms.questions import Answers
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
 from node.app.subjects.identity import read_subject
+from node.app.subjects.wanted import list_sealed_leads
 from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
 from node.text.labels import name_item
-from node.text.record_state import is_alert_in_force, sender_name
+from node.text.record_state import sender_name
 from protocol.codec import Value
 
 _SEIZURE_FIELDS: Final = {"Vehicle": "vehicles", "Phone": "phones", "Person": "suspects"}
@@ -59,13 +60,6 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     if is_secret:
         texts |= _strictest_handling_texts(rows)
     return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
-
-
-def list_sealed_leads(rows: Iterable[EntryView]) -> list[EntryView]:
-    """Return the alerts about one subject that are in force, or else its ended ones, provided that all are sealed."""
-    alerts = [row for row in rows if row["type"] == "alert" and is_standing(row)]
-    alerts = [*filter(is_alert_in_force, alerts)] or alerts
-    return alerts if all(alert.get("sealed") for alert in alerts) else []
 
 
 def list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:

@@ -53,7 +53,7 @@ class Desk:
         monkeypatch.setattr(TerminalPrompter, "is_present", lambda _self: True)
         monkeypatch.setattr(questions, "describe_prior_records", lambda *_: "")
         monkeypatch.setattr(questions, "suggested_answers", lambda *_: {})
-        monkeypatch.setattr("node.app.subjects.prior_records.PriorCheck.notify", lambda *_, **__: None)
+        monkeypatch.setattr("node.app.subjects.prior_records.PriorCheck.notify", lambda *_, **__: [])
         monkeypatch.setattr("node.app.writing.rules.operation.OperationRules.follow_up", lambda *_: [])
         monkeypatch.setattr("node.app.writing.rules.seizure.SeizureRules.complete", lambda _self, changes: changes)
         monkeypatch.setattr("node.app.submission.alert_readers.named_in", lambda _fields: ())

@@ -13,11 +13,12 @@ from keys.keyfile import read_owner
 from node.app.core.session import Session
 from node.app.station.guests import refuse_guest
 from node.app.submission.alert_readers import offer_readers_of_alerts
+from node.app.writing.path import DeclinedError, preview, write_changes
 from node.client import open_node
 from node.home import open_home
 from tests.support.clerk import saying
 from tests.support.sealed_town import answering, town
-from tests.support.writing_officers import UMAROV, listening
+from tests.support.writing_officers import UMAROV, imported, listening
 
 __all__ = ["town"]
 
@@ -334,6 +335,42 @@ def test_script_is_warned_and_a_clerk_is_asked_before_a_plain_seizure_follows_a_
         town.run("import t.csv", "Karimov")
     assert questions == ["Is this right?", "Sign this?"]
     assert town.json("find substance:heroin 60C446CC")["hits"] == []
+
+
+def test_script_is_warned_of_a_sealed_alert_that_has_ended(town):
+    alert = write(town, "alert send --to mia-hq --target 60C447CC Quiet --sealed --yes")
+    town.ok(f"alert cancel {alert} found --yes", "Karimov")
+    seizure = "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' vehicles=60C447CC --yes"
+    assert "Only a sealed alert has named 60C447CC" in town.run(seizure, "Karimov")[2]
+
+
+def test_correction_that_adds_the_target_of_a_sealed_alert_to_a_plain_seizure_is_warned_of(town):
+    write(town, "alert send --to mia-hq --target 60C448CC Quiet --sealed --yes")
+    seizure = write(town, "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' --yes")
+    assert "Only a sealed alert has named 60C448CC" in town.ok(f"amend {seizure} vehicles=60C448CC --yes", "Karimov")
+
+
+def imported_seizure(plate, readers=None):
+    fields = {"seized_at": "2025-03-14", "region": "UZ-SU", "items": ["opium 7 g"], "vehicles": [plate]}
+    return imported(UMAROV.draft_record("seizure", readers, **fields))
+
+
+def test_warning_of_a_sealed_alert_names_only_what_a_plain_seizure_has(town):
+    town.ok("alert send --to sss-hq --target 60C449CC --target 60C550CC Quiet --sealed --yes", "Tosheva")
+    changes = [imported_seizure("60C449CC", ["scc-hq"]), imported_seizure("60C550CC")]
+    with listening() as listener:
+        preview(UMAROV.start_session(), changes)
+    [warning] = [notice.text for notice in listener.notices if notice.kind == "sealed_lead"]
+    assert "60C550CC" in warning
+
+
+def test_clerk_with_a_locked_key_is_asked_about_a_sealed_alert_before_anything_is_signed(town):
+    town.ok("alert send --to sss-hq --target 60C551CC Quiet --sealed --yes", "Tosheva")
+    session, seizure = UMAROV.start_session(), imported_seizure("60C551CC")
+    _path, key = session.memory.unlocked.popitem()
+    with patch.object(Session, "unlock", return_value=key), listening(answer=False), pytest.raises(DeclinedError):
+        write_changes(session, [seizure])
+    assert town.json("find type:seizure 60C551CC")["hits"] == []
 
 
 def test_look_up_leaves_no_file_that_ties_a_sealed_record_to_a_plate(town, monkeypatch):
