@@ -63,6 +63,9 @@ class Slipper(ast.NodeTransformer):
         return call_switch("turn", self._add(node, "turns"), test)
 
     def visit_If(self, node):
+        if _is_switch_between_copies(node):  # a slip in the copy would never run, and so would count as a survivor
+            node.orelse = [self.visit(statement) for statement in node.orelse]
+            return node
         return self._drop_test(node)
 
     def visit_IfExp(self, node):
@@ -96,3 +99,8 @@ class Slipper(ast.NodeTransformer):
 
 def _switch_test(number, test, *, neutral):
     return test if number is None else call_switch("operand", number, test, neutral)
+
+
+def _is_switch_between_copies(node):
+    """Return whether `omissions.py` has made this `if` of an accumulation, whose value it has copied."""
+    return len(node.orelse) == 1 and isinstance(node.orelse[0], ast.AugAssign) and not hasattr(node.test, "lineno")

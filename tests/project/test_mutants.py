@@ -83,3 +83,13 @@ def test_slips_are_planted_only_in_changed_lines_and_each_changes_its_own_value(
         "pick is off by one in n < 2": (False, [1, 2]),
         "pick turns n < 2": (False, [2, 3]),
     }
+
+
+def test_slip_in_an_accumulation_is_planted_once_and_where_it_runs():
+    source, switches = "def has_one(number):\n    found = False\n    found |= number == 1\n    return found", Switches()
+    tree = Omitter("sample.py", source, switches, set(), has_mutants=True).visit(ast.parse(source))
+    tree = Slipper("sample.py", source, switches, {3}).visit(tree)
+    module = {"_switches": switches}
+    exec(compile(ast.fix_missing_locations(tree), "sample.py", "exec"), module)
+    [switches.active] = [number for number, mutant in enumerate(switches.mutants) if not mutant.is_omission]
+    assert not module["has_one"](1)
