@@ -69,3 +69,10 @@ def test_result_of_one_unit_is_not_held_against_the_receipt_of_another(taker, ag
     receipt = Operation(b"r" * 32, taker, agency, 1, "take", {})
     result = Operation(STEP, GIVER, "mia", 2, "result", {})
     assert make_signers(MISSING_ACT).is_surely_holder(result, receipt) == is_sure
+
+
+@pytest.mark.parametrize(("act", "may_reclaim"), [(None, True), (ACT, False)], ids=["uncertain", "certain"])
+def test_officer_of_another_agency_may_reclaim_only_under_a_missing_certificate(act, may_reclaim):
+    custodian = Standing(GIVER, "officer", "Karimov", "mia", "?", ())
+    officer = Standing(TAKER, "officer", "Tosheva", "scc", "scc-hq", (), act=act)
+    assert make_signers().may_reclaim(custodian, officer) == may_reclaim

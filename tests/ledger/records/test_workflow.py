@@ -1,6 +1,7 @@
 """How far a request, an alert or a procedure has come, and whether two operations overlap (SPEC.md 11.1 and 11.2)."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -12,6 +13,7 @@ from ledger.records.workflow import (
     OfficerProgress,
     Plan,
     RequestProgress,
+    _is_contradicted,
     area,
     compute_alert_progress,
     compute_procedure_progress,
@@ -245,3 +247,13 @@ def test_point_that_is_not_on_earth_gives_no_position_and_no_area(latitude, long
     fields = {"window": {"from": day(1), "to": day(2)}, "area": {"point": point, "radius_m": 50}}
     assert position(point) == expected
     assert area(fields) == (Area(DAY_MS, 2 * DAY_MS, *expected, 50.0) if expected else None)
+
+
+@pytest.mark.parametrize(
+    ("refuser", "refusal_seq", "is_contradicted"),
+    [(b"b", 0, True), (b"a", 2, True), (b"a", 0, False)],
+    ids=["a colleague", "after the own reply", "before the own reply"],
+)
+def test_refusal_contradicts_a_reply_unless_its_writer_has_replied_since(refuser, refusal_seq, is_contradicted):
+    reply = SimpleNamespace(step="reply", author=b"a", seq=1)
+    assert _is_contradicted([reply, SimpleNamespace(step="refuse", author=refuser, seq=refusal_seq)]) == is_contradicted

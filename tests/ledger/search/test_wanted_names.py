@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 
+from ledger.search.named_targets import list_named_targets
 from node.app.subjects.identity import Likeness, read_subject
 from protocol.entry import EntryId
 from tests.support.changing_ledger import ChangingLedger, drug
@@ -138,3 +139,15 @@ def test_a_person_who_was_corrected_into_another_matches_only_by_the_earlier_val
     world.step(world.mia, alert, "amend", set={"targets": ["Бобоев Рустам 1991"]})
     assert find(world, FULLY, "only_in") == [(alert, "earlier")]
     assert find(world, FULLY, earlier=False) == []
+
+
+@pytest.mark.parametrize(
+    ("text", "people"),
+    [
+        ("Stop Karimov Olim now", ["Karimov Olim"]),
+        ("driven by Karimov at night", []),
+        ("with Karimov Olim Saidov Rustam Aliyev Botir Umarov in it", []),
+    ],
+)
+def test_text_offers_only_a_whole_name_as_a_target(text, people):
+    assert list_named_targets(text, []) == people

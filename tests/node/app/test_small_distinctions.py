@@ -1,20 +1,33 @@
 """Cases that differ from the usual one in a single fact, each of which changes what an officer or a court is told."""
 
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
-from ledger.search.wanted_list import is_meant_target
+from ledger.search.wanted_list import is_meant_target, read_sought
+from node.api.calls.signals import SightingsRequest
+from node.api.request import send
+from node.app.analysis.dossier import load_dossier
+from node.app.forms.questions import questions_of
+from node.app.reading.reader import open_reading
+from node.app.subjects.wanted import load_unmarked_wanted
+from node.app.submission.answers import split_line
 from node.app.tables.importing.complete_map import find_agency_column
 from node.app.tables.propose_map import likeliest, proposed
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
+from node.app.writing.path import write_record
+from node.cli.views.change_lines import change_lines
 from node.reports.proof_answers import answer_case_handover
 from node.text.changes import with_sealed_label
 from node.text.targets import describe_target
+from protocol.list_limits import SOUGHT_BY_WORDS
+from tests.support.alert_chains import add_alert
 from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
+from tests.support.writing_officers import KARIMOV, TOSHEVA, listening
 
 
 def test_only_a_certain_match_is_the_meant_target():
@@ -76,3 +89,57 @@ def test_correction_of_a_marked_seizure_quotes_none_of_its_lots_without_a_purpos
     fields = "seized_at=2025-03-14 region=UZ-SU items='heroin 777 g' handling.tlp=AMBER"
     seizure = town.ok(f"add seizure {fields}", "Karimov").split()[0]
     assert "777" not in "".join(town.run(f"fix {seizure} items+='heroin 777 g'", "Karimov")[1:])
+
+
+def test_plate_that_is_only_similar_to_a_persons_car_leads_to_no_alert(town):
+    KARIMOV.add("person", names=["Qodirov Botir"], vehicles=["30K923EN"])
+    exact, similar = (add_alert(targets=[plate]) for plate in ("30K923EN", "K 923 EN"))
+    session = KARIMOV.start_session()
+    with open_reading(session) as node:
+        linked = load_dossier(session, node, "Qodirov Botir").led_alerts
+    assert exact in [alert.row["id"] for alert in linked]
+    assert similar not in [alert.row["id"] for alert in linked]
+
+
+@pytest.mark.parametrize(("mark", "is_listed"), [("GREEN", False), ("AMBER", True)])
+def test_withdrawn_sighting_stays_listed_only_where_a_mark_hides_its_withdrawal(town, mark, is_listed):
+    alert = add_alert(targets=["30K111EN"], handling={"tlp": mark})
+    sighting = TOSHEVA.step(alert, "sighting", outcome="seen", target="30K111EN")
+    town.ok(f"retract {sighting} mistaken", "Tosheva")
+    with KARIMOV.start_session().node() as node:
+        rows = send(node, SightingsRequest(records=[bytes.fromhex(alert)]))["rows"]
+    assert [row["id"] for row in rows] == [sighting] * is_listed
+
+
+def test_readers_who_are_all_in_a_named_agency_are_not_listed_again(town):
+    with listening(answer=True) as listener:
+        write_record(KARIMOV.start_session(), "vehicle", {"plate": "30K222EN"}, readers=["scc", "scc-hq"])
+    assert "(…)" not in " ".join([*listener.questions, *(notice.text for notice in listener.notices)])
+
+
+def test_line_is_split_at_semicolons_only_if_its_question_takes_several_answers():
+    questions = {question.name: question for question in questions_of("seizure", 0)}
+    assert split_line(questions["place"], "Termiz; post 2") == ["Termiz; post 2"]
+    assert split_line(questions["vehicles"], "30K923EN; 30K928EN") == ["30K923EN", "30K928EN"]
+
+
+def test_watch_shows_a_corrected_record_as_it_is_now(town):
+    KARIMOV.fix(KARIMOV.add("vehicle", plate="30K333EN"), plate="30K334EN")
+    [match] = town.json("find 30K334EN")["hits"]
+    assert "30K334EN" in " ".join(change_lines(match | {"change": "corrected", "changed": ["plate"]}))
+
+
+def test_bundle_of_a_node_that_is_behind_says_so(town):
+    with patch("node.app.bundles.bundle_files.count_missing_from", return_value=417):
+        assert "417" in town.ok("export stick")
+
+
+@pytest.mark.parametrize("plate_count", [1, SOUGHT_BY_WORDS + 1])
+def test_wanted_list_is_compared_with_any_number_of_plates(town, plate_count):
+    alert = add_alert(targets=["30K000EN"])
+    sought = [
+        value for number in range(plate_count) for value in read_sought(f"{30 + number // 1000}K{number % 1000:03}EN")
+    ]
+    with KARIMOV.start_session().node() as node:
+        alerts = load_unmarked_wanted(node, sought)
+    assert [wanting.row["id"] for wanting in alerts.compare(sought[:1])] == [alert]

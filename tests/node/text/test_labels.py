@@ -11,7 +11,16 @@ from node.app.forms.normalize import fit
 from node.text.changes import change_lines
 from node.text.field_problems import problem_message, typing_advice
 from node.text.i18n import translate, use
-from node.text.labels import LABELS, TYPES, code_label, describe_tag_or_link, label, step_label, step_sentence
+from node.text.labels import (
+    LABELS,
+    TYPES,
+    code_label,
+    describe_tag_or_link,
+    describe_use,
+    label,
+    step_label,
+    step_sentence,
+)
 from protocol import shape
 from protocol.schema import record_problems, resolve, step_schemas, type_names, type_schema
 
@@ -112,3 +121,8 @@ def test_link_is_a_sentence_in_the_order_of_the_language() -> None:
     assert text == "aloqa qo‘shildi: 14c06b4 yozuvi tarkibiga kiradi"
     use("en")
     assert describe_tag_or_link("link", f"part_of:{ID}", gone=True) == "link: − part of 14c06b4"
+
+
+@pytest.mark.parametrize(("used_g", "has_share"), [("5", True), ("0", False)])
+def test_use_of_no_grams_has_no_share(used_g, has_share):
+    assert ("%" in describe_use({"used_g": used_g, "net_mass_g": "95"})) == has_share

@@ -2,7 +2,9 @@
 
 import pytest
 
+from node.api.calls.status import WRITTEN_AGAIN
 from tests.support.sealed_town import town
+from tests.support.writing_officers import TOSHEVA
 
 __all__ = ["town"]
 
@@ -45,3 +47,20 @@ def test_what_its_author_took_back_is_neither_offered_nor_written_again(town):
     for record in (alert, person):
         assert record not in status
         assert "is not written again" in town.refused(f"add --again {record}", "Karimov")
+
+
+def test_void_receipt_is_named_with_its_alert(town):
+    alert = write(town, "alert send --to mia-hq --target 20J777JJ Stop", "Tosheva")
+    last = town.report("Earlier", "Saidov")
+    receipt = write(town, f"alert ack {alert}")
+    revoke(town, last)
+    assert receipt[:7] in town.ok("alert list --all")
+
+
+def test_exhibit_is_written_again_for_its_seizure_if_that_still_counts(town):
+    seizure = write(town, "add seizure seized_at=2026-03-14 region=UZ-SU items='opium 7 g'")
+    exhibit = write(town, f"add evidence exhibit_no=1 object=bag record={seizure}")
+    revoke(town, seizure)
+    TOSHEVA.add("vehicle", plate="20J777JJ", links=[{"to": seizure, "relation": WRITTEN_AGAIN}])
+    copy = write(town, f"add --again {exhibit}", "Karimov")
+    assert town.json(f"show {copy}")["fields"]["record"] == seizure

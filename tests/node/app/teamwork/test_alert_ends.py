@@ -10,6 +10,7 @@ from node.api.row_duties import units_owing
 from protocol import list_limits
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
+from tests.support.alert_chains import add_update
 from tests.support.raw_writing import sign
 from tests.support.sealed_town import answering, first_screen, town
 
@@ -362,3 +363,31 @@ def test_first_screen_tells_a_colleague_of_a_stop_until_news_has_shown_it(town, 
     assert "urgent for you (1): TARGET STOPPED" in first_screen(town, monkeypatch, "Saidov")
     town.ok("news", "Saidov")
     assert "urgent for you" not in first_screen(town, monkeypatch, "Saidov")
+
+
+def test_update_of_a_plain_rival_takes_no_target_from_a_sealed_one(town):
+    _alert, sealed, plain = update_apart(town, f"Hush --sealed --target {OTHER_PLATE}")
+    _status, merged, said = town.run(f"alert send --update {plain} Both --yes", "Karimov")
+    assert town.json(f"show {merged.split()[0]}")["fields"]["targets"] == [PLATE]
+    assert (f"{sealed[:7]} has other readers" in said, f"{plain[:7]} has other readers" in said) == (True, False)
+
+
+def test_later_reader_of_a_sealed_alert_gets_the_key_of_an_update_that_a_program_signs(town):
+    alert = send(town, "--sealed")
+    town.ok(f"tell {alert} --to Umarov --yes", "Karimov")
+    add_update(alert, readers=["scc-hq"], targets=[OTHER_PLATE])
+    town.carry("mia-hq", "imt-4")
+    assert OTHER_PLATE in town.ok("wanted", "Umarov", "imt-4")
+
+
+@pytest.mark.parametrize(("how", "is_named"), [("update", True), ("cancel", False)])
+def test_retraction_names_a_later_alert_only_if_that_is_in_force(town, how, is_named):
+    alert = send(town)
+    later = follow(town, how, alert)
+    assert (later[:7] in town.ok(f"retract {alert} Twice", "Karimov")) == is_named
+
+
+def test_cancellation_is_offered_no_target_from_its_text(town):
+    alert = send(town)
+    with answering():
+        town.ok(f"alert send --cancel {alert} 'Found beside {OTHER_PLATE}'", "Karimov")

@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from node.app.case_contents.exhibit_condition import last_condition
+from node.reports.custody import _is_plain
 from protocol.body import encode_step
 from protocol.schema import type_schema
 from tests.support.custody_desk import Bag
@@ -170,3 +172,24 @@ def test_claim_on_the_wrong_exhibit_is_withdrawn_with_its_handover(bag):
     bag.do("Karimov", "withdraw", "--reason 'the wrong exhibit'")
     bag.move("Karimov", "scc-hq", "Tosheva")
     assert bag.proof_alarms() == []
+
+
+def test_loss_that_was_recorded_after_a_handover_stops_no_later_holder(taken):
+    taken.town.carry("mia-hq", "scc-hq")
+    taken.town.ok(f"evidence record {taken.id} --what lost", "Tosheva", "scc-hq")
+    taken.move("Tosheva", "sss-hq", "Umarov")
+    taken.town.carry("scc-hq", "mia-hq")
+    assert taken.row()["accounts"][0]["give"]
+    taken.do("Umarov", "give", "--to mia-hq --seal A1 --mass 1000")
+
+
+def test_step_that_says_where_grams_went_is_not_a_plain_row():
+    row = {"step": "give", "remark": "", "net_mass_g": "95"}
+    assert _is_plain(row)
+    assert not _is_plain(row | {"used_g": "5"})
+
+
+def test_grams_that_left_before_a_receipt_do_not_replace_the_mass_of_that_receipt(taken):
+    taken.do("Tosheva", "give", "--to sss-hq --seal A2 --mass 990 --kept 10")
+    taken.do("Umarov", "take", "--seal A2 --mass 985")
+    assert last_condition(taken.row()).mass_g == "985"

@@ -3,7 +3,11 @@
 import pytest
 
 from node.app.forms.questions import questions_of
+from node.app.writing.change import RecordChange
+from node.app.writing.path import _looked_up_fields, _name_change
+from node.text.labels import type_label
 from tests.support.sealed_town import town as town
+from tests.support.writing_officers import KARIMOV, MARKED
 
 
 def write(town, line, by="Karimov"):
@@ -35,3 +39,44 @@ def test_correction_names_the_alert_for_its_old_plate_only_if_that_plate_may_be_
     vehicle = write(town, f"add vehicle plate=25E480GA handling.tlp={mark}")
     write(town, "alert send --to imt-4 --target 25E480GA Stop")
     assert ("still wants 25E480GA" in town.ok(f"amend {vehicle} plate=25E840GA {why}", "Karimov")) == is_named
+
+
+def test_correction_names_no_alert_that_only_possibly_wanted_the_old_name(town):
+    person = write(town, "add person names='Karimov O.'")
+    write(town, "alert send --to imt-4 --target 'Karimov Olim 1985' Stop")
+    assert "still wants" not in town.ok(f"amend {person} names='Saidov Rustam'", "Karimov")
+
+
+def test_corrected_plate_is_compared_with_the_country_that_stays(town):
+    vehicle = write(town, "add vehicle plate=123ABC01 country=KZ")
+    assert _looked_up_fields(KARIMOV.draft_fix(vehicle, country="KG")) == {"plate": "123ABC01", "country": "KG"}
+    assert _looked_up_fields(KARIMOV.draft_fix(vehicle, plate="124ABC01")) == {"plate": "124ABC01", "country": "KZ"}
+
+
+@pytest.mark.parametrize(("kind", "name"), [("task", "task"), ("question", type_label("rfi"))])
+def test_signed_request_is_called_by_its_kind(kind, name):
+    assert _name_change(RecordChange("rfi", {}, ("record", b"", ()), {"kind": kind})) == name
+
+
+def test_script_confirms_a_new_addressee_of_a_sealed_alert_only_the_first_time(town):
+    first, second = (write(town, "alert send --to imt-4 --target 25E482GA Stop --sealed --yes") for _ in range(2))
+    assert "--yes" in town.refused(f"alert send --update {first} --to imt-4,scc-hq", "Karimov")
+    write(town, "alert send --to imt-4,scc-hq --target 25E484GA Stop --sealed --yes")
+    town.ok(f"alert send --update {second} --to imt-4,scc-hq", "Karimov")
+
+
+def test_sealed_comment_on_a_plain_record_is_withdrawn_for_its_readers_alone(town):
+    vehicle = write(town, "add vehicle plate=25E483GA")
+    comment = write(town, f"comment {vehicle} informer --to scc-hq --yes")
+    withdrawal = write(town, f"retract {comment} mistaken")
+    assert "mistaken" in town.page(vehicle, "Tosheva")
+    town.carry("mia-hq", "imt-4")
+    assert "mistaken" not in town.page(vehicle, at="imt-4") + town.run(f"show {withdrawal}", at="imt-4")[1]
+
+
+def test_correction_of_a_marked_seizure_doubts_no_lots_that_were_not_read(town):
+    lots = ["heroin 777 g", "heroin 223 g", "heroin 1000 g"]
+    seizure = KARIMOV.add("seizure", seized_at="2025-03-14", region="UZ-SU", items=lots[:1], handling=MARKED)
+    change = KARIMOV.with_options(why="case 7").draft_fix(seizure, items=lots)
+    assert "777" in " ".join(KARIMOV.with_options(why="case 7").check(change))
+    assert "777" not in " ".join(KARIMOV.check(change))

@@ -5,7 +5,7 @@ import pytest
 from keys.errors import UsageError
 from node.app.forms.coordinates import read_coordinates
 from node.app.forms.questions import MASS_FIELDS, questions_of, step_questions
-from node.app.writing.summary import was_read
+from node.app.writing.summary import _describe, _name_field, was_read
 from protocol.schema import step_schemas, type_names, type_schema
 from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
@@ -81,3 +81,19 @@ def test_link_gives_its_one_point_and_its_middle_only_if_it_is_just_a_view():
     for other in ("note/1", "?anything=1"):
         with pytest.raises(UsageError, match="no coordinates of one point"):
             read_coordinates(f"https://www.openstreetmap.org/{other}{view}")
+
+
+@pytest.mark.parametrize(("name", "typed", "value", "is_read"), [
+    ("net_mass_g", "1 kg", "1000", True), ("net_mass_g", "1000", "1000", False), ("seal_no", " A1", "A1", False),
+])  # fmt: skip
+def test_only_a_changed_amount_counts_as_read_and_a_tidied_text_does_not(name, typed, value, is_read):
+    assert was_read(type_schema("evidence")["properties"][name], typed, value) == is_read
+
+
+def test_summary_names_a_link_by_its_relation_and_a_short_id():
+    assert _describe("links", [{"relation": "mentions", "to": "ab" * 32}]) == "mentions abababa"
+
+
+def test_label_keeps_its_comma_unless_a_unit_of_mass_follows():
+    assert _name_field("purity_pct", "40") == "purity, percent"
+    assert "," not in _name_field("net_mass_g", "40")
