@@ -71,8 +71,6 @@ def test_no_peer_can_block_an_explicit_revocation(town, records, line):
     assert "Everything that these keys have signed so far stays valid" not in said
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_a_person_may_choose_to_go_on(town, records):
     with answering("no"):
         assert town.run("stolen Saidov", "mia")[0] == 9

@@ -9,8 +9,11 @@ from ledger.search.wanted_list import is_meant_target, read_sought
 from node.api.calls.signals import SightingsRequest
 from node.api.request import send
 from node.app.analysis.dossier import load_dossier
+from node.app.core.draft_cipher import can_decrypt_unasked
 from node.app.forms.questions import questions_of
-from node.app.reading.reader import open_reading
+from node.app.reading.reader import ReadingNode, open_reading
+from node.app.subjects.name_watch import _OtherNamesWatch
+from node.app.subjects.other_names import read_name_query
 from node.app.subjects.wanted import load_unmarked_wanted
 from node.app.submission.answers import split_line
 from node.app.tables.importing.complete_map import find_agency_column
@@ -18,12 +21,14 @@ from node.app.tables.propose_map import likeliest, proposed
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from node.app.writing.path import write_record
+from node.app.writing.text_targets import offer_named_targets
 from node.cli.views.change_lines import change_lines
 from node.reports.proof_answers import answer_case_handover
 from node.text.changes import with_sealed_label
+from node.text.holder_statements import describe_use_and_timing
 from node.text.targets import describe_target
 from protocol.list_limits import SOUGHT_BY_WORDS
-from tests.support.alert_chains import add_alert
+from tests.support.alert_chains import ALERT, add_alert, add_update, keeping_store_open
 from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
 from tests.support.sealed_town import town as town
@@ -143,3 +148,52 @@ def test_wanted_list_is_compared_with_any_number_of_plates(town, plate_count):
     with KARIMOV.start_session().node() as node:
         alerts = load_unmarked_wanted(node, sought)
     assert [wanting.row["id"] for wanting in alerts.compare(sought[:1])] == [alert]
+
+
+def test_table_says_that_a_plain_alert_was_replaced_by_a_sealed_one(town):
+    alert = add_alert(targets=["01A703AA"])
+    add_update(alert, readers=["mia-hq"])
+    town.ok("export alerts.csv type:alert --sealed", "Karimov")
+    [row] = [line for line in Path("alerts.csv").read_text("utf-8").splitlines() if line.startswith(alert)]
+    assert "replaced" in row
+
+
+def test_watch_of_a_name_yields_once_what_is_new_under_another_name(town):
+    KARIMOV.add("person", names=[{"name": "Karimova Aziza"}, {"name": "Tursunova Aziza"}], date_of_birth="1985")
+    add_alert(targets=["Tursunova Aziza 1985"])
+    session, query = KARIMOV.start_session(), "Karimova Aziza"
+    with keeping_store_open(), session.node() as node:
+        watch = _OtherNamesWatch(session, ReadingNode(session, node), query, read_name_query(query)[0])
+        alert = add_alert(targets=["Tursunova Aziza 1985"])
+        assert [record.row["id"] for record in watch.list_news()] == [alert]
+
+
+def test_draft_can_be_decrypted_unasked_only_with_an_open_key(town):
+    session = KARIMOV.start_session()
+    assert can_decrypt_unasked(session)
+    session.memory.unlocked.clear()
+    assert not can_decrypt_unasked(session)
+
+
+def test_record_with_nothing_to_watch_is_not_said_to_be_watched(town):
+    town.ok("desk --phone '+998 71 120 75 00' --yes", "mia")
+    said = town.ok("add person names=Olim --to mia-hq --yes --hit", "Karimov")
+    assert ("Not watched" in said, "Watched until" in said) == (True, False)
+
+
+def test_alert_whose_text_has_only_its_target_says_nothing_of_others(town):
+    with listening(answer=True) as listener:
+        offer_named_targets(KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]))
+    assert listener.notices == []
+
+
+def test_result_of_the_present_holder_is_not_said_to_precede_its_receipt(town):
+    bag = Bag(town)
+    bag.do("Karimov", "result", "--substance opiy --left 900 --used 100 --report X-1")
+    [result] = bag.row()["results"]
+    assert describe_use_and_timing(result).endswith("its unit has not handed the exhibit on since")
+
+
+def test_every_column_of_one_field_under_an_unknown_title_is_a_guess():
+    header = ["Дата", "Вид", "Вес, г", "Очевидцы / Фамилия", "Очевидцы / Имя", "Очевидцы / гос. номер"]
+    assert {column for guess in proposed("seizure", header).guesses for column in guess.columns} == {*header[3:]}

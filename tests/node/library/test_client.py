@@ -219,8 +219,6 @@ def test_rows_that_are_fed_for_named_readers_are_sealed(net):
     assert [len(net.client(agency).find("01A777BC")) for agency in ("scc", "mia")] == [1, 0]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_feed_refuses_bad_rows_and_a_register_that_is_cut_off(net):
     client, rows = net.client("scc"), {number: {"plate": f"01A{100 + number}AA"} for number in range(40)}
     with pytest.raises(hamkor.RefusedError) as caught:

@@ -22,8 +22,6 @@ def test_unset_removes_an_item_with_its_words(town):
     assert "items" in town.refused(f"fix {record} --unset items[0]", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("region", ["UZ-SU", "TJ-SU"])
 def test_unodc_table_keeps_its_qualifiers(town, region):
     line = f"add seizure seized_at=now region={region} items='предположительно героин, 2 кг брутто'"

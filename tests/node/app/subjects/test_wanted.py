@@ -304,8 +304,6 @@ def test_imei_is_found_with_its_check_digit(net):
         ({"targets": ["Ganiyev Tohir 1967"]}, "Ganiyev T."),
     ],
 )
-@pytest.mark.slow
-@pytest.mark.ci
 def test_marked_seizure_gives_the_card_that_a_plain_one_would_and_no_other_is_read(net, alert, suspect):
     sender, writer = hamkor.Client(net.home("mia"), key=net.key("mia"), why="duty"), net.client("scc")
     sender.add("alert", ALERT | alert)

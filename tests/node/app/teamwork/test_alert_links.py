@@ -1,5 +1,8 @@
 """Alerts that end each other only by their links, as earlier releases and other agencies write them."""
 
+import pytest
+
+from node.app.presentation.record_actions import RecordSituation, offer_actions
 from tests.support.alert_chains import add_alert, add_cancellation, add_update
 from tests.support.writing_officers import KARIMOV, TOSHEVA
 from tests.support.writing_officers import town as town
@@ -21,3 +24,12 @@ def test_cancellation_by_another_agency_binds_nobody(town):
     town.ok(f"alert cancel {alert} found --yes", "Karimov")
     later = {row["id"]: row for row in town.json(f"show {alert}")["followed_by"]}
     assert not later[foreign]["binding"]
+
+
+@pytest.mark.parametrize(
+    ("officer", "further_actions"), [(KARIMOV, ["cancel"]), (TOSHEVA, [])], ids=["sender", "addressee"]
+)
+def test_only_the_sender_has_the_cancellation_beside_the_main_action(town, officer, further_actions):
+    session, alert = officer.start_session(), town.json(f"show {add_alert()}")
+    owner = session.key[1]
+    assert [*offer_actions(session, RecordSituation(alert, owner, owner.unit)).beside] == further_actions

@@ -115,8 +115,6 @@ def test_a_correction_counts_only_for_the_handovers_that_saw_it(town: Town, opti
     )
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_both_values_are_shown_if_a_give_of_an_earlier_release_does_not_say_what_it_saw(town: Town) -> None:
     exhibit = register(town)
     record = bytes.fromhex(exhibit)

@@ -89,8 +89,6 @@ def test_only_the_addressee_takes_an_exhibit(town: Town, receiver: str) -> None:
     assert "scc-hq (Tosheva) holds" in town.refused(f"evidence give {exhibit} --to lab --seal A --mass 5", "Saidov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_exhibit_that_is_given_twice_warns_everybody(town: Town) -> None:
     exhibit = write(town, "add evidence exhibit_no=E-2 object=opium")
     town.ok(f"evidence give {exhibit} --to scc-hq --seal A --mass 5", "Karimov")

@@ -469,8 +469,6 @@ def test_car_that_a_retraction_has_crossed_is_shown_at_the_roadside_and_can_be_s
     assert "--update" not in town.ok("news", "Karimov")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("ending", ["valid_until=2026-01-01T00:00:00Z", "kind=cancel"])
 @pytest.mark.parametrize("is_apart", [True, False])
 def test_car_that_was_added_while_a_correction_ended_its_alert_is_asked_about(town, ending, is_apart):

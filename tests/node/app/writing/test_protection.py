@@ -280,8 +280,6 @@ def test_reader_who_has_no_key_yet_is_told_so_when_they_build_on_a_sealed_record
     assert "decrypt" in town.refused(f"add evidence exhibit_no=1 object=Zarbof record={seizure} --yes", "Newcomer")
 
 
-@pytest.mark.slow
-@pytest.mark.ci
 def test_desk_watches_the_plates_of_a_sealed_alert_as_it_is_cancelled_restored_and_corrected(town):
     town.ok("desk --unit mia-hq --phone +998712000000 --yes", "mia")
     fields = "kind=alert status=actual to=mia-hq instruction=Stop targets=70B111AA"
