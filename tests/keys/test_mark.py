@@ -33,6 +33,13 @@ def test_key_is_ahead_of_a_log_that_lacks_only_its_last_entry(tmp_path: Path) ->
     assert [mark.is_ahead_of(size) for size in (4, 5)] == [True, False]
 
 
+def test_key_is_ahead_only_of_a_log_that_its_pending_rows_cannot_complete(tmp_path: Path) -> None:
+    mark = Mark.open(tmp_path / "m", KEY)
+    mark.adopt(3, identity(2))
+    mark.advance(4, identity(4), [b"rows"], first_seq=3)
+    assert [mark.is_ahead_of(size) for size in (2, 3, 4)] == [True, False, False]
+
+
 def test_key_without_a_mark_is_lost_until_it_adopts_the_end_of_its_log(tmp_path: Path) -> None:
     mark = Mark.open(tmp_path / "m", KEY)
     assert mark.check(5, identity(4)) == "lost"

@@ -66,3 +66,11 @@ def test_step_on_a_forked_log_is_named_as_disputed_by_the_proof_and_the_list(wor
         log = router.answer({"op": "log", "key": officer.public.hex()})
     assert [(step["step"], step["status"]) for step in row["uncounted"]] == [("give", "disputed")]
     assert (row["moves"], log["incomplete"]) == ([], ["forked"])
+
+
+def test_only_the_withdrawal_of_a_chosen_comment_is_added(world, officer):
+    record = world.record(officer)
+    comments = [world.step(officer, record, "comment", text=text) for text in ("dry", "wet")]
+    withdrawals = [world.step(officer, record, "withdraw", comment=comment.hex()) for comment in comments]
+    selection = select_steps(world.ledger, record, [*comments, *withdrawals], comments[:1], {})
+    assert selection.included_ids == {comments[0], withdrawals[0]}

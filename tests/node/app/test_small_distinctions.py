@@ -5,6 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
+from keys.errors import UsageError
 from ledger.search.wanted_list import is_meant_target, read_sought
 from node.api.calls.signals import SightingsRequest
 from node.api.request import send
@@ -17,6 +18,7 @@ from node.app.subjects.other_names import read_name_query
 from node.app.subjects.wanted import load_unmarked_wanted
 from node.app.submission.answers import split_line
 from node.app.tables.importing.complete_map import find_agency_column
+from node.app.tables.importing.wanted_import import complete_address
 from node.app.tables.propose_map import likeliest, proposed
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
@@ -197,3 +199,22 @@ def test_result_of_the_present_holder_is_not_said_to_precede_its_receipt(town):
 def test_every_column_of_one_field_under_an_unknown_title_is_a_guess():
     header = ["Дата", "Вид", "Вес, г", "Очевидцы / Фамилия", "Очевидцы / Имя", "Очевидцы / гос. номер"]
     assert {column for guess in proposed("seizure", header).guesses for column in guess.columns} == {*header[3:]}
+
+
+def test_proof_of_a_case_names_its_transfer(town):
+    case = KARIMOV.add("case", title="Burgut")
+    KARIMOV.step(case, "transfer", to="scc-hq", reason="inquiry")
+    town.ok(f"prove {case} --partial --force -o proof.html")
+    assert "Was it handed over?" in Path("proof.html").read_text()
+
+
+def test_wanted_list_without_an_instruction_is_refused(town):
+    column_map = proposed("alert", ["Гос. номер"]).map
+    with pytest.raises(UsageError, match="no text"):
+        complete_address(KARIMOV.start_session(), column_map, to="scc-hq", instruction=" ")
+
+
+def test_withdrawn_sighting_names_its_copy_on_a_marked_alert(town):
+    plain, marked = add_alert(targets=["01A705AA"]), add_alert(targets=["01A705AA"], handling={"tlp": "AMBER"})
+    sighting, _copy = (TOSHEVA.step(alert, "sighting", outcome="seen", target="01A705AA") for alert in (plain, marked))
+    assert f"alert {marked[:7]} at the same time still stands" in town.ok(f"retract {sighting} mistaken", "Tosheva")

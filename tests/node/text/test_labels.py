@@ -126,3 +126,7 @@ def test_link_is_a_sentence_in_the_order_of_the_language() -> None:
 @pytest.mark.parametrize(("used_g", "has_share"), [("5", True), ("0", False)])
 def test_use_of_no_grams_has_no_share(used_g, has_share):
     assert ("%" in describe_use({"used_g": used_g, "net_mass_g": "95"})) == has_share
+
+
+def test_use_of_no_grams_from_an_empty_exhibit_can_be_described():
+    assert describe_use({"used_g": "0", "net_mass_g": "0"}).endswith(": 0 г")

@@ -30,3 +30,10 @@ def test_an_absent_person_is_shown_nothing_but_text_is_still_worded_for_them(cap
         assert not shows_codes()
         assert notice_text(NOTICE) == "Two are hidden"
     assert (page.take_lines(), caplog.messages, page.has_shown_time) == ([], [], True)
+
+
+def test_only_alarms_are_kept_for_an_absent_person():
+    unattended, alarm = Unattended(), Notice("It is wanted", is_alarm=True)
+    unattended.notify(NOTICE)
+    unattended.notify(alarm)
+    assert unattended.alarms == [alarm]

@@ -5,7 +5,7 @@ from itertools import combinations
 import pytest
 
 from node.app.core.session import Session
-from node.app.teamwork.alert_updates import describe_update, list_kept_fields
+from node.app.teamwork.alert_updates import describe_update, list_kept_fields, without_past_review_day
 from node.app.writing.target import Target
 
 SOONER, LATER = "2086-03-14T22:40:00+05:00", "2086-03-15T06:00:00+05:00"
@@ -82,3 +82,9 @@ def test_changes_are_listed_without_bookkeeping_and_those_of_a_marked_alert_need
     update |= {"region_as_written": "Surxon", "links": [{"to": earlier.record.hex(), "relation": "updates"}]}
     heading = "This replaces alert abababa. What is not listed here stays as it is:"
     assert [*describe_update(Session(why=why), [earlier], update)] == [heading, *lines]
+
+
+@pytest.mark.parametrize(("day", "is_kept"), [("2020-01-01", False), ("2086-01-01", True)])
+def test_update_keeps_a_day_of_review_unless_it_is_past(day, is_kept):
+    handling = {"tlp": "AMBER", "review_at": day}
+    assert ("review_at" in without_past_review_day(handling, now_ms=1_800_000_000_000)) == is_kept

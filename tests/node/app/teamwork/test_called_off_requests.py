@@ -5,6 +5,7 @@ import pytest
 import hamkor
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.sealed_town import town as town
+from tests.support.writing_officers import UMAROV
 
 TASK = "add rfi kind=task to=scc-hq question='Enter the flat' --yes"
 
@@ -41,3 +42,9 @@ def test_card_says_when_the_request_is_restored(town):
     news = town.ok("news", "Tosheva")
     assert "URGENT REQUEST RESTORED" in news
     assert "CALLED OFF" not in news
+
+
+def test_another_agency_cannot_call_off_a_marked_request(town):
+    task = town.json(f"{TASK} urgency=urgent handling.tlp=AMBER", "Karimov")["ids"][0]
+    UMAROV.step(task, "retract", reason="wrong flat")
+    assert list_cards() == [("request", task)]

@@ -7,6 +7,7 @@ import pytest
 import hamkor
 from tests.support.sealed_town import PASSPHRASE, answering
 from tests.support.sealed_town import town as town
+from tests.support.writing_officers import listening
 
 IMPORT = "import cars.csv --type vehicle --map key.toml"
 SOURCE = f"{IMPORT} --source 'car register'"
@@ -82,3 +83,22 @@ def test_marks_of_single_rows_bind_no_other_row_and_a_program_is_told_its_own_op
     with pytest.raises(hamkor.RefusedError, match="publish=True"):
         client.feed("vehicle", {2: {"plate": "01A888BC"}}, source="cars")
     assert client.feed("vehicle", {2: {"plate": "01A888BC"}}, source="cars", publish=True).written == 1
+
+
+def test_person_who_agrees_publishes_a_table_that_was_sealed(town):
+    write_table(1)
+    town.ok(f"{SOURCE} --to mia-hq --yes", "Karimov")
+    write_table(1, 2)
+    with listening(answer=True) as listener:
+        town.ok(SOURCE, "Karimov")
+    assert "Publish them?" in listener.questions
+    town.carry("mia-hq", "imt-4")
+    assert count_open(town) == 1
+
+
+def test_script_is_warned_each_time_that_a_table_with_these_columns_was_sealed(town):
+    write_table(1)
+    town.ok(f"{IMPORT} --to mia-hq --yes", "Karimov")
+    for number in (2, 3):
+        write_table(number)
+        assert "the last table with these columns was sealed" in town.ok(f"{IMPORT} --yes", "Karimov")
