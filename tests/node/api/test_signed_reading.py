@@ -134,7 +134,8 @@ def test_a_search_through_marked_records_that_finds_none_is_noted_too(office: Of
     assert office.journal.next() is None
     office.catch_up()
     rows = office.ask("consultations")["rows"]
-    assert [(row["records"], row["signed"], row["why"]) for row in rows] == [([], True, WHY), ([], False, WHY)]
+    listed = sorted((row["records"], row["signed"], row["why"]) for row in rows)  # both may have the same millisecond
+    assert listed == [([], False, WHY), ([], True, WHY)]
 
 
 def test_another_form_is_refused(office: Office) -> None:
