@@ -186,3 +186,9 @@ def test_what_has_no_word_is_no_purpose(office: Office, why: str) -> None:
 @pytest.mark.parametrize("why", ["case 7", "ИШ 14/26: текширув", "o‘g‘ri izi", "14-son ish"])
 def test_a_word_in_any_alphabet_is_one(why: str) -> None:
     check_purpose(why)
+
+
+def test_search_that_finds_none_asks_for_no_signature_unless_the_program_has_offered_one(office: Office) -> None:
+    answer = office.ask("find", words="sacred", officer=OFFICER.public, public_why="none", signs_public_why=True)
+    assert answer["hits"] == []
+    assert [(note.read.why, note.read.signed) for note in office.journal.pending()] == [("none", None)]

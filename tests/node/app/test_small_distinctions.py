@@ -29,7 +29,7 @@ from node.reports.proof_answers import answer_case_handover
 from node.text.changes import with_sealed_label
 from node.text.holder_statements import describe_use_and_timing
 from node.text.targets import describe_target
-from protocol.list_limits import SOUGHT_BY_WORDS
+from protocol.list_limits import SHIFT_HANDOVER_CHANGES, SOUGHT_BY_WORDS
 from tests.support.alert_chains import ALERT, add_alert, add_update, keeping_store_open
 from tests.support.clerk import saying
 from tests.support.custody_desk import Bag
@@ -218,3 +218,11 @@ def test_withdrawn_sighting_names_its_copy_on_a_marked_alert(town):
     plain, marked = add_alert(targets=["01A705AA"]), add_alert(targets=["01A705AA"], handling={"tlp": "AMBER"})
     sighting, _copy = (TOSHEVA.step(alert, "sighting", outcome="seen", target="01A705AA") for alert in (plain, marked))
     assert f"alert {marked[:7]} at the same time still stands" in town.ok(f"retract {sighting} mistaken", "Tosheva")
+
+
+def test_shift_handover_on_paper_lists_every_change(town):
+    plates = [f"30K{number}EN" for number in range(700, 702 + SHIFT_HANDOVER_CHANGES)]
+    for plate in plates:
+        TOSHEVA.add("vehicle", plate=plate)
+    printed = town.ok("handover --since 1h", "Karimov")
+    assert [plate for plate in plates if plate not in printed] == []

@@ -2,6 +2,7 @@
 
 import pytest
 
+from node.app.core.interaction import YesOrNo, confirmed
 from node.text.formatting import when
 from node.text.notices import Notice
 from node.text.prompter import Prompter, Unattended, current_prompter, notice_text, prompting, shows_codes
@@ -37,3 +38,8 @@ def test_only_alarms_are_kept_for_an_absent_person():
     unattended.notify(NOTICE)
     unattended.notify(alarm)
     assert unattended.alarms == [alarm]
+
+
+def test_script_is_not_asked_the_question_that_names_what_a_person_agrees_to():
+    with prompting(Prompter()):
+        assert confirmed(yes=False, question=YesOrNo("Erase it?", yes="Erase"))

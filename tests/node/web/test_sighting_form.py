@@ -1,10 +1,12 @@
 """From the red banner of a look-up to a stop, and from the sender's card to the cancellation."""
 
 import re
+from unittest.mock import patch
 
 import pytest
 
 from node.app.teamwork.sightings import report_sighting
+from node.web.screens.sighting import _find_looked_up
 from tests.support.page_world import AGREE, serving_officer, without_socket_table
 from tests.support.sealed_town import PASSPHRASE
 from tests.support.writing_officers import KARIMOV, TOSHEVA, listening, town
@@ -170,3 +172,13 @@ def test_what_is_only_possibly_wanted_can_be_reported_as_it_is(town, window, wor
     alert = town.json("alert send --to mia-hq --target 'Aliyev Vali' 'He drives 15E151EE' --yes", "Tosheva")["ids"][0]
     form = window.get(f"{window.send('/find', {'words': words})}/sighting/{alert}")
     assert re.findall('name="target" value="([^"]*)">', form) == ["Aliyev Vali", "15E151EE", *choices]
+
+
+@pytest.mark.parametrize(("words", "chosen"), [("", "01A779BC"), ("01 A 779 BC", "01A779BC"), ("01A123XY", "")])
+def test_only_target_is_chosen_for_a_stop_unless_another_was_looked_up(words, chosen):
+    with patch("node.web.screens.sighting._list_other_names", return_value=[]):
+        assert _find_looked_up(None, words, ["01A779BC"]) == chosen
+
+
+def test_first_of_several_targets_is_not_chosen_for_a_stop_by_itself():
+    assert _find_looked_up(None, "", ["01A779BC", "01A780BC"]) == ""

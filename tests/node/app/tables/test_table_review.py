@@ -5,11 +5,13 @@ import pytest
 from keys.errors import UsageError
 from node.app.submission.table_review import DroppedTable, ReviewedColumn, review_table
 from node.app.tables.column_maps import read_map
+from node.app.tables.importing.change_map import ask_for_field
 from node.app.tables.importing.item_remarks import doubt_second_weighing
 from node.app.tables.importing.unread_columns import _read_name
 from node.app.tables.propose_map import proposed
 from node.app.tables.read_html import HtmlTables
 from protocol.own_fields import OWN
+from tests.support.clerk import saying
 from tests.support.writing_officers import KARIMOV
 from tests.support.writing_officers import town as town
 
@@ -70,3 +72,12 @@ def test_struck_text_outside_the_cells_of_a_web_page_doubts_no_cell():
     tables = HtmlTables()
     tables.feed("<table><tr><td>5</td><s></s></tr></table><s>old</s>")
     assert tables.layout.format_words == {}
+
+
+def test_clerk_can_leave_a_column_out():
+    with saying("leave it out"):
+        assert ask_for_field("seizure", proposed("seizure", HEADER.split(";")).map, "Смена") == ""
+
+
+def test_wanted_list_doubts_the_meaning_of_a_single_column_that_matches_in_part():
+    assert [guess.reason for guess in proposed("alert", ["Ф.И.О.", "Телефон инициатора"]).guesses] == ["other_meaning"]

@@ -8,10 +8,13 @@ import pytest
 
 from keys.keyfile import read_owner
 from ledger.search.reviews import DAY_MS, day_of
+from node.app.teamwork.alert_ends import load_chain
+from node.app.teamwork.alert_updates import list_replaced_alerts
 from node.home import open_home
 from node.system.clock import wall_ms
 from tests.support.page_world import AGREE, form_inputs, serving_home
 from tests.support.sealed_town import PASSPHRASE, town
+from tests.support.writing_officers import KARIMOV
 
 __all__ = ["town"]
 
@@ -549,3 +552,9 @@ def test_crossed_change_is_no_question_for_another_agency_or_after_an_erasure(to
     for name in ("Karimov", "mia"):
         town.ok(f"erase {alert} --reason order --ground court --yes", name)
     assert list_kinds(town) == []
+
+
+def test_update_that_settles_a_conflict_replaces_its_alert_once(town):
+    alert = act_on_one_alert(town, "fix {} valid_until=+9d", "fix {} valid_until=+2d --why check")
+    session = KARIMOV.start_session()
+    assert [target.record.hex() for target in list_replaced_alerts(session, load_chain(session, alert))] == [alert]

@@ -5,11 +5,14 @@ from pathlib import Path
 
 import pytest
 
+from ledger.search.exhibit_state import trace_custody
+from ledger.search.operations import operation
 from node.app.case_contents.exhibit_condition import last_condition
 from node.reports.custody import _is_plain
 from protocol.body import encode_step
 from protocol.schema import type_schema
 from tests.support.custody_desk import Bag
+from tests.support.exhibit_world import Exhibit, ExhibitWorld
 from tests.support.raw_writing import attest_everywhere, sign
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
@@ -207,3 +210,14 @@ def test_result_is_compared_with_its_seizure_unless_that_is_marked(town, mark, i
     town.ok(f"amend {seizure} handling.tlp={mark} --yes", "Karimov")
     said = town.ok(f"evidence result {bag.id} --substance opiy --left 900 --used 100 --report X-1", "Karimov")
     assert ("heroin" in said, "was not compared" in said) == (is_compared, not is_compared)
+
+
+@pytest.mark.parametrize(("answer", "is_receipt"), [("take", True), ("reject", False)])
+def test_only_the_taking_of_a_handover_that_has_not_arrived_may_be_the_last_receipt(answer, is_receipt):
+    world = ExhibitWorld("stray answers")
+    for name, agency in (("Karimov", "mia"), ("Tosheva", "scc")):
+        world.hire(name, agency, f"{agency}-hq")
+    exhibit = Exhibit(world, "Karimov")
+    stray = exhibit.step("Tosheva", answer, give="ab" * 32)
+    creation = operation(world.ledger, world.ledger.entry(exhibit.id))
+    assert (stray in trace_custody(creation, exhibit.steps, world.receivers).last_receipts) == is_receipt

@@ -1,13 +1,21 @@
 """What a writer is told about other records concerns this write, and shows no marked value without a purpose."""
 
+from dataclasses import replace
+from unittest.mock import patch
+
 import pytest
 
 from node.app.forms.questions import questions_of
 from node.app.writing.change import RecordChange
 from node.app.writing.path import _looked_up_fields, _name_change
+from node.app.writing.signing import _sign_what_follows
+from node.app.writing.target import target_of
 from node.text.labels import type_label
+from node.text.notices import Notice
+from protocol.body import encode_record
+from tests.support.alert_chains import ALERT, add_alert, add_update
 from tests.support.sealed_town import town as town
-from tests.support.writing_officers import KARIMOV, MARKED
+from tests.support.writing_officers import KARIMOV, MARKED, listening
 
 
 def write(town, line, by="Karimov"):
@@ -80,3 +88,36 @@ def test_correction_of_a_marked_seizure_doubts_no_lots_that_were_not_read(town):
     change = KARIMOV.with_options(why="case 7").draft_fix(seizure, items=lots)
     assert "777" in " ".join(KARIMOV.with_options(why="case 7").check(change))
     assert "777" not in " ".join(KARIMOV.check(change))
+
+
+def test_corrected_review_day_of_an_alert_in_force_does_not_say_that_it_is_back(town):
+    alert = write(town, "alert send --to imt-4 --target 25E485GA Stop")
+    assert "in force again" not in town.ok(f"fix {alert} handling.review_at=2096-01-01", "Karimov")
+
+
+def test_rival_update_is_said_to_stay_in_force_only_if_it_has_other_readers(town):
+    alert = add_alert(targets=["25E486GA"])
+    first, _rival = (add_update(alert, targets=["25E486GA"]) for _ in range(2))
+    assert "stays in force" not in town.ok(f"alert send --update {first} Armed --yes", "Karimov")
+
+
+def test_every_sharing_that_fails_after_signing_is_told(town):
+    change = replace(KARIMOV.draft_record("vehicle", plate="25E487GA"), sharings=[((), ()), ((), ())])
+    notices = [Notice("not shared with the first"), Notice("not shared with the second")]
+    with patch("node.app.writing.signing._share", side_effect=[notices[:1], notices[1:]]):
+        assert _sign_what_follows(KARIMOV.start_session(), change, bytes(32)) == notices
+
+
+def test_person_is_told_the_readers_of_a_sealed_record_once_in_a_command(town):
+    vehicle, session = KARIMOV.add("vehicle", ["scc-hq"], plate="25E488GA"), KARIMOV.start_session()
+    with listening(answer=True) as listener:
+        for _attempt in range(2):
+            target_of(session, vehicle)
+    assert sum("are sealed for" in notice.text for notice in listener.notices) == 1
+
+
+def test_sealed_alert_whose_link_names_no_id_can_be_read(town):
+    alert = KARIMOV.draft_record("alert", ["scc-hq"], **ALERT)
+    kind, _body, refs = alert.draft
+    body = encode_record("alert", ALERT | {"kind": "update", "links": [{"to": "unknown", "relation": "updates"}]})
+    assert "Stop" in town.page(KARIMOV.sign(replace(alert, draft=(kind, body, refs))), "Tosheva")
