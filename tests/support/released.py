@@ -18,7 +18,18 @@ import pytest
 from node.home import Home
 from tests.support.paths import ROOT
 
-RELEASES = ("b68b5eb", "3799082", "7219bace", "e7bafbae", "70a128e7", "38131e16", "3ac64ff4", "77da6ddc", "9ccbe448")
+RELEASES = (
+    "b68b5eb",
+    "3799082",
+    "7219bace",
+    "e7bafbae",
+    "70a128e7",
+    "38131e16",
+    "3ac64ff4",
+    "77da6ddc",
+    "9ccbe448",
+    "f52945c3",
+)
 RELEASED = RELEASES[0]
 MIDDLE_RELEASES = RELEASES[1:-2]  # `make medium` leaves their cases to `make long`, to keep its time
 
