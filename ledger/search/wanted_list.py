@@ -76,7 +76,7 @@ from ledger.search.wanted_net import list_runs
 from protocol.field_meanings import FieldText, texts_holding
 
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
-WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country", "characters"]
+WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country", "characters", "marked"]
 
 _MAY_HAVE_NUMBER: Final = LazyPattern(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
 _MAY_HAVE_LONG_NUMBER: Final = LazyPattern(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
@@ -159,6 +159,15 @@ class WantedMatch(NamedTuple):
         return "possibly_wanted" if self.doubt else "wanted"
 
     @property
+    def is_whole(self) -> bool:
+        """Whether a whole plate, phone, number or name agrees with what the alert wants. No part can be guessed so."""
+        if self.doubt in ("text", "similar", "characters", "part_of_name") or self.sought is None:
+            return False
+        if self.person is None:
+            return True
+        return bool(read_target(self.target or self.sought.value).persons) and not (self.doubt and not self.target)
+
+    @property
     def rank(self) -> tuple[object, ...]:
         """What orders the matches of one alert, from the weakest to the surest."""
         return not self.doubt, not self.characters, bool(self.target), self.person.rank if self.person else ()
@@ -176,7 +185,7 @@ class WantedList:
         self._alerts = [*alerts]
         self._places_by_word = Remembered(self._find_places_with, _CACHED_WORDS_MAX)
 
-    def compare(self, sought: Iterable[Sought]) -> list[WantedMatch]:
+    def compare(self, sought: Iterable[Sought], *, only_whole: bool = False) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
         if not self._alerts:
             return []
@@ -186,7 +195,8 @@ class WantedList:
             matches += self._catch_in_net(value)
         surest: dict[str, WantedMatch] = {}
         for match in sorted(matches, key=lambda match: match.rank, reverse=True):
-            surest.setdefault(match.alert, match)
+            if not only_whole or match.is_whole:
+                surest.setdefault(match.alert, match)
         return [*surest.values()]
 
     def _compare_one(self, sought: Sought) -> Iterator[WantedMatch]:

@@ -15,15 +15,15 @@ if TYPE_CHECKING:
 AlertState: TypeAlias = "StateRow | SearchMatch"
 
 
-def build_wanted_list(alerts: Iterable[AlertState]) -> WantedList:
-    """Return the list of those rows that are on it."""
-    return WantedList(read_wanted_alert(alert) for alert in alerts if is_on_wanted_list(alert))
+def build_wanted_list(alerts: Iterable[AlertState], *, with_ended: bool = False) -> WantedList:
+    """Return the list of those rows that are on it, or `with_ended` ever were."""
+    return WantedList(read_wanted_alert(alert) for alert in alerts if is_on_wanted_list(alert, with_ended=with_ended))
 
 
-def is_on_wanted_list(row: AlertState) -> bool:
+def is_on_wanted_list(row: AlertState, *, with_ended: bool = False) -> bool:
     """Return whether a row is of a readable alert in force. A test wants nothing, but an exercise does."""
     is_readable = row["status"] == "ok" and not row.get("masked")
-    return is_readable and is_in_force(row) and row["fields"].get("status") != "test"
+    return is_readable and (with_ended or is_in_force(row)) and row["fields"].get("status") != "test"
 
 
 def read_wanted_alert(alert: AlertState) -> WantedAlert:

@@ -91,6 +91,7 @@ def describe_comparison(row: Mapping[str, object]) -> str:
         "country": _("may be of another country"),
         "test": _("a test wants nothing"),
         "mention": _("not among its targets"),
+        "marked": _("the alert is marked"),
     }
     return reasons.get(str(row.get("comparison")), _("similar spelling"))
 

@@ -44,6 +44,7 @@ from tests.support.cluster import Cluster, seeded, sign_run
 from tests.support.office import SECRET, Office
 from tests.support.page_world import serving_home
 from tests.support.past import DAY_MS, Past
+from tests.support.purposes import set_agreed_purpose
 from tests.support.reading_cases import COMMANDS, HIDDEN, NO_ANSWER, PLATE, SCREENS
 
 READER, COLLEAGUE, STRANGER = 0, 2, 1  # the last serves at another unit, of another agency
@@ -202,7 +203,7 @@ def ask_library(world: World) -> dict[str, Answer]:
     client = hamkor.Client(world.home.path, key=own_key, why=os.environ.get("HAMKOR_WHY", ""), wait_s=0)
     calls = {f"find: {words}": partial(client.find, words) for words in COMMANDS["find"]}
     calls |= {f"stats: {words}": partial(client.stats, words) for words in COMMANDS["stats"]}
-    calls["wanted: "] = lambda: next(client.wanted())
+    calls["wanted: "] = lambda: next(client.wanted(allow="without-marked"))
     answers = {}
     for name, call in calls.items():
         try:
@@ -322,6 +323,7 @@ WORLDS = {
 }
 MARKED = '[Mm]arked|Restricted records|purpose|--why|"coverage": {[^}]*"masked"'
 LOCKED = 'sealed entries for|"locked"|unlock|passphrase|key is needed'
+NO_ROOM = "no room to log|no_room_to_log|unlogged"
 READINGS = frozenset({"consultations: "})  # only the healthy reader has added to them
 CASES = {
     "damaged": Case("plain", damage_store, "damaged"),
@@ -342,7 +344,9 @@ CASES = {
     "locked": Case("for the officer", lock_officer, LOCKED),
     "masked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
     "marked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
-    "unlogged": Case("marked", leave_no_room_to_log, "no room to log|no_room_to_log|unlogged", exempt=READINGS),
+    "missing_marked": Case("marked", give_no_purpose, MARKED, exempt=READINGS),
+    "unlogged": Case("marked", leave_no_room_to_log, NO_ROOM, exempt=READINGS),
+    "uncompared_alerts": Case("marked", leave_no_room_to_log, NO_ROOM, exempt=READINGS),
     "unreviewed": Case(
         "plain",
         close_overdue,
@@ -375,7 +379,7 @@ def healthy(world: World, case: Case) -> Iterator[Patch]:
         patch.setenv("HOME", str(world.folder))
         patch.setenv("HAMKOR_KEY", str(world.office.keys[READER]))
         if case.world == "marked":
-            patch.setenv("HAMKOR_WHY", "case 7")
+            set_agreed_purpose(patch, "case 7")
         patch.setattr(time, "time_ns", lambda: world.now_ns + case.days_later * DAY_MS * 10**6)
         patch.setattr(Term.__new__, "__defaults__", (90 + case.days_later,))
         yield patch

@@ -105,14 +105,14 @@ class Story:
     def pass_through_laboratory(self):
         """Another unit takes the exhibit from outside, and then copies the report."""
         unit = self.rng.choice(sorted({unit for _agency, unit in self.people.values()} - {self.holder}))
-        self.bag.do(self.staff(self.holder), "give", f"--to 'Forensic Centre' {self.look()}")
+        self.bag.do(self.staff(self.holder), "give", f"--to 'Forensic Centre' --allow addressee {self.look()}")
         figures = self.use()
         self.bag.do(self.staff(unit), "take", figures.replace("--used", "--analysed"))
         self.holder = unit
         self.bag.do(self.staff(unit), "result", f"--substance heroin --report Y {figures.replace('--mass', '--left')}")
 
     def send_outside(self):
-        self.bag.do(self.staff(self.holder), "give", f"--to 'Forensic Centre' {self.look()}")
+        self.bag.do(self.staff(self.holder), "give", f"--to 'Forensic Centre' --allow addressee {self.look()}")
         self.record("came_back", self.use())
 
 

@@ -37,6 +37,7 @@ from tests.histories.shifts import running, unlocked
 from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
+from tests.support.purposes import agreed_purpose
 from tests.support.sealed_town import PASSPHRASE, Town
 
 # What is typed for each command. A line is repeated for each {word}, {name} or {record}, for the first {few} records,
@@ -119,7 +120,7 @@ class World:
         self.folder, self.town, self.history, self.ids = folder, Town(), history, []
         self.records = [number for number, action in enumerate(history.actions) if action.type]
         folder.mkdir()
-        with chdir(folder), patch.dict("os.environ", HAMKOR_WHY="case 7"):
+        with chdir(folder), agreed_purpose("case 7"):
             self.town.found()
             self.town.carry("mia-hq", "scc-hq")
             Path("photo.txt").write_text("a photograph")
@@ -178,7 +179,7 @@ class World:
         answers = {}
         with (
             chdir(self.folder),
-            patch.dict("os.environ", HAMKOR_WHY="case 7"),
+            agreed_purpose("case 7"),
             patch.object(news_lines, "is_set_apart", lambda _row: False),  # an exception: see the manual
             self.running_node() if is_running else nullcontext(),
             unlocked("Karimov", has_cache=is_running) as key,
@@ -345,7 +346,7 @@ def _list_gaps_in_watch(world):
     """Watch at another node while the history arrives there. The last line about each record must equal its match."""
     query, output = f"type:{','.join({action.type for action in world.history.actions} - {''})}", Path("watched")
     keys = ("fields", "retracted")
-    with patch.dict("os.environ", HAMKOR_WHY="case 7"), unlocked("Karimov"):
+    with agreed_purpose("case 7"), unlocked("Karimov"):
         found = json.loads(world.run(f"find {query} --limit 1000 --json")[1])["hits"]
     expected = {hit["id"]: [hit[key] for key in keys] for hit in found}
 
@@ -371,7 +372,7 @@ def _list_gaps_in_watch(world):
 
 
 def _list_leaks_into_files(world):
-    with patch.dict("os.environ", HAMKOR_WHY="case 7", HAMKOR_KEY="Karimov.key"), unlocked("Karimov") as key:
+    with agreed_purpose("case 7"), patch.dict("os.environ", HAMKOR_KEY="Karimov.key"), unlocked("Karimov") as key:
         texts = [(line, world.run(line)[2], level) for line, level in WITHOUT_FLAG.items()]
         texts += [(*screen, FOR_NODE) for screen in world.read_page(key, "mia-hq", "case 7", SCREENS_WITHOUT_SEALED)]
     for name, text, limit in texts:

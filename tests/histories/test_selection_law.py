@@ -28,6 +28,7 @@ from tests.histories.officers import PASSPHRASE
 from tests.histories.protected_history import OTHER, UNITS
 from tests.histories.shifts import running, unlocked
 from tests.support.past import DAY_MS
+from tests.support.purposes import agreed_purpose
 from tests.support.sealed_town import Town
 
 DRUGS = ("heroin", "opium", "cocaine")
@@ -265,7 +266,7 @@ def test_every_output_adds_up_to_the_statistics_or_says_why_not(seed, tmp_path):
     if seed == 1:  # continuous integration has little time
         queries = queries[1:4] + queries[6:9]
     with chdir(tmp_path):
-        with patch.dict("os.environ", HAMKOR_WHY="case 7"), some_months_ago():
+        with agreed_purpose("case 7"), some_months_ago():
             history = SeizureHistory(seed, 6)
         with running("mia-hq") if is_running else nullcontext(), unlocked("Karimov", has_cache=is_running):
             differences = [*list_differences(history, queries)]

@@ -153,7 +153,8 @@ def _overview() -> Iterator[Block]:
     )
     yield Paragraph(
         "The usage lines below show what a script must give. At a terminal, many commands ask for what is missing. "
-        "Options cannot be abbreviated. Every command accepts `--help`."
+        "Options cannot be abbreviated. Every command accepts `--help`, and `--allow KIND`, which takes "
+        "the risk that a refusal has named."
     )
     yield Heading(2, "Options")
     yield Terms([_argument_row(action) for action in _arguments(build_parser(whole=False))])

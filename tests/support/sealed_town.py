@@ -73,8 +73,8 @@ class Town:
         )
         return f"{file or name}.card"
 
-    def hire(self, name: str, agency: str, unit: str, file: str = "", at: str = "mia-hq") -> str:
-        return self.ok(f"certify {self.card(name, agency, unit, file)}", agency, at)
+    def hire(self, name: str, agency: str, unit: str, file: str = "", at: str = "mia-hq", options: str = "") -> str:
+        return self.ok(f"certify {self.card(name, agency, unit, file)} {options}", agency, at)
 
     def carry(self, source: str, *targets: str) -> None:
         """Bring all that one home holds to others."""

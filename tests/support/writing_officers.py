@@ -13,8 +13,9 @@ from keys.keyfile import KeyOwner, load_key_file
 from keys.signing import SigningKey
 from node.app.core.session import Session, SessionMemory
 from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_correction, read_record, read_step
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.rules.common import Rules
 from node.app.writing.rules.table import rules_of
 from node.app.writing.signing import sign_changes
 from node.app.writing.target import Target, target_of
@@ -89,9 +90,7 @@ class Officer:
     def check(self, change: RecordChange) -> list[str]:
         """Return all findings about a change, each as `describe_finding` does. Clear targets are left out."""
         findings = self.rules(change.type).check(change)
-        return [
-            describe_finding(finding) for finding in findings if finding.notice.kind != "target" or finding.question
-        ]
+        return [describe_finding(finding) for finding in findings if finding.notice.kind != "target" or finding.kind]
 
     def check_fix(self, record: str | Target, /, **values: Any) -> list[str]:
         return self.check(self.draft_fix(record, **values))
@@ -129,15 +128,13 @@ def in_file(change: RecordChange) -> RecordChange:
 def describe_finding(finding: RuleFinding) -> str:
     """Return a finding's text, after a word for its effect.
 
-    A "refusal" stops everybody, a "fault" stops a person, and a "doubt" needs their yes. The others are only shown.
+    A "refusal" stops the write, and a "doubt" is a question. The others are only shown.
     """
     text = finding.notice.with_advice()
-    if finding.misses_aim:
-        return f"refusal: {text}"
     if finding.error is not None:
-        return f"fault: {text}"
-    if finding.question:
-        return f"doubt: {text} {finding.question}"
+        return f"refusal: {text}"
+    if finding.kind:
+        return f"doubt: {text} {finding.question or 'Is that what you mean?'}"
     if finding.notice.is_alarm:
         return f"alarm: {text}"
     return f"note: {text}"

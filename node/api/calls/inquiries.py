@@ -2,7 +2,7 @@
 
 from typing import NotRequired, TypedDict
 
-from node.api.arguments import AnyText, RowLimit, SoughtText, WholeNumber
+from node.api.arguments import AnyText, MatchLimit, SoughtText, WholeNumber
 from node.api.calls.readings import LoggedReading, ReadingRow
 from node.api.calls.rows import Author, Maskable
 from node.api.request import NodeRequest
@@ -69,7 +69,7 @@ class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None
     cursor: WholeNumber = 0  # how many events to skip
-    limit: RowLimit = 100
+    limit: MatchLimit = 100
 
 
 class Remover(TypedDict):
@@ -109,4 +109,4 @@ class RemovedRequest(NodeRequest[RemovedAnswer]):
     since: AnyText | None = None  # a time as in a query, for the time of removal
     until: AnyText | None = None
     cursor: WholeNumber = 0  # how many rows to skip
-    limit: RowLimit = 100
+    limit: MatchLimit = 100

@@ -8,7 +8,7 @@ only the two requests here that take part in it directly declare it.
 from collections.abc import Sequence
 from typing import Any, NotRequired, TypedDict
 
-from node.api.arguments import AnyText, RowLimit
+from node.api.arguments import AnyText, MatchLimit
 from node.api.calls.rows import Author, SealedCoverage
 from node.api.request import NodeRequest
 
@@ -62,7 +62,7 @@ class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
     keys: Sequence[bytes] = ()  # in place of `about`: exactly these officers
     since: AnyText | None = None  # a time as in a query
     until: AnyText | None = None
-    limit: RowLimit = 100
+    limit: MatchLimit = 100
     groups_exports: bool = False  # the latest of a node's repeated exports stands for all of them
 
 
@@ -81,11 +81,15 @@ class SignatureWanted(TypedDict):
 
 
 class ConsultRequest(NodeRequest[int | SignatureWanted]):
-    """Log a reading by a command that reads the store itself. The answer is how many of the records are here."""
+    """Log a reading by a command that reads the store itself. The answer is how many of the records are here.
+
+    Without anything to log, it only fails if a reading could not be logged now.
+    """
 
     op = "consult"
     records: Sequence[bytes]
     searched: bool = False  # log it even if none of them is here
+    is_private: bool = False  # as in a search
     is_export: bool = False  # they leave in a bundle or a backup, which must work on a nearly full disk too
     officer: bytes | None = None
     sign: bool = False  # the officer will sign the reading

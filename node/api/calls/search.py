@@ -110,6 +110,10 @@ class FindRequest(NodeRequest[FindAnswer]):
     is_wanted_list: bool = False
     wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
     only_marked: bool = False
+    # Compare only whole values with what the alerts want, and log nothing unless one matches (SPEC.md 12).
+    is_recognition: bool = False
+    is_private: bool = False  # only this node's people may learn of the reading
+    with_ended: bool = False  # compare also the alerts that are no longer in force
     # With `is_wanted_list`, the other way round: those of these records that one of these packed `WantedAlert`s wants.
     among: Sequence[bytes] = ()
     wanted_by: Sequence[str] = ()

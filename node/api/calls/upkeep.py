@@ -56,6 +56,13 @@ class ReviewAnswer(SealedCoverage):
     would_open: NotRequired[int]  # likewise
 
 
+def months_of(answer: ReviewAnswer, agency: str, type_name: str) -> int:
+    """Return the review term in months for an agency's records of a type."""
+    agency_terms = {(row["agency"], row["type"]): row["months"] for row in answer["said"]}
+    default_terms = answer["months"]
+    return agency_terms.get((agency, type_name), default_terms.get(type_name, default_terms[""]))
+
+
 class ReviewRequest(NodeRequest[ReviewAnswer]):
     """List the records that are due for review (SPEC.md 10.3)."""
 

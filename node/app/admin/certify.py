@@ -24,6 +24,7 @@ from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, wit
 from node.app.admin.departures import LeftBehind, find_left_behind
 from node.app.core.files import read_card, read_cards
 from node.app.core.input_errors import as_usage_error
+from node.app.core.interaction import QuestionKind, insist
 from node.app.core.session import Session
 from node.app.core.store import open_reader
 from node.app.enrolment.new_key import roles_of
@@ -31,6 +32,8 @@ from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.client import open_node
 from node.home import Home
 from node.requests.views.key_lookup import one_standing
+from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.acts import Certify, encode_act
 from protocol.card import Card
 from protocol.charter import Charter
@@ -263,8 +266,31 @@ def _find_mistyped(people: People, present: Standing, act: Certify, row: KeyStan
     return [*takewhile(lambda certificate: certificate.unit == earlier[0].unit, earlier)]
 
 
+def confirm_side_effects(session: Session, plan: CertifyPlan) -> None:
+    """Raise UsageError if a plan changes other keys or texts than it names, and nobody accepts that."""
+
+    def confirm(kind: QuestionKind, text: str, **named: Sequence[str]) -> None:
+        if any(named.values()):
+            warning = text.format(**{place: ", ".join(values) for place, values in named.items()})
+            insist(session, kind, Notice(warning, is_alarm=True), _("Is that what you mean?"))
+
+    text = _("These keys and their entries become invalid until they are certified again: {names}")
+    confirm(QuestionKind.VOID, text, names=[standing.name for standing in plan.uncertified])
+    text = _(
+        "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
+        "afterwards: hamkor revoke"
+    )
+    confirm(QuestionKind.WIDER_READERS, text, names=[standing.name for standing in plan.reinstated])
+    for change in plan.changes:
+        text = _("This key's orders to erase these texts lapse, so they can be read again: {ids}")
+        confirm(QuestionKind.WIDER_READERS, text, ids=[text_id[:10] for text_id in change.lapsing_orders])
+        text = _("This key's earlier orders to erase these texts count again: {ids}")
+        confirm(QuestionKind.VOID, text, ids=[text_id[:10] for text_id in change.reviving_orders])
+
+
 def sign_certificates(session: Session, key: Path, plan: CertifyPlan) -> list[EntryId]:
     """Sign a plan with the key in the file `key`. Return for each change the id of the certificate that now holds."""
+    confirm_side_effects(session, plan)
     needed = [change.act for change in plan.changes if change.is_needed]
     new_ids = iter(sign_acts(session, key, needed) if needed else ())
     ids = [next(new_ids) if change.is_needed else _act_of(change.before) for change in plan.changes]

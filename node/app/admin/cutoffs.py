@@ -19,7 +19,7 @@ from ledger.entries.late_bodies import find_first_missing
 from ledger.entries.ledger import Ledger
 from ledger.entries.shortfall import PeerHolding, count_lacking, measure_shortfall
 from ledger.entries.what_counts import end_of
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.session import Session
 from node.app.core.store import open_reader
 from node.app.reading.doubts import keeping_coverage
@@ -50,7 +50,7 @@ class _MissingEntries(NamedTuple):
 def wait_for_logs(session: Session, keys: Collection[PublicKey], explicit_command: ExplicitCommand) -> bool:
     """Wait until this node has the logs of `keys`, as far as it knows them. Raises IndexBehindError after WAIT_S.
 
-    Returns False if a person has chosen to go on without them.
+    Returns False if somebody has chosen to go on without them.
     """
     ends = dict.fromkeys(keys, 0)
     missing = _find_missing(session, ends)
@@ -58,7 +58,7 @@ def wait_for_logs(session: Session, keys: Collection[PublicKey], explicit_comman
         return True
     for reason in missing.reasons:
         notify(Notice(reason, is_alarm=True))
-    if session.is_answering and agreed(_("Go on without them? They become void permanently."), default=False):
+    if accepts(session, QuestionKind.VOID, _("Go on without them? They become void permanently.")):
         return False
     if missing.may_arrive:
         notify(Notice(_("waiting for them, for up to {seconds} s ...").format(seconds=WAIT_S)))

@@ -21,7 +21,7 @@ from node.api.request import send
 from node.app.admin.certify import as_certified
 from node.app.admin.council import is_unanimous
 from node.app.core.files import card_path, check_folder_of, read_card, write_key
-from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.session import Session
 from node.app.core.store import open_reader
 from node.app.enrolment.new_home import NO_PASSPHRASE_COST
@@ -189,14 +189,12 @@ def _check_council(home: Home | None, root_card: Card) -> bool:
 
 
 def _confirm_root_key(session: Session, path: Path) -> bool:
-    """Ask a person whether a root key should stop signing. A script is not asked."""
-    if session.yes or not can_ask():
-        return True
+    """Ask a person whether a root key should stop signing."""
     text = _(
         "{path} will stop signing at once, and the new key cannot sign until the other agencies have voted for it."
     )
     notify(Notice(text.format(path=path)))
-    return agreed(_("Replace the root key?"), default=False)
+    return accepts(session, QuestionKind.CONFIRMATION, _("Replace the root key?"))
 
 
 def _load_card(card: Path, key_path: Path) -> Card:

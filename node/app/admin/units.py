@@ -20,12 +20,13 @@ from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import notify
+from node.app.core.interaction import QuestionKind, insist, notify
 from node.app.core.session import Session
 from node.app.core.store import open_reader
 from node.client.local_index import up_to_date
 from node.client.sealed_access import fetch, fetch_people, team_words
 from node.text.i18n import _
+from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
 from protocol.acts import Unit, encode_act
 from protocol.entry import EntryId
@@ -49,6 +50,7 @@ class TeamPlan:
     """An agency's list of a team's agencies, ready to be signed."""
 
     agency: str
+    unit: str
     body: bytes
     undone: list[UndoneAnswer]
     present: list[str] | None = None  # the agencies that it means by the team now; None if it has not said
@@ -129,14 +131,19 @@ def plan_team(session: Session, key: Path, unit: str, agencies: Sequence[str]) -
             text = _("This may undo answers of the agencies that are left out, which could not be checked: {why}")
             notify(Notice(text.format(why=notice_of(error).text), is_alarm=True))
     if not earlier_lists:
-        return TeamPlan(owner.agency, body, undone)
+        return TeamPlan(owner.agency, unit, body, undone)
     meant = frozenset.intersection(*(earlier.agencies for earlier in earlier_lists))
     present = sorted(code for code in people.authority.council.members if people.member(code) in meant)
-    return TeamPlan(owner.agency, body, undone, present, meant != set(root_keys.values()))
+    return TeamPlan(owner.agency, unit, body, undone, present, meant != set(root_keys.values()))
 
 
 def sign_team(session: Session, key: Path, plan: TeamPlan) -> list[EntryId]:
-    """Sign a team's list, unless it says what holds already."""
+    """Sign a team's list, unless it says what holds already. Raises UsageError if nobody accepts what it undoes."""
+    if plan.undone:
+        heading = _("These answers will no longer count as the word of {unit}: {count}")
+        lines = [heading.format(unit=plan.unit, count=len(plan.undone))]
+        lines += (f"  {row['short']}  {type_label(row['type'])}  {row['step']}  {row['agency']}" for row in plan.undone)
+        insist(session, QuestionKind.VOID, Notice("\n".join(lines), is_alarm=True), _("Sign this?"))
     return sign_as_certifier(session, key, [("team", plan.body, ())]) if plan.is_needed else []
 
 

@@ -1,11 +1,15 @@
 """The list of a program's look-up: the state of every record that a query selects."""
 
+from collections.abc import Iterator, Sequence
+from typing import cast
+
+from node.api.calls.search import SearchMatch
 from node.api.calls.states import StateRow
 from node.app.analysis.lookup import MatchList
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
 from node.app.records.find import search
-from node.app.records.selection import load_selected
+from node.app.records.selection import fetch_states, load_selected
 from node.client import Node
 from node.client.searches import find_phrase_query
 from protocol import list_limits
@@ -30,4 +34,12 @@ def list_every_record(session: Session, node: Node, query: str) -> MatchList[lis
         search=search_result,
         phrase_query=phrase_query,
         empty_query=(phrase_query or query) if is_empty else "",
+        with_alerts=lambda alerts: [*_load_labelled(session, node, alerts), *states],
     )
+
+
+def _load_labelled(session: Session, node: Node, alerts: Sequence[SearchMatch]) -> Iterator[StateRow]:
+    """Yield the states of alerts, with what the wanted list has said of each."""
+    states = fetch_states(node, [bytes.fromhex(alert["id"]) for alert in alerts], session.purpose())
+    for state, alert in zip(states, alerts, strict=True):
+        yield cast("StateRow", state | {name: alert.get(name) for name in ("wanted", "comparison") if name in alert})

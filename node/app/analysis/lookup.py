@@ -42,6 +42,8 @@ class MatchList(NamedTuple, Generic[_Listing]):
     phrase_query: str = ""  # the words' other reading
     empty_query: str = ""  # the query whose lack of matches needs explaining, if there is one
     rows_max: int = MATCHES_MAX  # how many matches it would show
+    # Returns the listing with marked alerts at its top, which no words find. Otherwise they are connections.
+    with_alerts: Callable[[Sequence[SearchMatch]], _Listing] | None = None
 
 
 class Lookup(NamedTuple, Generic[_Listing]):
@@ -100,11 +102,14 @@ def look_up(
         connections = add_own_alerts(connections, own_alerts)
     if not (wanting or connections or any(row["type"] == "alert" for row in found_rows)):
         _report_misread_words(query, matches.empty_query)
+    listing, listed_ids = matches.listing, {row["id"] for row in (*matches.rows, *older_alerts)}
+    marked_alerts = [row for row, _match in wanting if row.get("masked") and row["id"] not in listed_ids]
+    if marked_alerts and matches.with_alerts:
+        listing, why_empty = matches.with_alerts(marked_alerts), []
+        listed_ids.update(row["id"] for row in marked_alerts)
     if connections is not None:
-        connections = connections.without({row["id"] for row in (*matches.rows, *older_alerts)})
-    return Lookup(
-        query, matches.phrase_query, matches.listing, partial_matches, older_alerts, why_empty, connections, wanting
-    )
+        connections = connections.without(listed_ids)
+    return Lookup(query, matches.phrase_query, listing, partial_matches, older_alerts, why_empty, connections, wanting)
 
 
 def _report_misread_words(query: str, empty_query: str) -> None:
@@ -150,6 +155,7 @@ def list_latest(
         phrase_query=phrase_query,
         empty_query="" if search_result.matches else phrase_query or query,
         rows_max=limit,
+        with_alerts=search_result.with_alerts,
     )
 
 

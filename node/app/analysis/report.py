@@ -17,7 +17,7 @@ from node.api.calls.rows import Fields
 from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
 from node.api.calls.seizures import CreditedRow, StatsAnswer, StatsRequest, StatsRow
 from node.api.calls.status import StatusAnswer, StatusRequest
-from node.api.incomplete import REASONS, Claim
+from node.api.incomplete import REASONS
 from node.api.request import Purpose, send
 from node.api.row_state import has_answered, is_standing
 from node.app.analysis.figures import name_of
@@ -25,6 +25,7 @@ from node.app.analysis.periods import words_for_period_before
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
+from node.app.reading.doubts import claim_all_records
 from node.app.reading.reader import agency_titles, open_reading
 from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
@@ -146,7 +147,7 @@ def gather_report(
                 quoted += _counted_matches(find_all(node, request)["hits"], set())
         readers = _load_readers(node, quoted, titles)
         notices = [*warn_of_unfollowed_names(session, node, words), *_note_contradicted(session, node, words)]
-    session.coverage.claims(Claim.ALL)
+    claim_all_records(session, findings.stats.get("marked_left_out") or 0)
     doubts = [*explain_doubts(session.coverage, REASONS.keys() - _SAID_IN_NOTES), *notices]
     stats, listed = findings.stats, findings.listed
     records = _record_rows(findings, titles, readers)

@@ -20,11 +20,12 @@ from ledger.search.wanted_list import Sought, WantedMatch, list_telling_runs, re
 from node.api.calls.search import SearchMatch
 from node.api.row_state import is_in_force
 from node.api.wanted_alerts import list_alert_targets
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.subjects.identity import Likeness, Subject, is_unlikely_name, read_subject
 from node.app.subjects.linked_records import LinkedRecord, SubjectLead
-from node.app.subjects.wanted import WantingAlert, grade_match, label_alert, load_wanted
+from node.app.subjects.wanted import WantedReader, WantingAlert, describe_marked_match, grade_match, label_alert
 from node.client import Node
 from node.text.record_state import is_alert_in_force
 
@@ -50,6 +51,9 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
         alerts = _compare_words(search, words, sought)
     alerts = [alert for alert in alerts if is_certain or alert.match.target or alert.match.person is None]
     matches = {alert.row["id"]: alert.match for alert in alerts}
+    for row, match in alerts:
+        if row.get("masked") and match.sought is not None:
+            notify(describe_marked_match(match.sought.value, row))
     for row in found_alerts:
         if row["id"] in matches or (is_certain and is_alert_in_force(row) and not _has_part_of_target(row, sought)):
             label_alert(row, matches.get(row["id"]))
@@ -67,16 +71,17 @@ def compare_look_up(session: Session, node: Node, query: str, found: Iterable[Se
 
 def _compare_words(search: DiscreetSearch, words: str, sought: list[Sought]) -> list[WantingAlert]:
     """Words beside a plate may be its make or a foreign name, so they are compared with the wanted persons alone."""
-    if any(value.kind == "name" for value in sought):
-        return load_wanted(search, sought).compare(sought)
-    names = [Sought("name", part) for part in split_people(words) if len(describe_suspect(part).words) > 1]
-    loaded = load_wanted(search, [*sought, *names])
+    has_name = any(value.kind == "name" for value in sought)
+    parts = () if has_name else split_people(words)
+    names = [Sought("name", part) for part in parts if len(describe_suspect(part).words) > 1]
+    loaded = WantedReader(is_public=True).load(search, [*sought, *names])
+    search.node.coverage.uncompared_alerts = loaded.marked_left_out
     alerts = loaded.compare(sought)
     listed_ids = {match.alert for _row, match in alerts}
     alerts += (
         alert
         for alert in loaded.compare(names)
-        if alert.match.alert not in listed_ids and read_target(alert.match.target).persons
+        if alert.match.alert not in listed_ids and (alert.row.get("masked") or read_target(alert.match.target).persons)
     )
     return sorted(alerts, key=lambda alert: alert.match.rank, reverse=True)
 

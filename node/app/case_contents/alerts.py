@@ -11,7 +11,7 @@ from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
 from node.app.reading.linked import load_linked
-from node.app.subjects.wanted import load_wanted
+from node.app.subjects.wanted import load_readable_wanted
 from node.client import Node
 
 CaseAlert: TypeAlias = StateRow | SearchMatch
@@ -59,4 +59,4 @@ def find_sent_from(session: Session, node: Node, record_ids: Sequence[str]) -> I
 def _find_wanting(search: DiscreetSearch, records: Sequence[StateRow], *, is_secret: bool) -> list[SearchMatch]:
     """Return the alerts that want what these records name, or possibly do."""
     sought = {sought_value for row in records for sought_value in list_all_sought(row["fields"])}
-    return [alert.row for alert in load_wanted(search, sought, is_secret=is_secret).compare(sought)]
+    return [alert.row for alert in load_readable_wanted(search, sought, is_secret=is_secret).compare(sought)]

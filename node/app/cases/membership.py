@@ -8,7 +8,7 @@ from ledger.records.document import LINK
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.request import send
 from node.app.case_contents.members import NAME_ONLY, load_members
-from node.app.core.interaction import YesOrNo, can_ask
+from node.app.core.interaction import QuestionKind, YesOrNo, can_ask, insist
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, PART_OF
@@ -17,9 +17,9 @@ from node.app.records.links import find_remaining_end
 from node.app.records.same import write_any_link
 from node.app.writing.case_ties import read_leaving_out, read_ties
 from node.app.writing.change import RecordChange
-from node.app.writing.path import WriteBatch, preview, tell_findings, write_changes
+from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_step
-from node.app.writing.rules.common import RuleFinding, list_other_links
+from node.app.writing.rules.common import list_other_links
 from node.app.writing.takeover import read_all_for_writing
 from node.app.writing.target import Target, target_of
 from node.client import Node
@@ -120,7 +120,7 @@ def _confirm(written: WriteResult, sentence: str) -> WriteResult:
 
 
 def _confirm_removal(session: Session, case: Target, record: Target) -> None:
-    """Have a person confirm that a record leaves another agency's case. Raises UsageError if they do not."""
+    """Raise UsageError if a record would leave another agency's case, and nobody has accepted that."""
     if case.agency == session.key[1].agency:
         return
     text = _("The case {case} belongs to {agency}. {id} leaves it for all its readers, with any exhibits.")
@@ -128,7 +128,7 @@ def _confirm_removal(session: Session, case: Target, record: Target) -> None:
         text.format(case=case.short, agency=case.agency, id=record.short), is_alarm=True, kind="other_agency"
     )
     question = YesOrNo(_("Remove it from their case?"), _("Remove from the case"))
-    tell_findings(session, [RuleFinding(notice, question=question)], is_strict=session.is_answering)
+    insist(session, QuestionKind.ENDED_TIE, notice, question)
 
 
 def _find_other_ways_in(session: Session, case: Target, record: Target) -> tuple[bool, bool]:

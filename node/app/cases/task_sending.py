@@ -9,14 +9,14 @@ from dataclasses import replace
 
 from keys.errors import UsageError
 from ledger.records.field_values import named_officer, names
-from node.app.core.interaction import confirmed, notify
+from node.app.core.interaction import DeclinedError, QuestionKind, confirmed, insist, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.case_links import PART_OF
 from node.app.teamwork.sending import Audience, declined, message_text, settle_audience, stated_fields
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import take_marks
-from node.app.writing.path import DeclinedError, WriteBatch, write_changes
+from node.app.writing.path import WriteBatch, write_changes
 from node.app.writing.read import read_record
 from node.app.writing.sources import RecordFinder, RecordSource
 from node.app.writing.target import target_of
@@ -112,7 +112,7 @@ def _add_readers_of_case(
     units = [unit for task in tasks for unit in names(task.fields.get("to"))]
     if planner.list_shut_out(audiences, units):
         for warning in warn_of_limit(case.short, case.mark, case.agency, session.officer.agency):
-            notify(warning)
+            insist(session, QuestionKind.WIDER_READERS, warning, _("Sign this?"))
     if not confirmed(yes=session.yes):
         raise UsageError("nothing was signed")
     return widened

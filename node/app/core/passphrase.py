@@ -9,16 +9,17 @@ from typing import Final
 from keys.errors import KeyFileError, PassphraseError, UsageError
 from keys.files import replace_file
 from keys.keyfile import COSTS, KeyOwner, load_key_file, read_cost, read_owner
+from keys.passphrases import normalize_passphrase
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from node.app.core.interaction import agreed, notify
 from node.system.clock import wall_ms
 from node.text.i18n import _, translate
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from node.text.prompter import current_prompter
 
 _PASSPHRASE_BYTES_MAX: Final = 1024
-_SAFE_CHARS_MIN: Final = 12
+_NEW_CHARS_MIN: Final = 8
 _TRIES: Final = 3
 _SHIFT_MS: Final = 8 * 3_600_000
 
@@ -83,10 +84,9 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
                 "If this node must start unattended, press Ctrl-C and run the command again with --no-passphrase."
             )
             notify(Notice(_("The passphrase cannot be empty."), advice))
-        elif not passphrase:
-            notify(Notice(_("the passphrase cannot be empty")))
+        elif refusal := _find_fault(passphrase):
+            notify(notice_of(refusal))
         else:
-            warn_if_short(passphrase, advice=_("To choose another, press Enter."))
             repeated = ask_passphrase(_("Repeat the passphrase: "))
             if repeated == passphrase:
                 return passphrase
@@ -94,11 +94,18 @@ def choose_passphrase(what: str, *, is_optional: bool = False) -> bytes:
                 notify(Notice(_("the two passphrases differ")))
 
 
-def warn_if_short(passphrase: bytes, *, advice: str = "") -> None:
-    """Warn of a new passphrase that a thief of the key file could find by trying. It is accepted all the same."""
-    if 0 < len(passphrase.decode(errors="replace").strip()) < _SAFE_CHARS_MIN:
-        text = _("This passphrase is short: whoever copies the key file can guess it. Five random words are safe.")
-        notify(Notice(text, advice, is_alarm=True))
+def check_new_passphrase(passphrase: bytes) -> None:
+    """Raise KeyFileError for a passphrase that a thief of the key file would soon find by trying."""
+    if refusal := _find_fault(passphrase):
+        raise refusal
+
+
+def _find_fault(passphrase: bytes) -> KeyFileError | None:
+    if len(normalize_passphrase(passphrase).decode(errors="replace").strip()) >= _NEW_CHARS_MIN:
+        return None
+    return KeyFileError(
+        "a passphrase needs at least {count} characters; five random words are safe", count=_NEW_CHARS_MIN
+    )
 
 
 def ask_passphrase(prompt: str) -> bytes:

@@ -1,10 +1,11 @@
 """Decides which records may be written unencrypted, and which are sealed (`node/app/sealing/seal.py`) or refused."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, TypeAlias
 
 from keys.errors import UsageError
 from keys.translatable import translatable
+from ledger.records.field_values import names
 from ledger.records.sharing_limits import sealed_level
 from protocol.codec import Value
 
@@ -21,13 +22,30 @@ def never_plain(fields: Mapping[str, Value]) -> str:
     return sealed_level(tlp) if isinstance(tlp, str) else ""
 
 
+def list_stated_recipients(fields: Mapping[str, Value]) -> list[str]:
+    """Return the names in the record's field "handling.recipients"."""
+    handling = fields.get("handling")
+    return names(handling.get("recipients")) if isinstance(handling, dict) else []
+
+
 def is_sealed(fields: Mapping[str, Value], *, readers: Readers = None) -> bool:
-    """Return whether a new record must be sealed, because readers are named or its TLP level requires it."""
-    return bool(readers or never_plain(fields))
+    """Return whether a new record must be sealed, because readers or recipients are named, or for its TLP level."""
+    return bool(readers or never_plain(fields) or list_stated_recipients(fields))
+
+
+def check_named_readers(readers: Sequence[str] | None) -> None:
+    """Raise UsageError for a list of readers without a name. Whoever gave one did not mean every agency."""
+    if readers is not None and not any(name.strip(" ,") for name in readers):
+        raise UsageError("the list of readers is empty; nothing was written")
 
 
 def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
-    """Raise UsageError if a change gives an unencrypted record a TLP level that requires sealing."""
+    """Raise UsageError if a change gives an unencrypted record recipients, or a TLP level that requires sealing."""
+    if list_stated_recipients(changed) not in ([], list_stated_recipients(before)):
+        raise UsageError(
+            "this record is unencrypted, and every agency already has it: naming recipients cannot undo that",
+            hint=translatable("to seal a record: hamkor add TYPE --to WHO"),
+        )
     tlp = never_plain(changed)
     if tlp and not never_plain(before):
         raise UsageError(

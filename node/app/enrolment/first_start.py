@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import HamkorError, LocalError, UsageError
-from keys.passphrases import normalize_passphrase
 from ledger.authority.evaluate import Authority
 from node.app.core.files import card_path, read_card
 from node.app.core.input_errors import as_usage_error
 from node.app.core.officer_keys import officer_keys
+from node.app.core.passphrase import check_new_passphrase
 from node.app.core.session import Session
 from node.app.enrolment.new_home import (
     NodePlan,
@@ -130,8 +130,7 @@ def create_newcomer(session: Session, opened: OpenCode, newcomer: Newcomer) -> P
 
     A new node's key gets the officer's passphrase. If anything is refused, nothing is created.
     """
-    if not normalize_passphrase(newcomer.passphrase):
-        raise UsageError("the passphrase cannot be empty")
+    check_new_passphrase(newcomer.passphrase)
     session, path = _NewcomerSession(session, newcomer.passphrase), new_key_path(newcomer.name)
     roles = roles_of("officer", ())
     if has_node(session):

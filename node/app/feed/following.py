@@ -7,11 +7,11 @@ from keys.errors import BusyError, IndexBehindError
 from ledger.search.changes import Selection
 from node.api.calls.changes import Page, Wanted
 from node.api.feed_cursor import split_own_cursor
-from node.api.incomplete import Claim
 from node.api.request import as_value
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.feed.own_alerts import OwnAlerts
+from node.app.reading.doubts import claim_all_records
 from node.app.reading.reader import ReadingNode
 from node.client import Node, changes, running_node, wanted
 from node.system.clock import mono_ns
@@ -80,7 +80,7 @@ def read_wanted(
     with session.node() as node:
         of_node = wanted(node, why=why)
         listed = own_alerts.add_to(node, of_node)
-    session.coverage.claims(Claim.ALL)
+    claim_all_records(session, listed["marked_left_out"])
     yield listed
 
     def wait(node: Node) -> tuple[Wanted, Wanted]:
@@ -101,7 +101,7 @@ def read_wanted(
             yield listed
             continue
         is_stale = False
-        session.coverage.claims(Claim.ALL)
+        claim_all_records(session, listed["marked_left_out"])
         if any(listed.get(key) != before.get(key) for key in ("targets", "marked_left_out", "closed")):
             yield listed
 

@@ -19,6 +19,7 @@ from node.text.labels import THOUSANDTHS, amount_text
 NUMBER: Final = LazyPattern(  # a point after a word, as in «гер.5 г», ends the word
     r"\d{1,3}(?:[ '\u00a0\u202f]\d{3})+(?!\d)(?:[.,]\d+)*|(?:(?<![\w.,)])[.,])?\d+(?:[.,]\d+)*"
 )
+SMALL_UNITS: Final = ("g", "mg", "ml")  # of which thousands are as likely as thousandths
 LIKE_THOUSANDS: Final = LazyPattern(r"[1-9]\d{0,2}\.\d{3}")  # a stored fraction whose point may have meant thousands
 COUNTED: Final = ("tablet", "plant", "package")
 PIECES: Final = "piece"  # in place of a unit's code, until it is known what is counted

@@ -1,4 +1,4 @@
-"""Finds values that can be signed, but are probably mistakes. A person is asked about them, and a script is warned."""
+"""Finds values that can be signed, but are probably mistakes."""
 
 from collections.abc import Iterator, Mapping
 from functools import cached_property
@@ -7,6 +7,7 @@ from typing import Final
 from ledger.records.field_values import decimal
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import find_foreign_double, phone_exists
+from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
 from node.app.forms.amounts import COUNTED, LIKE_THOUSANDS
 from node.app.forms.countries import is_country_code
@@ -33,19 +34,28 @@ class ValueDoubts:
         self._text_fields = [(name, kind) for kind in _DOUBTED_KINDS for name in fields_holding(kind)]
         self._point_paths = [field.path.partition(".")[::2] for field in fields_holding("position").values()]
 
-    def describe(self, fields: Mapping[str, Value], before: Mapping[str, Value] | None = None) -> Iterator[str]:
-        """Yield a sentence about each doubtful value in a record's fields that it did not have `before`."""
+    def describe(
+        self, fields: Mapping[str, Value], before: Mapping[str, Value] | None = None
+    ) -> Iterator[tuple[QuestionKind, str]]:
+        """Yield a kind of question and a sentence for each doubtful value that a record did not have `before`."""
         for name, kind in self._text_fields:
             for text in list_field_texts(fields[name]) if name in fields else ():
                 sentence = self._doubt_text(kind, text)
                 if sentence and text not in list_field_texts((before or {}).get(name)):
-                    yield sentence.format(text=text)
+                    yield (
+                        QuestionKind.READING if kind in ("phone", "plate") else QuestionKind.VALUE,
+                        sentence.format(text=text),
+                    )
         if "citizenship" in fields:
             known_doubts = [*_doubt_phones_of_foreigner(before or {})]
-            yield from (doubt for doubt in _doubt_phones_of_foreigner(fields) if doubt not in known_doubts)
+            new_doubts = (doubt for doubt in _doubt_phones_of_foreigner(fields) if doubt not in known_doubts)
+            yield from ((QuestionKind.READING, doubt) for doubt in new_doubts)
         for drug in list_drugs(fields):
             if drug not in list_drugs(before or {}):
-                yield from _doubt_drug(drug)
+                yield from ((QuestionKind.AMOUNT, doubt) for doubt in _doubt_drug(drug))
+        yield from ((QuestionKind.VALUE, doubt) for doubt in self._doubt_places(fields, before))
+
+    def _doubt_places(self, fields: Mapping[str, Value], before: Mapping[str, Value] | None) -> Iterator[str]:
         if before and fields.get("place") != before.get("place") and fields.get("region") == before.get("region"):
             yield from _doubt_kept_region(str(fields.get("place", "")), str(fields.get("region")))
         for head, part in self._point_paths:

@@ -1,17 +1,16 @@
 """Finds what the ledger already says about the targets of a question, which no desk would report."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from ledger.hits.forms import TargetMeaning, group_by_text, list_compared, list_texts
 from ledger.search.wanted_list import read_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
-from node.app.reading.discreet_search import open_search_for_writing
+from node.app.reading.discreet_search import DiscreetSearch, open_search_for_writing
 from node.app.subjects.near_alerts import find_near_alerts
-from node.app.subjects.wanted import label_alert, load_unmarked_wanted
-from node.client import Node
+from node.app.subjects.wanted import describe_marked_match, label_alert, load_wanted
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force
@@ -39,15 +38,16 @@ class OnRecord:
 
 def find_on_record(session: Session, selectors: Sequence[Selector]) -> OnRecord:
     """Search for each selector as `find` does without a purpose, and leave out retracted records."""
-    with open_search_for_writing(session, is_secret=False) as search:
-        on_record = _search_selectors(search.node, selectors)
-    return replace(on_record, notices=[*on_record.notices, *map(Notice, search.list_gaps())])
+    with open_search_for_writing(session.without_purpose(), is_secret=False) as search:
+        return _search_selectors(search, selectors)
 
 
-def _search_selectors(node: Node, selectors: Sequence[Selector]) -> OnRecord:
+def _search_selectors(search: DiscreetSearch, selectors: Sequence[Selector]) -> OnRecord:
     sought = [sought_value for text in list_texts(selectors) for sought_value in read_sought(text)]
     sought = [sought_value for sought_value in sought if sought_value.kind != "runs"]  # a hit is for an exact value
-    compared = [alert for alert in load_unmarked_wanted(node, sought).compare(sought) if not alert.match.characters]
+    node, loaded = search.node, load_wanted(search, sought)
+    node.coverage.uncompared_alerts = loaded.marked_left_out
+    compared = [alert for alert in loaded.compare(sought) if not alert.match.characters]
     matches = {row["id"]: row for row, match in compared if match.doubt in ("", "text")}
     verdicts = {row["id"]: row for row, _match in compared}
     near_alerts = dict(verdicts)
@@ -65,7 +65,9 @@ def _search_selectors(node: Node, selectors: Sequence[Selector]) -> OnRecord:
                     if is_alert_in_force(match):
                         label_alert(match, None)  # unless the list has a verdict, only its words were found
                     matches.setdefault(match["id"], verdicts.get(match["id"], match))
-    notices = []
+    masked = ((row, match.sought) for row, match in compared if row.get("masked"))
+    notices = [describe_marked_match(value.value, row) for row, value in masked if value is not None]
+    notices += map(Notice, search.list_gaps())
     if left_out_count:
         text = _("marked records left out of this answer: {count}").format(count=left_out_count)
         notices.append(Notice(text, command="hamkor find --why"))

@@ -109,8 +109,7 @@ def write_proof_file(
     result = ProofResult(verdict, proof_view(verdict, charter), sum(item.seal is not None for item in proof.entries))
     if verdict.verdict != PROVEN and not partial:
         return result
-    if not confirm_disclosure(session, disclosure):
-        return result
+    confirm_disclosure(session, disclosure)
     if mark:
         consult(session, [proof.record], mark)  # anybody with the file can read the record
     contradictions = list_contradictions(session, proof.record) if result.view["type"] == "seizure" else []

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from keys.errors import FormatError, UsageError
 from ledger.compartments.proof_keys import seal_of
 from ledger.records.sharing_limits import limits_sharing
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, insist
 from node.app.core.session import Session
 from node.app.reading.purpose import prompt_for_purpose, reader
 from node.app.reading.sealed import cannot_decrypt_error, decrypt_thread, note_reading
@@ -64,14 +64,14 @@ def find_sealed_steps(session: Session, record: EntryId) -> dict[EntryId, Seal]:
     return {step.id: seal_of(sealed.held, reader_view.ring, step) for step in steps}
 
 
-def confirm_disclosure(session: Session, shown: Shown) -> bool:
-    """Return whether the proof may be written, and if it reveals a sealed record that is marked, log the reading.
+def confirm_disclosure(session: Session, shown: Shown) -> None:
+    """If a proof reveals a sealed record that is marked, log the reading.
 
-    A person is asked first if the mark limits who may have the record. A court may order its disclosure, so nobody is
-    refused. Raises UsageError if no purpose is given.
+    If the mark limits who may have the record, that is a risk. It can be taken, since a court may order the disclosure.
+    Raises UsageError if it is not, or if no purpose is given.
     """
     if shown.decrypted is None or not (mark := shown.decrypted.opened.mark(shown.record)):
-        return True
+        return
     if limits_sharing(mark):
         decrypted_index = shown.decrypted.opened
         author = writer_row(decrypted_index.ledger, decrypted_index.records.items[shown.record].entry.key, shown.record)
@@ -79,16 +79,14 @@ def confirm_disclosure(session: Session, shown: Shown) -> bool:
             "{id} is marked {mark}, and anyone who gets the proof can read it. Share the proof only if {agency} "
             "agrees, or the law requires it."
         )
-        notify(Notice(text.format(id=shown.record.hex()[:7], mark=mark, agency=author["agency"]), is_alarm=True))
-        if session.is_answering and not agreed(_("Write the proof?"), default=False):
-            return False
+        warning = Notice(text.format(id=shown.record.hex()[:7], mark=mark, agency=author["agency"]), is_alarm=True)
+        insist(session, QuestionKind.WIDER_READERS, warning, _("Write the proof?"))
     purpose = session.purpose() or session.purpose(prompt_for_purpose(mark))
     with session.node() as node:
         current = DecryptedView(
             fetch(session.home, node, ()), shown.decrypted.ring
         )  # waiting for attestations takes time
         note_reading(session, node, current, [shown.record], session.command, purpose["why"])
-    return True
 
 
 def _record_of(entry: Entry | None) -> EntryId | None:

@@ -5,6 +5,8 @@ from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
 from node.api.calls.rows import RecordRow
+from node.api.calls.search import FindRequest
+from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.linked import RecordLookup, load_linked
 from node.app.reading.purpose import reader
@@ -79,6 +81,13 @@ def open_discreet_search(session: Session, node: Node) -> Iterator[DiscreetSearc
     """Provide a search that begins with words which the officer has given to the node anyway."""
     with ExitStack() as at_end:
         yield DiscreetSearch(session, node, at_end, is_all_secret=False)
+
+
+def has_sealed_entries(session: Session) -> bool:
+    """Return whether the node holds any sealed entry at all."""
+    with session.node() as node:
+        send(node, FindRequest(words="type:alert", limit=1))  # a search waits for the index, and the next request not
+        return "count" in fetch_officer_sealed_facts(session, node)
 
 
 def unlock_for_sealed_records(session: Session) -> None:

@@ -11,7 +11,7 @@ from ledger.search.sqlite.projection import MemoryIndex
 from node.api.masking import content_rows, hide_or_collect
 from node.app.core.session import Session
 from node.app.core.store import open_reader
-from node.app.reading.purpose import log_reading, reader
+from node.app.reading.purpose import log_reading, purpose_of, reader
 from node.app.reading.sealed import note_or_hide
 from node.client import Node
 from node.client.local_index import open_node_index
@@ -48,7 +48,9 @@ class PrivateSearch:
         marked_ids = hide_or_collect(request, plain_rows)
         has_compared = request.get("is_wanted_list") and isinstance(answer, dict) and answer.get("searched")
         if marked_ids or has_compared:
-            log_reading(self._session, self._node, marked_ids, self._session.purpose())
+            log_reading(
+                self._session, self._node, marked_ids, purpose_of(request), is_private=bool(request.get("is_private"))
+            )
         return answer
 
 

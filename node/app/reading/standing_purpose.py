@@ -10,7 +10,7 @@ from typing import Final
 
 from keys.entropy import system_entropy
 from keys.files import create_file
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.officer_files import changing_seen, read_seen
 from node.app.core.session import Session
 from node.text.i18n import _
@@ -22,7 +22,7 @@ _REMEMBERED_MAX: Final = 200  # she is asked about an older text again
 
 
 def settle_standing_purpose(session: Session, text: str) -> str:
-    """Return the text if it may be used, or "" if the person declines. A script is only told.
+    """Return the text if it may be used, or "" if nobody has agreed to it.
 
     Call this before the first request that would carry the text. A question that depended on the answer to that request
     would reveal a match.
@@ -34,13 +34,13 @@ def settle_standing_purpose(session: Session, text: str) -> str:
         "agency can read the purpose, and it cannot be erased."
     )
     notify(Notice(warning.format(purpose=text), kind="purpose"))
-    if not session.is_answering:
-        return text
     with suppress(EOFError):
-        if agreed(_("Use this purpose?"), default=False):
-            _remember(session, text)
+        if accepts(session, QuestionKind.PURPOSE, _("Use this purpose?")):
+            if QuestionKind.PURPOSE not in session.allowed:  # that flag holds for one command
+                _remember(session, text)
             return text
-    notify(Notice(_("This command goes on without a purpose, so marked records stay hidden."), is_alarm=True))
+    text = _("This command goes on without a purpose, so marked records stay hidden.")
+    notify(Notice(text, _("A script gives its purpose with --why TEXT."), is_alarm=True, kind="purpose"))
     return ""
 
 

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from keys.errors import LocalError, UsageError
@@ -43,6 +43,12 @@ class SearchResult:
     older_alerts: Sequence[SearchMatch]  # matching alerts in force that the limit has cut off
     empty_notice: Notice  # what to say if nothing matches; it admits if not everything was searched
     alert_notices: Sequence[Notice]  # a listed alert may have been cancelled by a node that is not heard from
+
+    def with_alerts(self, alerts: Sequence[SearchMatch]) -> "SearchResult":
+        """Return the result with further matches at its top."""
+        answer = self.answer.copy()
+        answer["hits"], answer["total"] = [*alerts, *answer["hits"]], answer.get("total", 0) + len(alerts)
+        return replace(self, answer=answer, matches=[*alerts, *self.matches])
 
     @property
     def listed(self) -> CutList[SearchMatch]:

@@ -6,10 +6,9 @@ from dataclasses import replace
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.document import LINK
-from ledger.records.handling import strictest
 from ledger.records.same_person import OTHER_PERSON, PERSON_RELATIONS, SAME_PERSON
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT
-from node.app.core.interaction import Unranked, agreed, choose, notify
+from node.app.core.interaction import QuestionKind, Unranked, choose, insist
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
@@ -140,30 +139,16 @@ def _read_own_removals(session: Session, source: Target, other_id: str, relation
 def _choose_side(session: Session, first: Target, second: Target) -> tuple[Target, Target]:
     """Return the two records, first the better protected one, which gets the link.
 
-    Neither may be better protected in every way. The writer is then told who will see the link, and may stop.
+    Neither may be better protected in every way. Raises UsageError unless the writer accepts who will see the link.
     """
     for source, target in ((first, second), (second, first)):
-        if _is_as_protected(source, target):
+        if source.is_as_protected_as(target):
             return source, target
-    source, target = sorted((first, second), key=lambda record: (record.mine is None, len(_list_readers(record))))
+    source, target = sorted((first, second), key=lambda record: (record.mine is None, len(record.reading_keys)))
     text = _("The link goes into {id}. Whoever reads that will see the link, even if they cannot read {other}.")
-    notify(Notice(text.format(id=source.short, other=target.short), is_alarm=True))
-    if session.is_answering and not agreed(_("Sign this?"), default=False):
-        raise UsageError("nothing was changed; nothing was written")
+    warning = Notice(text.format(id=source.short, other=target.short), is_alarm=True)
+    insist(session, QuestionKind.SHOWN_LINK, warning, _("Sign this?"))
     return source, target
-
-
-def _is_as_protected(record: Target, other: Target) -> bool:
-    if strictest(record.marked, other.marked) != strictest(record.marked):
-        return False
-    return other.mine is None or (record.mine is not None and _list_readers(record) <= _list_readers(other))
-
-
-def _list_readers(record: Target) -> set[bytes]:
-    """Return the keys that read a sealed record; none for a plain one."""
-    if record.mine is None:
-        return set()
-    return {*(record.mine.opened.ledger.reading_keys(record.record) or ())}
 
 
 def _show_persons(session: Session, first: Target, second: Target) -> None:

@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from node.api.calls.seizures import StatsAnswer, StatsRequest
-from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.session import Session
+from node.app.reading.doubts import claim_all_records
 from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
@@ -41,7 +41,7 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by
     query = read_search(session, node, words, for_figures=True)
     answer = fetch_stats(node, StatsRequest(words=query, by=by, also_by=also_by, twins=True, **session.purpose()))
     answer.pop("repeated", None)
-    node.coverage.claims(Claim.ALL)
+    claim_all_records(session, answer["marked_left_out"])
     gap_notices = []
     if count := answer.get("erased"):
         text = _("records since erased, which may have been counted before: {count}")

@@ -11,7 +11,7 @@ from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView
 from node.api.calls.search import SearchMatch
 from node.api.calls.status import WRITTEN_AGAIN
-from node.app.core.interaction import confirmed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -45,7 +45,7 @@ def write_again(session: Session, id_prefix: str, readers: Readers) -> WriteResu
     exhibits = find_exhibits_for_writing(session, [document.record] if record["type"] == "seizure" else [])
     for notice in _describe_copy(record, document):
         notify(notice)
-    if session.is_answering and not confirmed(yes=session.yes):
+    if not accepts(session, QuestionKind.CONFIRMATION, _("Sign this?")):
         raise UsageError("nothing was signed")
     written = write_record(session, record["type"], fields, readers=readers)
     return written.with_notices(*_list_ties_left(record, exhibits, written.ids[0].hex()[:7]))

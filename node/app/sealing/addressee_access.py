@@ -10,7 +10,7 @@ from ledger.compartments.scope import compartment
 from ledger.records.called import list_meant_officers
 from ledger.search.language.folding import fold
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.session import Session
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.share import check_may_share, notify_of_sharing, tell_command, word_sharing_question
@@ -105,7 +105,7 @@ def ask_to_share(session: Session, view: DecryptedView, record: EntryId, audienc
     with session.node() as node:
         notify_of_sharing(session, node, view, [record], [audience])
         question = word_sharing_question(session, node, view, [record], [audience], no)
-    return agreed(question, default=False)
+    return accepts(session, QuestionKind.OFFER, question)
 
 
 def list_reader_keys(sealed: Sealed, audiences: Iterable[Definition]) -> set[PublicKey]:

@@ -14,11 +14,11 @@ from ledger.records.sharing_limits import sealed_level
 from node.api.calls.members import CannotRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
-from node.app.core.interaction import can_ask, confirmed, notify
-from node.app.core.plain_text_rules import Readers, never_plain
+from node.app.core.interaction import QuestionKind, can_ask, confirmed, insist, notify
+from node.app.core.plain_text_rules import Readers, list_stated_recipients, never_plain
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.hits.auto_watch import SealedRecord, keep_record_targets
+from node.app.hits.auto_watch import SealedRecord, keep_record_targets, settle_watch
 from node.app.sealing.parse_readers import Directory, build_directory
 from node.app.sealing.reader_text import describe_readers
 from node.app.sealing.sealed_writing import seal
@@ -66,10 +66,14 @@ def write_sealed(
         for audience in groups:
             warn_of_old_nodes(node, sealed, audience, "sealed")
             levels = [never_plain(records[index][0]) for index in groups[audience]]
-            is_warned = warn_of_open_list(sealed, audience, levels) and session.is_answering
-            _confirm_audience(session, sealed, [audience, *told], signer.public, readers, is_warned=is_warned)
+            confirm_open_list(session, sealed, audience, levels)
+            _confirm_audience(session, sealed, [audience, *told], signer.public, readers)
             if can_ask():
                 addressees |= _other_places(session, sealed, audience)
+        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
+        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
+        all_fields = [fields for fields, _draft in records]
+        is_watched = not is_follow_up and settle_watch(session, node, type_name, all_fields)
         written: dict[int, SealedRecord] = {}
         for audience, indexes in groups.items():
             entry_ids = seal(session, node, sealed.open(signer), audience, [records[index][1] for index in indexes])
@@ -77,9 +81,7 @@ def write_sealed(
                 written[index] = SealedRecord(entry_id, audience, records[index][0])
             if len(groups) > 1:
                 sealed = fetch_keys(session.home, node, signer.public)  # now with the keys that were just made
-        # An update starts no watch: that of its alert may be a silent one, which an ordinary one would give away.
-        is_follow_up = type_name == "alert" and isinstance(readers, Definition)
-        notices = [] if is_follow_up else keep_record_targets(session, node, type_name, [*written.values()])
+        notices = keep_record_targets(session, node, type_name, [*written.values()]) if is_watched else []
     ids = tuple(written[index].id for index in range(len(records)))
     return WriteResult(ids, frozenset(addressees), tuple(notices))
 
@@ -97,20 +99,20 @@ def warn_of_old_nodes(node: Node, sealed: Sealed, audience: Definition, capabili
         notify(Notice(_("these nodes cannot read it until they are upgraded: {names}").format(names=names)))
 
 
-def warn_of_open_list(sealed: Sealed, audience: Definition, marks: Iterable[str]) -> bool:
-    """Warn if records that must not be shared further go to a reader list, because a list can gain readers.
+def confirm_open_list(session: Session, sealed: Sealed, audience: Definition, marks: Iterable[str]) -> None:
+    """Ask before records that must not be shared further go to a reader list, because a list can gain readers.
 
-    `marks` are those of the records. Returns whether it has warned.
+    `marks` are those of the records. Raises UsageError.
     """
     tlp = sealed_level(" ".join(marks))
     if not tlp or audience.owner is None:
-        return False
+        return
     text = _(
         "TLP {tlp} is not enforced on a reader list: any officer of the agency that owns {list} can add readers, "
         "who can then read this too."
     )
-    notify(Notice(text.format(tlp=tlp, list=list_text(sealed.held.people, audience)), is_alarm=True))
-    return True
+    warning = Notice(text.format(tlp=tlp, list=list_text(sealed.held.people, audience)), is_alarm=True)
+    insist(session, QuestionKind.WIDER_READERS, warning, _("Sign this?"))
 
 
 def unconfirmed_readers_error() -> UsageError:
@@ -151,7 +153,7 @@ def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, V
     standing, agency, circles = people.authority.of(key), people.agency(key), people.circles(key)
     if standing is None or agency is None or not circles:
         raise LocalError("this node has no valid certificate for your key, so nothing can be sealed for you")
-    tlp = never_plain(fields)
+    tlp, readers = never_plain(fields), readers or list_stated_recipients(fields)
     if not readers and type_name in _TYPES_FOR_OTHERS:
         raise UsageError(
             "TLP {tlp} would hide this from its recipients: name its readers, or mark it AMBER",
@@ -160,7 +162,7 @@ def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, V
         )
     if not readers and tlp == "AMBER+STRICT":
         return definition([Grantee(agency)])
-    grantees, lists = directory.resolve(readers or list_stated_recipients(fields))
+    grantees, lists = directory.resolve(readers)
     if not lists:
         writer = Grantee(agency, name=standing.name) if tlp == "RED" else circles[0]
         return definition([writer, *grantees])
@@ -179,13 +181,6 @@ def choose_audience(directory: Directory, type_name: str, fields: Mapping[str, V
     return lists[0]
 
 
-def list_stated_recipients(fields: Mapping[str, Value]) -> list[str]:
-    """Return the names in the record's field "handling.recipients"."""
-    handling = fields["handling"]
-    recipients = handling.get("recipients") if isinstance(handling, dict) else None
-    return [str(name) for name in recipients] if isinstance(recipients, list) else []
-
-
 def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set[str]:
     """Return the readers' units and agencies other than the writer's. The record is sent once it has reached these."""
     owner = session.officer
@@ -194,18 +189,9 @@ def _other_places(session: Session, sealed: Sealed, audience: Definition) -> set
 
 
 def _confirm_audience(
-    session: Session,
-    sealed: Sealed,
-    audiences: Sequence[Definition],
-    key: PublicKey,
-    readers: Readers,
-    *,
-    is_warned: bool,
+    session: Session, sealed: Sealed, audiences: Sequence[Definition], key: PublicKey, readers: Readers
 ) -> None:
-    """Say who will read the record, and have named readers confirmed unless this key has written for them before.
-
-    After a warning, they are always confirmed.
-    """
+    """Say who will read the record, and have named readers confirmed unless this key has written for them before."""
     space = audiences[0].space(sealed.held.network_id)
     is_familiar = readers and sealed.has_written(key, space)
     sentence = describe_audiences(sealed, audiences)
@@ -213,8 +199,8 @@ def _confirm_audience(
     if not is_shown and (can_ask() or not is_familiar or len(audiences) > 1):
         notify(Notice(sentence, is_detail=True))
     are_new = isinstance(readers, list) and readers and not is_familiar and not is_shown
-    if session.yes or not (is_warned or are_new):
+    if session.yes or not are_new:
         return
     check_somebody_can_confirm()
     if not confirmed(yes=False):
-        raise UsageError("nothing was signed") if is_warned else UsageError("nothing was changed; nothing was written")
+        raise UsageError("nothing was changed; nothing was written")

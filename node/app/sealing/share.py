@@ -19,7 +19,7 @@ from node.api.calls.states import StatesRequest
 from node.api.calls.writing import PrepareRequest
 from node.api.request import send
 from node.app.core.input_errors import as_usage_error, parse_id_prefix, step_named_error
-from node.app.core.interaction import YesOrNo, can_ask, confirmed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, can_ask, confirmed, insist, notify
 from node.app.core.results import WriteResult
 from node.app.core.sealed_signing import sign_drafts
 from node.app.core.session import Session
@@ -29,10 +29,10 @@ from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_a
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import (
     clarify_typed_names,
+    confirm_open_list,
     describe_audiences,
     unconfirmed_readers_error,
     warn_of_old_nodes,
-    warn_of_open_list,
 )
 from node.app.sealing.sealed_writing import share_step_keys
 from node.app.sealing.shown_ties import describe_shown_ties
@@ -130,7 +130,8 @@ def _share(
             raise UsageError("there is nobody in {readers} now; nothing was written", readers=name)
         warn_of_old_nodes(node, sealed, audience, "grant")
         marks = [decrypted.opened.mark(access.record) for access in pending[audience]]
-        warn_of_open_list(sealed, audience, marks)
+        if not is_agreed:
+            confirm_open_list(session, sealed, audience, marks)
     if not is_agreed and not _confirm_sharing(session, node, decrypted, list(records), audiences):
         return ShareResult(notices=(Notice(_("nothing was signed")),), is_declined=True)
     signed_ids: list[EntryId] = []
@@ -182,18 +183,21 @@ def tell_command(record: EntryId, names: Sequence[str]) -> str:
 
 def notify_of_sharing(
     session: Session, node: Node, decrypted: DecryptedView, records: Sequence[EntryId], audiences: Sequence[Definition]
-) -> None:
-    """Say who the new readers of these records are, and what they get."""
+) -> list[Notice]:
+    """Say who the new readers of these records are, and what they get. Return the warnings of others' limits."""
+    risks = []
     notify(Notice(describe_audiences(decrypted.sealed, audiences), is_detail=True))
     for record in records:
         for notice in describe_shown_ties(session, node, decrypted, record):
             notify(notice)
-        for notice in warn_of_mentioned_limits(session, decrypted, record, audiences):
-            notify(notice)
+        for warning in warn_of_mentioned_limits(session, decrypted, record, audiences):
+            notify(warning)
+            risks.append(warning)
         if _leaves_update_behind(decrypted, record):
             text = _("{id} was replaced, and they will not get the update that is in force. Share that one too.")
             notify(Notice(text.format(id=record.hex()[:7]), f"hamkor show {record.hex()[:7]}", is_alarm=True))
     notify(Notice(_("They also get its comments and files, and everything added later. This cannot be undone.")))
+    return risks
 
 
 def _leaves_update_behind(view: DecryptedView, record: EntryId) -> bool:
@@ -329,10 +333,15 @@ def _confirm_sharing(
     """Show the records and their new readers, and return whether the person agrees."""
     for record in records if len(records) > 1 or not session.is_answering else ():
         notify(Notice(id_and_name(record.hex()[:7], name_sealed_record(session, node, decrypted, record))))
-    notify_of_sharing(session, node, decrypted, records, audiences)
+    limits = notify_of_sharing(session, node, decrypted, records, audiences)
+    question = word_sharing_question(session, node, decrypted, records, audiences)
+    if limits:
+        warning = Notice(_("Another agency has limited who may learn of this."), is_alarm=True)
+        insist(session, QuestionKind.WIDER_READERS, warning, question)
+        return True
     if not session.yes and not can_ask():
         raise unconfirmed_readers_error()
-    return confirmed(yes=session.yes, question=word_sharing_question(session, node, decrypted, records, audiences))
+    return confirmed(yes=session.yes, question=question)
 
 
 def _sign_grants(

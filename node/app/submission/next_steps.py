@@ -13,14 +13,14 @@ from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.target_parts import split_targets
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
-from node.api.row_state import is_standing, is_withdrawn
+from node.api.row_state import is_withdrawn
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
 from node.app.subjects.identity import read_subject
-from node.app.subjects.wanted import list_sealed_leads
+from node.app.subjects.wanted import list_sealed_leads, list_senders
 from node.app.submission.link_lines import link_text
 from node.text.entities import entities_in
 from node.text.i18n import _
@@ -60,12 +60,6 @@ def start_from_dossier(dossier: Dossier, type_name: str) -> FormStart:
     if is_secret:
         texts |= _strictest_handling_texts(rows)
     return FormStart(texts, is_sealed, is_marked=is_secret, readers=senders)
-
-
-def list_senders(type_name: str, rows: Iterable[EntryView]) -> list[str]:
-    """Return the units whose alerts have led to a seizure. One is often cancelled as soon as its target is stopped."""
-    alerts = (row for row in rows if row["type"] == "alert" and is_standing(row))
-    return [*dict.fromkeys(map(sender_name, alerts))] if type_name == "seizure" else []
 
 
 def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[str, Sequence[str]]:

@@ -37,7 +37,7 @@ def reader_choices(session: Session) -> dict[str, str]:
 
 def choose_readers(session: Session, answers: Answers, readers: Readers) -> Readers:
     """Return `readers`, or ask for them if the officer must choose. "Every agency" is recorded in `answers`."""
-    if session.yes or not must_choose_readers(answers, readers):
+    if not must_choose_readers(answers, readers):
         return readers
     choices = reader_choices(session)
     options = Unranked([*choices.values(), _("only the units or people I choose")])

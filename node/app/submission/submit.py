@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from keys.errors import HamkorError, UsageError, is_kept
-from node.app.core.interaction import YesOrNo, agreed, can_ask
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts
 from node.app.core.plain_text_rules import Readers
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -53,9 +53,9 @@ def submit_form(
     confirmed the answers in a summary.
     If this raises HamkorError, the draft stays unless the record was signed. Later failures are in the result.
     """
-    if is_gone(session, answers) and can_ask():
+    if is_gone(session, answers):
         question = _("This draft was signed or deleted in another window or terminal. Sign it here all the same?")
-        if not agreed(YesOrNo(question, _("Sign it here")), default=False):
+        if not accepts(session, QuestionKind.OFFER, YesOrNo(question, _("Sign it here"))):
             raise UsageError("nothing was signed")
     add_implied_answers(session, questions, answers)
     move_plate_words(questions, answers)
@@ -63,9 +63,12 @@ def submit_form(
     record = _offer_readers(session, read_record(session, answers.type, answers.fields(questions), readers=readers))
     batch = WriteBatch()
     record.ties, batch.confirms = tuple(ties), False if is_reviewed else None
-    preview(session, [record], batch)
+    [protected], _notices = preview(session, [record], batch)
+    _check_photos(session, files)
     protector = batch.protector(session)
-    protector.confirm_readers(answers.type, protector.plan(answers.type, record.fields, record.readers))
+    protector.confirm_readers(
+        answers.type, protector.plan(answers.type, record.fields, record.readers or protected.readers)
+    )
     batch.before_submit = lambda _node, _drafts, ids: note_record_id(session, answers, ids[-1])
     try:
         written = write_changes(session, [record], batch)
@@ -80,15 +83,24 @@ def submit_form(
 
 def submit_record(session: Session, record: RecordChange, files: Sequence[FormFile] = ()) -> SubmittedRecord:
     """Sign a record that a person or a script has given whole, and attach the files."""
+    _check_photos(session, files)
     return attach_files(session, write_changes(session, [_offer_readers(session, record)]), files)
 
 
 def _offer_readers(session: Session, record: RecordChange) -> RecordChange:
-    if not session.is_answering:
+    if record.type != "seizure" or not record.is_sealed:
         return record
-    from node.app.submission.alert_readers import offer_readers_of_alerts  # imported late: a script is not asked
+    from node.app.submission.alert_readers import offer_senders  # imported late: few seizures are sealed
 
-    return replace(record, readers=offer_readers_of_alerts(session, record.type, record.fields, record.readers))
+    return replace(record, readers=offer_senders(session, record.fields, record.readers))
+
+
+def _check_photos(session: Session, files: Sequence[FormFile]) -> None:
+    """Ask before the record is signed. Afterwards, the page could not ask without signing it again."""
+    for file in files:
+        from node.app.records.photos import confirm_position  # imported late: few records have files
+
+        confirm_position(session, file.path, file.name)
 
 
 def _forget_draft(session: Session, answers: Answers) -> None:

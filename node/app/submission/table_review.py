@@ -18,10 +18,11 @@ from node.app.tables.importing.change_map import JOINABLE_FIELDS, list_fields, w
 from node.app.tables.importing.map_choice import remember_map
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.preview import FieldPreview, ImportPreview
-from node.app.tables.importing.preview_text import guess_notice, warning_notices
+from node.app.tables.importing.preview_text import guess_notice, list_table_risks, warning_notices
 from node.app.tables.importing.wanted_import import complete_address, list_missing_address
 from node.app.tables.propose_map import Guess
 from node.app.tables.sheet import in_memory
+from node.text.notices import Notice
 from node.text.prompter import prompting
 from protocol import list_limits
 from protocol.own_fields import OWN
@@ -97,8 +98,12 @@ def review_table(session: Session, table: DroppedTable, *, compares: bool = Fals
             )
     other_warnings = warning_notices(replace(preview, fields=(), differences=()))  # outliers are warned of by field
     outliers = [notice for notice in warning_notices(preview) if notice not in other_warnings]
-    doubts = [notice.text for notice in (*map(guess_notice, guesses), *outliers)]
+    doubts = [notice.text for notice in (*map(guess_notice, guesses), *outliers, *_list_risks(preview))]
     return TableReview(preview, guesses, columns, [*doubts, *preview.telling_columns], questions)
+
+
+def _list_risks(preview: ImportPreview) -> list[Notice]:
+    return [warning for _kind, warning in list_table_risks(preview)]
 
 
 def _preview_with_answers(
@@ -109,6 +114,7 @@ def _preview_with_answers(
         with prompting(collector := QuestionCollector(table.answers)):
             preview = preview_import(session, path, table.name, table.options, compares=compares, asks=True)
         session.memory.choices.clear()  # some of them nobody has made
+        session.accepted_warnings.clear()
         open_keys = [key for key, question in collector.questions.items() if question.answer is None]
         if open_keys:
             preview = preview_import(session, path, table.name, table.options, compares=compares)
@@ -181,6 +187,7 @@ def sign_table(
         raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
     if review.has_open_questions:
         raise UsageError("Answer the questions in the table first.")
+    session.accepted_warnings.update(_list_risks(review.preview))
     options = replace(_settled_options(table, review), readers=readers, is_reviewed=True)
     if isinstance(options.map, Map) and review.missing_address:
         options = replace(options, map=complete_address(session, options.map, to=to, instruction=instruction))

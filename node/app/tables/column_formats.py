@@ -99,7 +99,7 @@ class Column:
     spans: bool | None = None  # "10:00-12:00" means from ten to twelve, not a time zone; None: not known yet
     has_thousands: bool = False  # a value such as "1.250,5" has shown that the other separator marks thousands
     is_undecided: bool = False  # a value such as 1.250 was read as a program means it, and no other value decides
-    counts_thousands: bool | None = None  # the answer about such a value that counts tablets; None: not asked yet
+    counts_thousands: bool | None = None  # the answer about such a value of tablets or grams; None: not asked yet
     chosen_mark: str = ""  # the decimal separator that follows from a person's answer about a number, if any
     names_other_zone: bool = False
 
@@ -196,6 +196,7 @@ class Column:
         readings = (f"{Decimal(number).normalize():f}", number.replace(".", ""))
         if self.counts_thousands is None:
             self.counts_thousands = self._ask(number, Unranked(readings)) == 1
+            self.chosen_mark = "," if self.counts_thousands else "."
         return readings[self.counts_thousands]
 
     def _ask(self, text: str, options: Sequence[str]) -> int:

@@ -13,6 +13,7 @@ from node.app.core.files import check_target
 from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.core.store import damage_notices
+from node.app.reading.doubts import claim_all_records
 from node.app.reading.reader import open_reading
 from node.app.records.empty_answer import explain_empty_figures, explain_empty_search
 from node.app.records.find import read_search
@@ -74,10 +75,11 @@ def export_records(
     with open_reading(session) as node:
         words = read_search(session, node, query_text, for_figures=counted, with_phrases=True, may_have_handles=True)
         if only is not None:
-            selection = select_by_id(session, node, only)
+            selection, marked_left_out = select_by_id(session, node, only), 0
         else:
             in_store = source.selects_in_store
             selection = select_records(session, node, words, counted=counted, plain=not sealed, in_store=in_store)
+            marked_left_out = session.coverage.marked
             if not sealed:
                 omissions = count_sealed_omissions(session, node, words, counted=counted, in_store=in_store)
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
@@ -103,6 +105,7 @@ def export_records(
         except OSError as error:
             raise LocalError("{file} cannot be written: {why}", file=file, why=error) from None
     session.coverage.unreviewed += remarks.unreviewed
+    claim_all_records(session, max(marked_left_out, remarks.masked))
     if export_format.lists_masked:
         session.coverage.masked = remarks.masked
     notices = [*table.notices, *_describe_differences(omissions, remarks.alike, has_sealed=bool(sealed_states))]

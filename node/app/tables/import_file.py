@@ -16,7 +16,18 @@ from keys.translatable import translatable
 from ledger.records.imported import undo_reason
 from node.api.calls.imports import ImportedRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, YesOrNo, agreed, can_ask, choose, count_on, notify, progress
+from node.app.core.interaction import (
+    QuestionKind,
+    Unranked,
+    YesOrNo,
+    accepts,
+    agreed,
+    can_ask,
+    choose,
+    count_on,
+    notify,
+    progress,
+)
 from node.app.core.session import Session
 from node.app.forms.fields import read_json
 from node.app.reading.purpose import to_write
@@ -47,7 +58,7 @@ from node.app.tables.importing.map_choice import (
     MapChoice,
     ask_about_guesses,
     choose_map,
-    refuse_doubtful_guesses,
+    refuse_guesses,
     remember_map,
     unknown_type_error,
 )
@@ -106,7 +117,7 @@ def preview_import(
         if compares and preview.type != "alert":
             with prompting(unattended := Unattended()):
                 carry_out(session, plan)
-            wanted = (alarm for alarm in unattended.alarms if "wanted" in alarm.kind or alarm.kind == "sealed_lead")
+            wanted = (alarm for alarm in unattended.alarms if "wanted" in alarm.kind)
             preview = replace(preview, wanted=tuple(wanted))
         telling_columns = describe_telling_columns(source.table) if source.table else ()
         unitless = find_unitless_amounts(source.table) if source.table else {}
@@ -157,9 +168,9 @@ def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> lis
     if not records:
         text = _("your agency has no records to retract from a file named {file}; check the name")
         notify(Notice(text.format(file=file_name)))
-    elif not session.yes and can_ask():
+    else:
         question = _("Retract {count} records imported from {file}?").format(count=len(records), file=file_name)
-        if not agreed(YesOrNo(question, _("Retract them")), default=False):
+        if not accepts(session, QuestionKind.CONFIRMATION, YesOrNo(question, _("Retract them"))):
             return []
     if not is_dry_run:
         with import_turn(session):
@@ -293,13 +304,13 @@ def _show_plan(
 
 def _import_table(session: Session, table: Table, choice: MapChoice, options: ImportOptions) -> ImportResult:
     if choice.is_users_map and not can_ask():
-        refuse_doubtful_guesses(choice.guesses)
+        refuse_guesses(session, choice.guesses)
         return import_source(session, _rows_of(complete_map(session, table, is_users_map=True)), options)
     if choice.is_remembered:
         notify(Notice(_("read in the same way as the last table with these columns")))
     is_asking = can_ask() and not session.yes
     if not is_asking:
-        refuse_doubtful_guesses(choice.guesses)
+        refuse_guesses(session, choice.guesses)
     table, plan, preview = _preview_and_ask(session, table, choice, options)
     if not options.dry_run and (error := find_stopping_error(plan)):  # before a useless confirmation
         raise error

@@ -9,7 +9,7 @@ from typing import Final
 from keys.errors import HamkorError, UsageError
 from node.api.calls.imports import ImportedByOldVersionRequest
 from node.api.request import send
-from node.app.core.interaction import Unranked, can_ask, choose, notify
+from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, insist, notify
 from node.app.core.session import Session
 from node.app.tables.importing.complete_map import check_markings_read
 from node.app.tables.importing.guards import check_changes, import_turn
@@ -19,6 +19,7 @@ from node.app.tables.importing.plan import ImportPlan, RowSource
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
 from node.app.tables.importing.preview_text import (
     left_out_notices,
+    list_table_risks,
     preview_notices,
     problem_notice,
     set_aside_notice,
@@ -90,12 +91,20 @@ def sign_plan(
     With `are_reasons_shown`, the refused rows have just been listed, and are not named again.
     """
     options = plan.options
+    for kind, warning in list_table_risks(preview):
+        if options.dry_run:
+            notify(warning)
+        else:
+            insist(session, kind, warning, _("Import it all the same?"))
     if not options.dry_run:
         _ask_about_lookalikes(session, plan)
         check_changes(plan)
     keep_source_protected(session, plan)
     if options.refused is not None:
-        is_secret = bool(options.readers or (plan.table and was_to_be_sealed(plan.table) and not options.publishes))
+        is_secret = bool(
+            options.readers
+            or (plan.table and was_to_be_sealed(plan.table) and QuestionKind.PUBLISH not in session.allowed)
+        )
         save_refused_rows(options.refused, plan.table, plan.refused_rows, is_secret=is_secret)
     with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
         written, counts = carry_out(session, plan), plan.counts()
@@ -116,15 +125,15 @@ def sign_plan(
         set_aside=plan.rows_set_aside(),
         left_out=preview.left_out,
         left_out_counts=preview.left_out_counts,
-        warnings=tuple(warning_notices(preview)),
+        warnings=(*(warning for _kind, warning in list_table_risks(preview)), *warning_notices(preview)),
     )
 
 
 def _ask_about_lookalikes(session: Session, plan: ImportPlan) -> None:
     """Ask whether rows without a key that look like changed ones correct their records."""
-    if not plan.lookalikes or not can_ask() or session.yes:
+    if not plan.lookalikes or not session.is_answering:
         return
-    for row in map(plan.describe, plan.lookalikes if plan.has_edits else plan.lookalikes[:_SAMPLES]):
+    for row in map(plan.describe, plan.lookalikes):
         notify(set_aside_notice(replace(row, changes=row.changes or (", ".join(map(label, row.fields)),))))
     question = _("Rows that seem to have been changed: {count}.").format(count=len(plan.lookalikes))
     options = [_("correct their records"), *[_("write them as new records")] * (not plan.has_edits)]
@@ -152,11 +161,13 @@ def _refused_file_notices(plan: ImportPlan) -> list[Notice]:
     """Say that refused rows may hold a wanted target, and where to find them all or how to save them."""
     if not plan.counts().refused:
         return []
-    warning = Notice(_("refused rows were NOT compared with the wanted list"), kind="not_compared")
+    notices = []
+    if plan.counts().refused > plan.compared_refusals:
+        notices.append(Notice(_("refused rows were NOT compared with the wanted list"), kind="not_compared"))
     if plan.options.refused is not None:
-        return [warning, Notice(_("the refused rows are in {file}").format(file=plan.options.refused))]
+        return [*notices, Notice(_("the refused rows are in {file}").format(file=plan.options.refused))]
     advice = _("to save the refused rows as a table that you can fix, add: --refused refused.xlsx")
-    return [warning, Notice("", advice)] if can_ask() else [warning]
+    return [*notices, Notice("", advice)] if can_ask() else notices
 
 
 def check_rows(sheet: Sheet) -> None:

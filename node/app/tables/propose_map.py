@@ -243,7 +243,7 @@ class _Proposer:
         match, columns = matches[rivals[0]], tuple(map(self._column, rivals))
         if len(rivals) > 1:
             self.guesses.append(Guess(field, columns, "competing"))
-        elif match.rest:
+        elif match.unknown_words or (match.rest and fit[rivals[0]] is False):
             is_other = match.verdict == "ask" or fit[rivals[0]] is False
             self.guesses.append(Guess(field, columns, "other_meaning" if is_other else "partial"))
 
@@ -474,6 +474,6 @@ class _Proposer:
         match = self._candidates.get(AMOUNT, {}).get(kilograms)
         if rivals:
             self.guesses.append(Guess(AMOUNT, (self._column(kilograms), *rivals), "competing"))
-        elif match is not None and match.rest:
+        elif match is not None and match.unknown_words:
             is_other = match.verdict == "ask"
             self.guesses.append(Guess(AMOUNT, (self._column(kilograms),), "other_meaning" if is_other else "partial"))

@@ -13,6 +13,7 @@ from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, Ex
 from node.api.request import send
 from node.api.row_duties import has_uncounted_take, holder, holders, is_pending
 from node.app.case_contents.exhibit_condition import ExhibitCondition, condition_in, last_condition
+from node.app.core.interaction import DeclinedError
 from node.app.core.officer_files import officer_of, public_key_of
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
@@ -32,7 +33,7 @@ from node.app.writing.custody import (
     warn_before_giving,
     warn_before_taking,
 )
-from node.app.writing.path import DeclinedError, WriteBatch, warn_of_plain_step, write_changes, write_step
+from node.app.writing.path import WriteBatch, warn_of_plain_step, write_changes, write_step
 from node.app.writing.read import read_step
 from node.app.writing.shown import notify_once
 from node.app.writing.target import Target, target_of

@@ -8,13 +8,14 @@ from collections.abc import Mapping
 from keys.errors import UsageError
 from ledger.records.exhibit_accounts import DRIED, says_missing
 from node.app.case_contents.exhibit_condition import last_condition
+from node.app.core.interaction import DeclinedError
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.forms.fields import amended_fields
 from node.app.merging.list_edits import assigned_names
 from node.app.teamwork.sending import declined
 from node.app.writing.custody import load_exhibit
-from node.app.writing.path import DeclinedError, write_changes, write_step
+from node.app.writing.path import write_changes, write_step
 from node.app.writing.read import read_correction
 from node.app.writing.target import shown_target, target_of
 from node.text.i18n import _

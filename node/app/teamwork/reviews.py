@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.moments import span
 from ledger.search.reviews import MONTH_MS, day_of
-from node.api.calls.upkeep import ReviewAnswer, ReviewRequest
+from node.api.calls.upkeep import ReviewAnswer, ReviewRequest, months_of
 from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.results import WriteResult
@@ -54,13 +54,6 @@ def set_review_term(
         raise UsageError("there is no type {type}", type=repr(type_name), hint=translatable("see: hamkor types"))
     fields = stated_fields(record_type=type_name, review_months=months, closed_days=closed_days, narrative=reason)
     return write_record(session, "retention", fields)
-
-
-def months_of(answer: ReviewAnswer, agency: str, type_name: str) -> int:
-    """Return the review term in months for an agency's records of a type."""
-    agency_terms = {(row["agency"], row["type"]): row["months"] for row in answer["said"]}
-    default_terms = answer["months"]
-    return agency_terms.get((agency, type_name), default_terms.get(type_name, default_terms[""]))
 
 
 def load_usual_review_ms(session: Session, target: Target) -> int:

@@ -22,7 +22,7 @@ from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_discreet_search
 from node.app.subjects.identity import describe_likeness
-from node.app.subjects.wanted import grade_match, load_wanted, select_wanted_records
+from node.app.subjects.wanted import grade_match, load_readable_wanted, select_wanted_records
 from node.app.teamwork.signals import HeardSignal, Listener
 from node.text.summaries import describe_comparison
 from protocol import list_limits
@@ -125,7 +125,9 @@ def _find_pairs(
     alert_ids = {*sent_ids}
     if len(alert_ids) > max(len(sought), list_limits.SOUGHT_BY_WORDS):
         with open_discreet_search(session, listener.node) as search:
-            wanting = load_wanted(search, sought, is_secret=any(map(search.is_secret, seizures))).compare(sought)
+            wanting = load_readable_wanted(search, sought, is_secret=any(map(search.is_secret, seizures))).compare(
+                sought
+            )
         alert_ids &= {id_ for alert in wanting for id_ in _list_chain_ids(listener, alert.row["id"])}
     return _match_all(session, listener, seizures, [*listener.load_states(alert_ids, is_shown=False).values()])
 

@@ -9,7 +9,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.workplace import workplace_of
 from ledger.records.field_values import extract_message
-from node.app.core.interaction import agreed, can_ask, notify
+from node.app.core.interaction import QuestionKind, accepts, can_ask, notify
 from node.app.core.results import DECLINED, WriteResult
 from node.app.core.session import Session
 from node.app.core.typed_text import text_to_sign
@@ -103,9 +103,9 @@ def settle_audience(
     if not will_ask:
         return Audience.EVERY_AGENCY
     with suppress(EOFError):
-        if agreed(_("Send it?")):
+        if accepts(session, QuestionKind.CONFIRMATION, _("Send it?"), default=True):
             return Audience.EVERY_AGENCY
-        if agreed(_("Send it sealed, for these units only?"), default=False):
+        if accepts(session, QuestionKind.OFFER, _("Send it sealed, for these units only?")):
             return Audience.ADDRESSEES
     return None
 

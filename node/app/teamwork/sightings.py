@@ -14,7 +14,7 @@ from ledger.search.language.person_comparison import describe_suspect
 from ledger.search.language.target_parts import spell_person
 from ledger.search.wanted_list import Sought, is_meant_target, read_sought
 from node.api.calls.search import FindRequest
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
@@ -83,14 +83,14 @@ def _choose_among_namesakes(session: Session, wanting: Sequence[WantingAlert]) -
         return wanting
     text = _("These alerts want different people of that name. Add the patronymic or the year of birth to choose one.")
     notify(Notice(text, is_alarm=True, kind="possibly_wanted", records=tuple(alert.row["id"] for alert in wanting)))
-    if not session.is_answering:
-        return wanting
     question = _("Is it the person whom alert {id} wants: {target}?")
     chosen = [
         alert
         for alert in wanting
-        if agreed(
-            question.format(id=alert.row["short"], target=alert.match.target or row_text(alert.row)), default=False
+        if accepts(
+            session,
+            QuestionKind.READING,
+            question.format(id=alert.row["short"], target=alert.match.target or row_text(alert.row)),
         )
     ]
     if not chosen:
@@ -173,8 +173,6 @@ def _list_alerts_without_text(
     A person may have read a marked alert a moment ago, and now answer it without giving the purpose again.
     """
     do_differ = len({(alert.marked, alert.audiences) for alert in (*alerts, *passed_over)}) > 1
-    if not session.is_answering:
-        return [*alerts] if do_differ else []
     if do_differ:
         notify(Notice(_("These alerts have different readers or marks. Each is told what happened, when and where.")))
     elif marked_left_out:
@@ -186,9 +184,10 @@ def _list_alerts_without_text(
     return [
         alert
         for alert in alerts
-        if not agreed(
+        if not accepts(
+            session,
+            QuestionKind.WIDER_READERS,
             question.format(id=alert.short, unit=workplace_of(alert), readers=_describe_readers(alert)),
-            default=False,
         )
     ]
 

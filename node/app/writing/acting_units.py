@@ -1,7 +1,7 @@
 """Offers to share a sealed record with the units that must act on it, such as a case's lead unit.
 
-The schemas say which fields name them. Unlike an addressee in `to`, such a unit may stay without access: a script is
-only warned, and a person may decline.
+The schemas say which fields name them. Unlike an addressee in `to`, such a unit may stay without access: the offer
+may be declined, or go unanswered.
 """
 
 from collections.abc import Mapping
@@ -10,7 +10,7 @@ from shlex import quote
 
 from keys.errors import HamkorError
 from ledger.records.field_values import names
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.sealing.addressee_access import ask_to_share, cannot_read_notice
 from node.app.sealing.share import check_may_share, tell_command
@@ -81,7 +81,7 @@ def _is_sharing_agreed(
     notify(Notice(protector.planner.describe([audience]), is_detail=True))
     question = _("Share the record that you are writing with {readers}?").format(readers=readers)
     yes = _("Share with {readers}").format(readers=readers)
-    return agreed(YesOrNo(question, yes, _("Go on without sharing")), default=False)
+    return accepts(session, QuestionKind.OFFER, YesOrNo(question, yes, _("Go on without sharing")))
 
 
 def _advise(change: RecordChange, readers: str) -> str:

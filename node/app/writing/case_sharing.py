@@ -1,7 +1,4 @@
-"""Names the sealed records of a case that some of its readers cannot read, and offers to share them.
-
-A script is only told.
-"""
+"""Names the sealed records of a case that some of its readers cannot read, and offers to share them."""
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from shlex import quote
@@ -10,7 +7,7 @@ from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.case_contents.contents import load_case_contents
 from node.app.case_contents.pursuit import load_pursuit
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
@@ -95,7 +92,7 @@ def _ask(
     with session.node() as node:
         notify_of_sharing(session, node, view, records, audiences)
         question = word_sharing_question(session, node, view, records, audiences, _("Go on without sharing"))
-    if agreed(question, default=False):
+    if accepts(session, QuestionKind.OFFER, question):
         yield AgreedSharing(records, audiences)
 
 

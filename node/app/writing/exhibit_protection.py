@@ -1,7 +1,4 @@
-"""Offers to do to a seizure's exhibits what is done to the seizure: to share them, or to give them its new mark.
-
-A script is only told.
-"""
+"""Offers to do to a seizure's exhibits what is done to the seizure: to share them, or to give them its new mark."""
 
 from collections.abc import Sequence
 from shlex import quote
@@ -9,7 +6,7 @@ from shlex import quote
 from ledger.records.handling import handling_level, is_weaker, with_mark
 from node.api.calls.search import SearchMatch
 from node.app.case_contents.exhibits import find_own_exhibits
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify, protects
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.reading.sealed import decrypt_threads
@@ -74,30 +71,28 @@ def _offer_sharing(
     advice = _("To share it: {command}").format(command=command) if records and not session.is_answering else ""
     heading = _("These exhibits of the seizure cannot be read by {readers}:").format(readers=readers)
     notify(_list_exhibits(session, heading, exhibits, advice))
-    if not session.is_answering:
-        return []
     records = leave_out_red({_id_of(row): row["marked"] for row in exhibits if _id_of(row) in records})
     question = _("Share the exhibits ({count}) with {readers} too?").format(count=len(records), readers=readers)
-    is_agreed = records and agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure")), default=False)
+    is_agreed = records and accepts(
+        session, QuestionKind.OFFER, YesOrNo(question, _("With the exhibits"), _("Only the seizure"))
+    )
     return records if is_agreed else []
 
 
 def offer_to_mark_exhibits(session: Session, correction: RecordChange, seizure: Target) -> list[RecordChange]:
-    """Return the corrections that give a seizure's new mark to its exhibits, if the person agrees to them."""
+    """Return the corrections that give a seizure's new mark to its exhibits, unless somebody declines them."""
     mark = handling_level(correction.after.get("handling"))
     exhibits = [row for row in find_exhibits_for_writing(session, [seizure.record]) if is_weaker(row["marked"], mark)]
     if not exhibits:
         return []
-    is_asked = session.is_answering and not correction.is_imported
     heading = _("These exhibits of the seizure are not marked {mark}:").format(mark=mark)
-    advice = _("To mark one: {command}").format(command="hamkor fix ID handling.tlp=… handling.codes=…")
-    notify(_list_exhibits(session, heading, exhibits, "" if is_asked else advice))
-    if not is_asked:
-        return []
+    notify(_list_exhibits(session, heading, exhibits, ""))
     if others := sorted({row["author"]["agency"] for row in exhibits} - {session.key[1].agency}):
         notify(Notice(_("For the exhibits of {agencies}, this is only a proposal.").format(agencies=", ".join(others))))
     question = _("Mark the exhibits ({count}) {mark} too?").format(count=len(exhibits), mark=mark)
-    if not agreed(YesOrNo(question, _("With the exhibits"), _("Only the seizure"))):
+    if not protects(
+        session, QuestionKind.WEAKER_MARK, YesOrNo(question, _("With the exhibits"), _("Only the seizure"))
+    ):
         return []
     targets = [target_of(session, row["id"], content=True) for row in exhibits]
     return [

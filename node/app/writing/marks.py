@@ -34,8 +34,7 @@ class MarkedStep:
     """A step that leaves its record with the right mark, and what its writer must be told."""
 
     change: RecordChange
-    notices: tuple[Notice, ...] = ()
-    lowering: Notice | None = None
+    notices: tuple[Notice, ...] = ()  # each alarm among them is about a weaker mark
 
 
 def take_marks(
@@ -107,7 +106,7 @@ class StepMarker:
         """A link sets no field, so a correction goes before it. Only the record's own agency can make one."""
         is_linked = f"{LINK}{link.fields['relation']}:{link.fields['to']}" in (target.members or ())
         if is_linked or target.agency != self._agency:
-            return MarkedStep(link, tuple(map(_weaker_notice, sources)))
+            return MarkedStep(link, () if is_linked else tuple(map(_weaker_notice, sources)))
         handling, notices = take_marks(with_mark(target.values.get("handling"), target.marked), sources, (), ())
         marking = read_correction(self._session, target, {"handling": handling})
         return MarkedStep(replace(link, earlier=(marking,)), tuple(notices))
@@ -132,7 +131,7 @@ class StepMarker:
         if handling is not asked_handling:
             correction = self._with_handling(correction, target, handling)
         lowering = None if is_proposal else _describe_lowering(target, handling_level(handling))
-        return MarkedStep(correction, tuple(notices), lowering)
+        return MarkedStep(correction, (*notices, lowering) if lowering else (*notices,))
 
     def _list_requesters(self, correction: RecordChange, target: Target) -> set[str]:
         """Return the writer's agency, and the one whose proposal they accept."""

@@ -1,13 +1,12 @@
 """Offers a wanted person's other names as further targets of a new alert. Only what somebody names is wanted."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from shlex import quote
 from typing import Final
 
 from keys.errors import HamkorError
 from ledger.records.field_values import names
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import Likeness, Subject, is_same_name, mentions_in
@@ -22,7 +21,7 @@ _TARGETS_MAX: Final = 200  # the schema's limit
 
 
 def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
-    """Return a new alert with the other names that the person accepts as targets. A script is only told of them."""
+    """Return a new alert with the other names that the person accepts as targets."""
     targets = names(alert.fields.get("targets"))
     wanted = [mention.subject for mention in mentions_in({"targets": targets}, ("Person",))]
     if not wanted:
@@ -32,15 +31,14 @@ def offer_other_names(session: Session, alert: RecordChange) -> RecordChange:
         text = _("{name} is also known as {other}").format(name=subject.text, other=name.label)
         if name.member.likeness < Likeness.SAME:
             text += f" ({_('they may be namesakes: a year of birth is missing')})"
-        notice = Notice(text, kind="other_name", records=(name.member.record["id"],))
-        if not session.is_answering or len(targets) + len(accepted) >= _TARGETS_MAX:
-            advice = _("That name is not a target. To make it one: {option}")
-            notify(replace(notice, advice="\n  " + advice.format(option=f"--target {quote(name.subject.text)}")))
-            continue
-        notify(notice)
+        notify(Notice(text, kind="other_name", records=(name.member.record["id"],)))
         question = _("Add «{name}» to the targets?").format(name=name.subject.text)
-        if agreed(YesOrNo(question, _("Add this name"), _("Go on without it")), default=False):
+        question = YesOrNo(question, _("Add this name"), _("Go on without it"))
+        if len(targets) + len(accepted) < _TARGETS_MAX and accepts(session, QuestionKind.OFFER, question):
             accepted.append(name.subject.text)
+        else:
+            advice = _("That name is not a target. To make it one: {option}")
+            notify(Notice("", advice.format(option=f"--target {quote(name.subject.text)}")))
     return with_targets(alert, accepted)
 
 

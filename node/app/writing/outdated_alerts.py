@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from ledger.search.wanted_list import find_target_of, list_all_sought
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
-from node.app.subjects.wanted import load_wanted
+from node.app.subjects.wanted import load_readable_wanted
 from node.app.writing.change import RecordChange
 from node.app.writing.protection import Protector
 from node.text.i18n import _
@@ -27,7 +27,7 @@ def warn_of_outdated_alerts(session: Session, correction: RecordChange, protecto
         return
     is_secret = correction.is_sealed and protector.is_change_secret(correction)
     with open_search_for_writing(session, is_secret=is_secret) as search:
-        alerts = load_wanted(search, removed, is_secret=is_secret).compare(removed)
+        alerts = load_readable_wanted(search, removed, is_secret=is_secret).compare(removed)
     text = _("Alert {id} from {unit} still wants {target}. This correction does not change the alert.")
     for row, match in alerts:
         new_match = find_target_of(staying, [match.target])

@@ -15,10 +15,11 @@ from ledger.records.handling import handling_level, is_weaker, list_stated_parts
 from ledger.search.language.ids_in_text import ID_DIGITS, find_ids
 from node.api.request import as_value
 from node.api.source_ids import list_linked_ids, list_source_ids
-from node.app.core.interaction import confirmed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, confirmed, notify
 from node.app.core.plain_text_rules import Readers, is_sealed
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
 from node.app.writing.marks import StepMarker, list_new_source_ids, mark_to_pass_on, take_marks
 from node.app.writing.read import with_record_fields
 from node.app.writing.sources import RecordFinder, RecordSource
@@ -43,7 +44,7 @@ class Protection:
     told: "tuple[Definition, ...]" = ()  # the further readers with whom it is shared once it is signed
     notices: tuple[Notice, ...] = ()
     is_widened: bool = False  # addressees were added to the readers, which a person must confirm
-    lowering: Notice | None = None  # says that a correction lowers its record's mark, which a person must confirm
+    risks: tuple[RuleFinding, ...] = ()  # where it is less protected than its writer may believe
 
     @property
     def is_sealed(self) -> bool:
@@ -98,9 +99,8 @@ class Protector:
         if tied and target.mine is not None:
             self.planner.check_sources(self.list_audiences(step), tied)
         marked = self._marker.mark(step, target, tied)
-        return marked.change, Protection(
-            marked.change.fields, step.readers, (), marked.notices, lowering=marked.lowering
-        )
+        notices, risks = _split_mark_notices(marked.notices)
+        return marked.change, Protection(marked.change.fields, step.readers, notices=notices, risks=risks)
 
     def plan(
         self,
@@ -118,16 +118,18 @@ class Protector:
         named_parts = list_stated_parts(stated) if named_mark_parts is None else named_mark_parts
         handling, mark_notices = take_marks(stated, sources, named_parts, [self._agency])
         marked_fields = fields if handling is stated else {**fields, "handling": handling}
-        protection = Protection(marked_fields, notices=tuple(mark_notices))
+        notices, risks = _split_mark_notices(mark_notices)
+        protection = Protection(marked_fields, notices=notices, risks=risks)
         if not is_sealed(protection.fields, readers=readers) and all(source.view is None for source in sources):
             return protection
         self._session.memory.purpose_use.is_about_sealed = True
         planned = self.planner.plan(type_name, protection.fields, readers, sources)
         protection = Protection(
-            protection.fields, planned.readers, planned.told, protection.notices, planned.is_widened
+            protection.fields, planned.readers, planned.told, (*notices, *planned.notices), planned.is_widened
         )
-        warnings = self._warn_of_mentioned(type_name, protection)
-        return replace(protection, notices=(*protection.notices, *planned.notices, *warnings))
+        warnings = filter(None, (planned.ignored_limit, *self._warn_of_mentioned(type_name, protection)))
+        wider_risks = (RuleFinding(warning, QuestionKind.WIDER_READERS, _("Sign this?")) for warning in warnings)
+        return replace(protection, risks=(*risks, *wider_risks))
 
     def _warn_of_mentioned(self, type_name: str, protection: Protection) -> Iterator[Notice]:
         """A form that was begun on a record mentions it. That is no source, but its plates and names were copied."""
@@ -226,6 +228,13 @@ class Protector:
                 id=prefix[:7],
                 hint=translatable("seal what you write too, or write the link on the sealed record"),
             )
+
+
+def _split_mark_notices(notices: Sequence[Notice]) -> tuple[tuple[Notice, ...], tuple[RuleFinding, ...]]:
+    """Return what is only said about a mark, and a question for each alarm."""
+    question = YesOrNo(_("Lower the mark?"), _("Lower the mark"))
+    risks = tuple(RuleFinding(notice, QuestionKind.WEAKER_MARK, question) for notice in notices if notice.is_alarm)
+    return tuple(notice for notice in notices if not notice.is_alarm), risks
 
 
 def _list_public_ids(change: RecordChange) -> Iterator[str]:

@@ -4,7 +4,8 @@ Words are read here once. Whatever follows sees only the values in the `RecordCh
 """
 
 import re
-from collections.abc import Collection, Container, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
@@ -12,12 +13,13 @@ from keys.errors import FormatError, UsageError
 from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD, RETRACTED, REVIEWED, Operation, changes
+from ledger.records.field_values import names
 from ledger.records.handling import handling_level
 from ledger.records.qualifiers import AS_WRITTEN
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
 from node.app.core.named_marks import list_assigned_parts
-from node.app.core.plain_text_rules import Readers
+from node.app.core.plain_text_rules import Readers, check_named_readers
 from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
@@ -29,7 +31,7 @@ from node.app.writing.change import RecordChange, apply_step
 from node.app.writing.target import Target
 from node.system.clock import wall_ms
 from node.text.field_problems import problem_message, typing_advice
-from node.text.i18n import translate
+from node.text.i18n import _, translate
 from node.text.labels import type_label
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
@@ -66,10 +68,17 @@ def read_records(
     """Do `read_record` for each (position in a file, fields). In a file, words such as «вчера» mean nothing."""
     is_typed = not any(position for position, _fields in records)
     fill = record_filler(type_name, session.officer, wall_ms(), choose, typed=is_typed)
-    new_records, names = list[RecordChange](), LedgerNames(session)
+    new_records, ledger_names = list[RecordChange](), LedgerNames(session)
+
+    def read(fields: Mapping[str, Value]) -> dict[str, Value]:
+        return fill(ledger_names.read(type_name, expand_every_unit(session, type_name, fields)))
+
     for position, typed_fields in records:
         try:
-            filled = fill(names.read(type_name, expand_every_unit(session, type_name, typed_fields)))
+            handling = typed_fields.get("handling")
+            if isinstance(handling, dict) and "recipients" in handling and not readers:
+                check_named_readers(names(handling["recipients"]))
+            filled = _read_fields(session, type_name, typed_fields, read)
         except UsageError:
             if position:
                 notify(Notice(f"{position}:"))
@@ -88,6 +97,28 @@ def read_records(
     return new_records
 
 
+def _read_fields(
+    session: Session,
+    type_name: str,
+    typed: Mapping[str, Value],
+    read: Callable[[Mapping[str, Value]], dict[str, Value]],
+) -> dict[str, Value]:
+    """Do `read`. If nobody is there to correct a seizure's phone or plate, that goes into its text as written."""
+    if type_name != "seizure" or session.is_answering:
+        return read(typed)
+    with suppress(UsageError):
+        if not record_problems(type_name, filled := read(typed)):
+            return filled
+    from node.app.forms.kept_values import with_kept_values  # imported late: most seizures are understood
+
+    fields, kept_lines = with_kept_values(type_name, typed, wall_ms(), only_numbers=True)
+    filled = read(fields if kept_lines else typed)
+    for line in kept_lines:
+        text = _("Not understood, and kept as written in the description: {text}").format(text=line)
+        notify(Notice(text, is_alarm=True, kind="target"))
+    return filled
+
+
 def read_step(
     session: Session, target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()
 ) -> RecordChange:
@@ -100,9 +131,9 @@ def read_steps(
     session: Session, target: Target, step: str, entries: Sequence[tuple[str, Mapping[str, Value]]]
 ) -> list[RecordChange]:
     """Do `read_step` for each (position in a file, fields)."""
-    agency, names, steps = session.key[1].agency, LedgerNames(session), list[RecordChange]()
+    agency, ledger_names, steps = session.key[1].agency, LedgerNames(session), list[RecordChange]()
     for position, fields in entries:
-        draft = step_draft(target, step, names.read(target.type, fields, step=step), position=position)
+        draft = step_draft(target, step, ledger_names.read(target.type, fields, step=step), position=position)
         steps.append(replace(apply_step(target, draft, agency, position), typed=fields))
     return steps
 

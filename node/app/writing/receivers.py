@@ -3,12 +3,11 @@
 from collections.abc import Sequence
 from functools import cached_property
 
-from keys.errors import UsageError
 from ledger.authority.careers import Careers
 from ledger.authority.evaluate import Authority, Standing
 from ledger.records.called import is_called_by_place, list_called, list_called_officers
 from ledger.search.language.folding import fold
-from node.app.core.interaction import agreed, notify
+from node.app.core.interaction import QuestionKind, insist
 from node.app.core.session import Session
 from node.app.forms.defaults import other_units
 from node.app.writing.change import RecordChange
@@ -24,7 +23,7 @@ class ReceiverCheck:
         self._session = session
 
     def confirm_outsider(self, give: RecordChange) -> None:
-        """Warn of a name that calls nobody who could take the exhibit. Raises UsageError unless a person confirms."""
+        """Warn of a name that calls nobody who could take the exhibit. Raises UsageError unless that is meant."""
         to = str(give.fields["to"])
         if self._list_takers(to):
             return
@@ -34,11 +33,11 @@ class ReceiverCheck:
         else:
             text = _("{name} is no unit or officer of this network, so the exhibit will wait for nobody.")
             question = _("Is the receiver outside the network?")
-        notify(Notice(text.format(name=f"«{to}»"), is_alarm=True, kind="custody"))
+        sentences = [text.format(name=f"«{to}»")]
         if give.is_sealed:
-            notify(Notice(_("The exhibit is sealed, so only one of its readers can sign for them.")))
-        if self._session.is_answering and not give.position and not agreed(question, default=False):
-            raise UsageError("nothing was changed; nothing was written")
+            sentences.append(_("The exhibit is sealed, so only one of its readers can sign for them."))
+        warning = Notice(" ".join(sentences), is_alarm=True, kind="custody")
+        insist(self._session, QuestionKind.ADDRESSEE, warning, question)
 
     def is_outside(self, to: str) -> bool:
         """Return whether a name calls no officer of the network who could sign for an exhibit."""

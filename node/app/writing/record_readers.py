@@ -12,7 +12,7 @@ from ledger.compartments.shared_node import is_shown_by_node
 from ledger.records.field_values import names
 from ledger.records.sharing_limits import sealed_level
 from node.app.core.input_errors import as_usage_error
-from node.app.core.plain_text_rules import Readers, never_plain
+from node.app.core.plain_text_rules import Readers, list_stated_recipients, never_plain
 from node.app.core.session import Session
 from node.app.sealing.addressee_access import (
     cannot_read_notice,
@@ -23,13 +23,7 @@ from node.app.sealing.addressee_access import (
     list_shut_out_readers,
 )
 from node.app.sealing.parse_readers import Directory, build_directory
-from node.app.sealing.seal import (
-    check_somebody_can_confirm,
-    choose_audience,
-    clarify_readers,
-    describe_audiences,
-    list_stated_recipients,
-)
+from node.app.sealing.seal import check_somebody_can_confirm, choose_audience, clarify_readers, describe_audiences
 from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.sources import RecordSource
@@ -49,6 +43,7 @@ class PlannedReaders:
     told: tuple[Definition, ...] = ()
     notices: tuple[Notice, ...] = ()
     is_widened: bool = False
+    ignored_limit: Notice | None = None  # says that its TLP level has no effect on the readers
 
 
 class ReaderPlanner:
@@ -129,8 +124,8 @@ class ReaderPlanner:
         """Return the readers of a record that is made from a sealed one, whose TLP level it may raise."""
         tlp = never_plain(fields)
         is_raised = bool(tlp) and sealed_level(source.mark) not in (tlp, "RED")
-        recipients = list_stated_recipients(fields) if tlp == "RED" else []
-        if is_raised and recipients and (not readers or readers == names(fields.get("to"))):
+        recipients = list_stated_recipients(fields)
+        if (is_raised or not tlp) and recipients and (not readers or readers == names(fields.get("to"))):
             readers = recipients
         if not readers:
             planned = self._inherit(source, view)
@@ -140,9 +135,11 @@ class ReaderPlanner:
             return PlannedReaders(readers)
         if isinstance(planned.readers, list) or not (is_raised or recipients):
             return planned
+        inherited = [self.resolve(type_name, fields, planned.readers), *planned.told]
+        if recipients and not self.list_further(inherited, [self.resolve(type_name, fields, recipients)]):
+            return planned
         text = _("TLP {tlp} will not narrow the readers: all who read {id} will read this too.")
-        notices = (*planned.notices, Notice(text.format(tlp=tlp, id=source.short), is_alarm=True))
-        return replace(planned, notices=notices, is_widened=self._session.is_answering)
+        return replace(planned, ignored_limit=Notice(text.format(tlp=tlp, id=source.short), is_alarm=True))
 
     def _inherit(self, source: RecordSource, view: DecryptedView) -> PlannedReaders:
         """Return a source's present readers. A record must be sealed for a compartment that its writer is in."""
@@ -224,8 +221,8 @@ class ReaderPlanner:
         text = _("{units} could not read what is addressed to them, so they are added to the readers.")
         notices = (*planned.notices, Notice(text.format(units=", ".join(new_units))))
         if isinstance(planned.readers, list) and audience.owner is None:
-            return PlannedReaders([*new_units, *planned.readers], planned.told, notices, is_widened=True)
-        return PlannedReaders(planned.readers, (*planned.told, self.define(new_units)), notices, is_widened=True)
+            return replace(planned, readers=[*new_units, *planned.readers], notices=notices, is_widened=True)
+        return replace(planned, told=(*planned.told, self.define(new_units)), notices=notices, is_widened=True)
 
     def list_further(self, audiences: Sequence[Definition], present: Sequence[Definition]) -> list[Definition]:
         """Return the parts of these audiences that go beyond the `present` ones. Any other list does: it can grow."""

@@ -5,7 +5,7 @@ from shlex import quote
 
 from ledger.records.seized_items import FIGURE_FIELDS, without_calculated_mass
 from node.api.calls.records import ShowAnswer
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.writing.change import RecordChange
@@ -51,7 +51,7 @@ def offer_proposal(session: Session, change: RecordChange, counted: ShowAnswer) 
     else:
         question = _("Propose this correction to {agency}?").format(agency=target.agency)
     question = YesOrNo(question, _("Correct both reports"), _("Correct only this one"))
-    return [proposal] if shown_fields and agreed(question, default=True) else []
+    return [proposal] if shown_fields and accepts(session, QuestionKind.OFFER, question, default=True) else []
 
 
 def _carry_over(change: RecordChange, fields: Mapping[str, Value]) -> dict[str, Value]:

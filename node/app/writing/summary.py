@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ledger.records.qualifiers import with_qualifiers
-from node.app.core.interaction import OtherAnswerError, YesOrNo, agreed, notify
+from node.app.core.interaction import OtherAnswerError, QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.writing.added_forms import add_form, list_formless_drugs
 from node.app.writing.change import RecordChange
@@ -62,7 +62,8 @@ def confirm_summary(
     formless = next(filter(list_formless_drugs, typed_changes), None)
     other = _("Add the form of a drug") if formless else ""
     try:
-        return [*changes] if agreed(YesOrNo(_("Is this right?"), _("Sign it as shown"), other=other)) else None
+        question = YesOrNo(_("Is this right?"), _("Sign it as shown"), other=other)
+        return [*changes] if accepts(session, QuestionKind.CONFIRMATION, question, default=True) else None
     except OtherAnswerError:
         changes = [add_form(change) if change is formless else change for change in changes]
     return confirm_summary(session, changes, is_forced=True)

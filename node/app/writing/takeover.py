@@ -16,7 +16,7 @@ from node.api.case_rows import continued_case_id
 from node.api.incomplete import Coverage
 from node.api.request import send
 from node.app.case_contents.members import list_tied_ids, load_members, member_ids
-from node.app.core.interaction import progress
+from node.app.core.interaction import QuestionKind, progress
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.purpose import to_write
@@ -83,6 +83,7 @@ def write_own_case(session: Session, first: Target, plan: TakeoverPlan, unit: st
     """Sign what is missing of the receiver's case and its ties, and return that case's id."""
     agreeing = copy(session)
     agreeing.yes = True  # the officer has been shown what follows, and a question must not cut it short
+    agreeing.allowed |= {QuestionKind.SHOWN_LINK}  # the first case shows the same ties already
     if plan.begun_case is None:
         link: Value = {"to": first.record.hex(), "relation": CONTINUES}
         fields: dict[str, Value] = {"title": plan.title, "status": "open", "lead_unit": unit, "links": [link]}

@@ -2,7 +2,8 @@
 
 from ledger.records.field_values import names
 from ledger.search.named_targets import list_named_targets
-from node.app.core.interaction import YesOrNo, agreed, ask_text, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, ask_text, notify
+from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.other_targets import with_targets
 from node.text.i18n import _
@@ -12,11 +13,11 @@ from protocol import list_limits
 from protocol.field_meanings import texts_holding
 
 
-def offer_named_targets(alert: RecordChange) -> RecordChange:
+def offer_named_targets(session: Session, alert: RecordChange) -> RecordChange:
     """Return a new alert with the targets that the person accepts, and say what that leaves only possibly wanted."""
     targets = names(alert.fields.get("targets"))
     named = list_named_targets("; ".join(text for _field, text in texts_holding(alert.fields, "prose")), targets)
-    answers = {target: _ask_about(target) for target in named[: list_limits.MENU_ROWS]}
+    answers = {target: _ask_about(session, target) for target in named[: list_limits.MENU_ROWS]}
     accepted = [*filter(None, answers.values())]
     if (targets or accepted) and (others := [target for target in named if not answers.get(target)]):
         text = _("Only in the text, and so only possibly wanted: {names}")
@@ -24,9 +25,9 @@ def offer_named_targets(alert: RecordChange) -> RecordChange:
     return with_targets(alert, accepted)
 
 
-def _ask_about(named: str) -> str:
+def _ask_about(session: Session, named: str) -> str:
     """Return the target that the person makes of something in the text, or "". One that is doubtful can be retyped."""
-    if doubt := describe_target(named).doubt:
+    if session.is_answering and (doubt := describe_target(named).doubt):
         question = _("The text seems to name «{name}». {doubt} If it is wanted, type it as it should be.")
         return ask_text(question.format(name=named, doubt=doubt)).strip()
     question = YesOrNo(
@@ -35,4 +36,4 @@ def _ask_about(named: str) -> str:
         _("Go on without it"),
     )
     is_phone = named.startswith("+")  # it is often the number to call back
-    return named if agreed(question, default=not is_phone) else ""
+    return named if accepts(session, QuestionKind.OFFER, question, default=not is_phone) else ""

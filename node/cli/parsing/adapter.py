@@ -73,7 +73,8 @@ def _get_argument(parameter: Parameter, options: dict[str, Any]) -> object:
 
 def session_of(args: Namespace) -> "TerminalSession":
     """Return the session that the options describe. All sessions of one `args` share their memory and coverage."""
-    from node.app.core.session import SessionMemory  # not above: help needs no keys
+    from node.app.core.interaction import parse_risks  # not above: help needs no keys
+    from node.app.core.session import SessionMemory
     from node.cli.terminal.session import TerminalSession
 
     options = vars(args)
@@ -85,11 +86,11 @@ def session_of(args: Namespace) -> "TerminalSession":
         passphrase_fd=options.get("passphrase_fd"),
         accepts_passphrase_fd="passphrase_fd" in options,
         why=options.get("why"),
-        accepts_why="why" in options,
         json=bool(options.get("json")),
         may_sign="key" in options and not only_reads(options),
         is_scripted=bool(options.get("json")),
         yes=bool(options.get("yes")),
+        allowed=parse_risks(options.get("allow") or ()),
         clock_is_right=bool(options.get("clock_is_right")),
         hit=options.get("hit") or "",
         past=options.get("past"),

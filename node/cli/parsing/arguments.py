@@ -28,7 +28,7 @@ class Each(argparse.Action):
     def __call__(self, _parser: Any, namespace: argparse.Namespace, values: Any, *_rest: Any) -> None:
         """Append the comma-separated values to the earlier ones."""
         more = [part.strip() for part in str(values).split(",") if part.strip()]
-        setattr(namespace, self.dest, [*(getattr(namespace, self.dest) or []), *more])
+        setattr(namespace, self.dest, [*(getattr(namespace, self.dest, None) or []), *more])
 
 
 class Words(argparse.Action):
@@ -113,6 +113,7 @@ def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = Tr
     parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--lang", choices=LANGUAGES, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--explain", action="store_true", default=argparse.SUPPRESS, help=argparse.SUPPRESS)
+    parser.add_argument("--allow", metavar="KIND", action=Each, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     if printing:
         parser.add_argument("--json", action="store_true", help=_("print JSON"))
     parser.set_defaults(run=run if isinstance(run, str) else Adapter(run), typed=parser.prog.partition(" ")[2])
@@ -194,6 +195,13 @@ def add_clock(parser: argparse.ArgumentParser) -> None:
         "--clock-is-right",
         action="store_true",
         help=_("sign with this machine's time, even if the ledger contradicts it"),
+    )
+
+
+def add_limit(parser: argparse.ArgumentParser) -> None:
+    """Add --limit, whose default `choose_limit` decides."""
+    parser.add_argument(
+        "--limit", type=int, help=_("how many rows to list (default: the first at a terminal, else all)")
     )
 
 

@@ -2,11 +2,13 @@
 
 import sys
 from collections.abc import Iterator
+from functools import partial
 from typing import Final
 
 from keys.errors import UsageError
 from keys.patterns import LazyPattern
-from node.app.core.interaction import can_ask, choose
+from node.app.core.interaction import QuestionKind, choose_reading
+from node.app.core.session import Session
 from node.app.forms.amounts import number_written
 from node.app.forms.fields import parse_fields, read_json
 from node.text.i18n import _
@@ -15,20 +17,24 @@ from protocol.codec import Value
 _DOTTED_AMOUNT: Final = LazyPattern(r"(?P<name>[^=]*(?:_g|\.amount))=(?P<number>\d+\.\d{3})")
 
 
-def settle_amounts(words: list[str]) -> list[str]:
-    """Ask a person whether the point in `net_mass_g=1.020` marks decimals or thousands. A script's marks decimals."""
-    return [*map(_settle_amount, words)] if can_ask() else words
+def settle_amounts(session: Session, words: list[str]) -> list[str]:
+    """Ask whether the point in `net_mass_g=1.020` marks decimals or thousands. Raises UsageError."""
+    return [_settle_amount(session, word, words) for word in words]
 
 
-def _settle_amount(word: str) -> str:
+def _settle_amount(session: Session, word: str, words: list[str]) -> str:
     match = _DOTTED_AMOUNT.fullmatch(word)
     if match is None:
         return word
     unit = "g" if match["name"].endswith("_g") else ""
-    return f"{match['name']}={number_written(match['number'], unit, choose)}"
+    is_large_unit = any(f"{match['name'].removesuffix('amount')}unit={large}" in words for large in ("kg", "l"))
+    ask = partial(choose_reading, session, QuestionKind.READING if is_large_unit else QuestionKind.AMOUNT)
+    return f"{match['name']}={number_written(match['number'], unit, ask)}"
 
 
-def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tuple[str, dict[str, Value]]]:
+def given_fields(
+    session: Session, *, empty: bool, fields: list[str], file: str | None
+) -> list[tuple[str, dict[str, Value]]]:
     """Return (its position for messages, its fields) for each entry to write. On a command line the position is "".
 
     With `empty`, no input is allowed, and gives one entry without fields.
@@ -37,7 +43,7 @@ def given_fields(*, empty: bool, fields: list[str], file: str | None) -> list[tu
     if source is None:
         if not fields and not empty:
             raise UsageError("no fields; give FIELD=VALUE, or --file FILE")
-        return [("", parse_fields(settle_amounts(fields)))]
+        return [("", parse_fields(settle_amounts(session, fields)))]
     if fields and fields != ["-"]:
         raise UsageError("give fields on the command line or in a file, not both")
     position = _("{source}, entry {number}")

@@ -4,7 +4,7 @@ import argparse
 from argparse import ArgumentParser
 from pathlib import Path
 
-from node.cli.parsing.arguments import add_key, add_yes
+from node.cli.parsing.arguments import add_key, add_why
 from node.text.i18n import _
 
 
@@ -38,7 +38,7 @@ def add_hit(parser: ArgumentParser) -> None:
         (
             "--hit",
             "keep",
-            _("watch a sealed record's plates, phones and persons (the default at a terminal)"),
+            _("watch a sealed record's plates, phones and persons, without a question"),
         ),
         ("--silent", "mute", _("the same, but anyone who asks about them is told nothing")),
         ("--no-hit", "", _("do not ask other agencies about them")),
@@ -76,9 +76,10 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     add_readers(parser)
     parser.add_argument(
         "--publish",
-        dest="publishes",
-        action="store_true",
+        dest="allow",
+        action="append_const",
+        const="publish",
         help=_("write new rows openly, even if the last import of this source was sealed or stamped"),
     )
-    add_yes(parser)
     add_key(parser)
+    add_why(parser)

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from ledger.search.sqlite.import_notes import NOTES_FILE
 from node.api.calls.imports import ImportAnswer
+from node.api.incomplete import STATUS
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
@@ -42,7 +43,7 @@ def counts_text(counts: Mapping[str, int]) -> str:
 
 
 def print_copy(session: TerminalSession, copy: "CopyResult") -> int:
-    """Print what a copy holds and what it lacks, and return the exit status: 1 if anything is damaged."""
+    """Print what a copy holds and what it lacks, and return the exit status: 1 for damage, and 9 if it lacks a file."""
     if session.json:
         lacks = {
             "unfetched_files": copy.unfetched.count,
@@ -75,7 +76,9 @@ def print_copy(session: TerminalSession, copy: "CopyResult") -> int:
         for line in list_fetch_advice(session.home, copy.unfetched.records):
             note(line)
         note(_("Then take another copy."))
-    return int(bool(copy.damage))
+    if copy.damage:
+        return 1
+    return STATUS if copy.unfetched.count else 0
 
 
 def list_fetch_advice(home: Home, records: Sequence[str]) -> list[str]:

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from keys.errors import HamkorError
+from node.app.core.interaction import RiskError
 from node.app.core.signed_entries import SignedEntries
 from node.cli.terminal.output import has_printed_json, print_json
 from node.cli.terminal.prompter import command_notices
@@ -26,7 +27,7 @@ def reporting_in_json(signed: SignedEntries) -> Iterator[None]:
     except HamkorError as error:
         if not has_printed_json.get():
             failure = {"error": notice_of(error).text, "is_signed": bool(signed.ids), "signed_ids": signed.ids}
-            print_outcome_json(failure)
+            print_outcome_json({**failure, "risk": error.kind} if isinstance(error, RiskError) else failure)
         raise
     finally:
         command_notices.reset(token)

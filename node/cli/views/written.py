@@ -31,7 +31,7 @@ def print_ids(session: TerminalSession, written: WriteResult) -> None:
     template, record = "{id}", written.steps_on.hex()[:7] if written.steps_on else ""
     if sys.stdout.isatty():
         template = _("Written on record {record}, as step {id}") if record else _("Written; its id is {id}")
-    ids = cut_list(written.ids, list_limits.DETAIL_ROWS, "hamkor log")
+    ids = cut_list(written.ids, list_limits.DETAIL_ROWS if sys.stdout.isatty() else None, "hamkor log")
     for entry_id in ids.rows:
         say(template.format(id=entry_id.hex()[:10], record=record))
     say_lines(ids.lines())

@@ -15,6 +15,7 @@ from keys.errors import (
     StorageError,
 )
 from keys.translatable import TranslatableMessage
+from node.app.core.interaction import QuestionKind, RiskError
 from node.text.notices import notice_of
 
 _PASSING: Final = (BusyError, ClockError, HomeInUseError, IndexBehindError, MarkNotSavedError, StorageError, OSError)
@@ -39,6 +40,7 @@ class RefusedError(Error):
     """The call is wrong, and would be refused again. `problems` has a sentence for each invalid field or row."""
 
     problems: tuple[str, ...] = ()
+    risk = ""  # if nobody has accepted a risk: the word by which `allow=` takes it
 
 
 class UnavailableError(Error):
@@ -81,4 +83,9 @@ def sort_error(cause: HamkorError | OSError, notices: Sequence[Notice], *, is_si
         return UnconfirmedError(message)
     if isinstance(cause, _PASSING) or (isinstance(cause, AdmissionError) and cause.reason in _PASSING_REFUSALS):
         return UnavailableError(message)
+    if isinstance(cause, RiskError):
+        options = "to=, publish=True" if cause.kind is QuestionKind.PUBLISH else f'allow="{cause.kind}"'
+        error = RefusedError(f"{message} ({options})")
+        error.risk = str(cause.kind)
+        return error
     return refusal(message, [str(notice) for notice in notices if notice.kind == "invalid_field"])

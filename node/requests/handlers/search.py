@@ -135,7 +135,7 @@ def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAn
         "unreadable": unreadable,
         "sealed": cursor < sources.ledger.arrival() or bool(sources.index.sealed(0, 1)),
         "marked_left_out": 0 if query.marked else len(marked_ids),
-        "searched": searched_count if query.marked else 0,
+        "searched": searched_count if query.marked and not request.is_recognition else 0,
         "closed": sources.reviews.closed(("alert",)),
     }
 

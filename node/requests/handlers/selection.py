@@ -11,6 +11,7 @@ from node.requests.readings.marked_search import Authors, Searched
 from node.requests.views.sources import Sources
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
+from protocol.schema import type_names
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +58,10 @@ def _count_searchable_marked(sources: Sources, request: SelectRequest, query: Qu
         return sources.index.marked("seizure")
     has_period = query.since_ms is not None or query.until_ms is not None
     # Without a purpose, a period selects marked records by when they were written. They are listed, without content.
-    return sources.index.marked() if query.asks_content or (has_period and request.only_added) else 0
+    if not (query.asks_content or (has_period and request.only_added)):
+        return 0
+    named_types = [name for name in type_names() if name.startswith(tuple(query.types))]
+    return sum(map(sources.index.marked, named_types)) if named_types else sources.index.marked()
 
 
 def _select_through_sealed(sources: Sources, request: SelectRequest, query: Query) -> _Selected:

@@ -33,8 +33,9 @@ def list_candidate_alerts(
 def select_wanting_alerts(rows: Sequence[SearchMatch], request: FindRequest) -> list[SearchMatch]:
     """Return the rows that want what a request asks for; if it asks for nothing, all that are on the list."""
     if not request.wanting:
-        return [*filter(is_on_wanted_list, rows)]
-    wanting_ids = {match.alert for match in build_wanted_list(rows).compare(_unpack_sought(request))}
+        return [row for row in rows if is_on_wanted_list(row, with_ended=request.with_ended)]
+    wanted = build_wanted_list(rows, with_ended=request.with_ended)
+    wanting_ids = {match.alert for match in wanted.compare(_unpack_sought(request), only_whole=request.is_recognition)}
     return [row for row in rows if row["id"] in wanting_ids]
 
 

@@ -172,7 +172,8 @@ class Disclosure:
             return self.notes(request, records, own=own)
         read = self.notes(request, ())[0].read
         officer = request.get("officer") if request.get("sign") is True else None
-        open_lines = self._journal.open_lines(reading)
+        is_private = request.get("is_private") is True  # such lines are never joined with those that others read
+        open_lines = [line for line in self._journal.open_lines(reading) if _is_private(line) == is_private]
         earlier = _select_same_purpose(open_lines, read)
         covering = [line for line in earlier if officer is None or line.read.officer == officer]
         if _is_logged(covering, records, own=own):
@@ -210,6 +211,8 @@ class Disclosure:
         self._refuse_sealed_ids(request)
         ids = ids_in(request, "records")
         stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
+        if not ids and request.get("searched") is not True and (self._journal is None or not self.has_room()):
+            raise no_room_error()
         if not stored_ids and request.get("searched") is not True:
             return 0
         request = request if stored_ids else self._without_purpose(request)
@@ -277,8 +280,8 @@ class Disclosure:
                 (encode_consultation if read.records else encode_search)(read)
         except FormatError as error:
             raise UsageError("the purpose cannot be recorded: {error}", error=error) from None
-        now_ms = wall_ms()
-        return [JournalLine(now_ms, read, own=own and not records) for read in reads]
+        now_ms, is_private = wall_ms(), request.get("is_private") is True
+        return [JournalLine(now_ms, read, own=is_private or (own and not records)) for read in reads]
 
 
 def no_room_error() -> LocalError:
@@ -294,6 +297,10 @@ def _select_linked_to_secret(request: Request, answer: Value, records: set[Entry
         return set()
     is_secret = answer.get("kind") == "sealed" or (answer.get("sealed") and answer.get("marked"))
     return records - {record_id_of(answer)} if is_secret else set()
+
+
+def _is_private(line: JournalLine) -> bool:
+    return line.own and bool(line.read.records)
 
 
 def _records_of(lines: Sequence[JournalLine]) -> set[EntryId]:

@@ -171,7 +171,9 @@ class ReadingJournal:
 
     def space_of(self, note: JournalLine) -> bytes | None:
         """Return the compartment whose readers may read a line: b"" for this node's own people, None for everybody."""
-        return self.space(note.read.records[0]) if note.read.records else b"" if note.own else None
+        if note.own:
+            return b""
+        return self.space(note.read.records[0]) if note.read.records else None
 
     def holds(self, note: JournalLine) -> bool:
         """Return whether the signature on a line is valid for this node's key, which may have changed since then."""

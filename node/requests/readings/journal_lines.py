@@ -18,7 +18,7 @@ _CHECKSUM_DIGITS: Final = 16  # of each line's checksum
 class JournalLine:
     """One line of the journal: a consultation and its time.
 
-    With `own`, only this node's people may read it, although it names no record. If `step` is "receipt" or "read", the
+    With `own`, only this node's people may read it, whatever records it names. If `step` is "receipt" or "read", the
     line is not a reading but that step by this node on a sealed record.
     """
 

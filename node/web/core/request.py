@@ -28,7 +28,6 @@ from node.app.network.overview import unreachable_units
 from node.app.network.status import status_notice, trouble_notices
 from node.app.presentation.record_names import load_record_names
 from node.app.reading.reader import ReadingNode
-from node.app.subjects.wanted import count_hidden_alerts
 from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
@@ -215,6 +214,7 @@ class PageCall:
             shown_mark,
             masked=hidden,
             marked_left_out=coverage.marked,
+            missing_marked=coverage.missing_marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
             key_warnings=[*self._warn_of_key(), *self.workplace.warnings(), *self._warn_of_older_node()],
             renews=renews and not purpose,
@@ -223,7 +223,7 @@ class PageCall:
             doubt_details=self.doubts(),
             is_doubt_grave=bool(coverage.stale or FAULTS & coverage.reasons().keys()),
             may_hide_target=self.path.startswith("/found/") and bool(_HIDING_REASONS & coverage.reasons().keys()),
-            hidden_alerts=self._count_hidden_alerts(),
+            hidden_alerts=coverage.uncompared_alerts,
             has_gaps=coverage.has_gaps,
             gaps=[*dict.fromkeys(self.dialogue.take_lines())],
             state=self._node_state(),
@@ -251,12 +251,6 @@ class PageCall:
     def doubts(self) -> list[str]:
         """Return a sentence for each reason to doubt the answers so far."""
         return [notice.text for notice in explain_doubts(self.session.coverage, _NAMED_REASONS)]
-
-    def _count_hidden_alerts(self) -> int:
-        """Return how many marked alerts in force a look-up has not been compared with; 0 on other screens."""
-        if not (self.path.startswith("/found/") and self.session.coverage.marked):
-            return 0
-        return count_hidden_alerts(self.session, self.shift.searches.get(self.part("token")) or "")
 
     def _warn_of_key(self) -> list[str]:
         """Warn if the officer's key has no certificate yet, or if it will close soon."""

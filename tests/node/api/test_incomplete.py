@@ -5,7 +5,7 @@ from dataclasses import fields
 import pytest
 
 from node.api.errors import UnknownRequestError
-from node.api.incomplete import REASONS, STATUS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
+from node.api.incomplete import REASONS, Claim, Coverage, Partial, depends_on_coming, with_lacking, with_missing
 
 NOTES = {
     "coming": {"entries": 3},
@@ -23,7 +23,13 @@ ANSWERS = {  # for each reason, an answer that gives it
     "must_run": {"sealed_unread": 2, "must_run": True},
     "sealed": {"sealed_unread": 2},
 }
-SET_BY_COMMANDS = {"locked": 2, "masked": 2, "stale": "no connection since 12:00"}
+SET_BY_COMMANDS = {
+    "locked": 2,
+    "uncompared_alerts": 1,
+    "missing_marked": 3,
+    "masked": 2,
+    "stale": "no connection since 12:00",
+}
 NO_FAULTS = {"marked", "unreviewed", "not_heard", "sealed", "masked", "stale"}  # the node shows all that it should
 
 
@@ -184,12 +190,15 @@ def test_answer_that_claims_more_has_more_reasons_for_doubt(claim, reasons):
     assert [*coverage.reasons()] == reasons
 
 
-def test_empty_answer_means_not_found_unless_records_of_the_node_may_be_hidden():
-    statuses = {reason: doubting(reason).empty_status for reason in REASONS}
-    assert statuses == {
-        **dict.fromkeys(REASONS, 1),
-        **dict.fromkeys(("locked", "unlogged", "unanswered", "withheld"), STATUS),
-    }
+def test_answer_is_incomplete_only_if_it_lacks_what_the_node_holds_for_its_reader():
+    assert {reason for reason in REASONS if not doubting(reason).is_incomplete} == NO_FAULTS
+
+
+@pytest.mark.parametrize("reason", REASONS)
+def test_answer_that_claims_nothing_is_incomplete_only_while_the_index_lags(reason):
+    coverage = doubting(reason)
+    coverage.claim = Claim.NOTHING
+    assert coverage.is_incomplete == (reason == "behind")
 
 
 def test_a_refused_request_is_no_doubt_if_another_way_has_given_the_answer():

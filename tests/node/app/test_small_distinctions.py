@@ -12,10 +12,11 @@ from node.api.request import send
 from node.app.analysis.dossier import load_dossier
 from node.app.core.draft_cipher import can_decrypt_unasked
 from node.app.forms.questions import questions_of
+from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.reader import ReadingNode, open_reading
 from node.app.subjects.name_watch import _OtherNamesWatch
 from node.app.subjects.other_names import read_name_query
-from node.app.subjects.wanted import load_unmarked_wanted
+from node.app.subjects.wanted import load_wanted
 from node.app.submission.answers import split_line
 from node.app.tables.importing.complete_map import find_agency_column
 from node.app.tables.importing.wanted_import import complete_address
@@ -147,8 +148,8 @@ def test_wanted_list_is_compared_with_any_number_of_plates(town, plate_count):
     sought = [
         value for number in range(plate_count) for value in read_sought(f"{30 + number // 1000}K{number % 1000:03}EN")
     ]
-    with KARIMOV.start_session().node() as node:
-        alerts = load_unmarked_wanted(node, sought)
+    with open_search_for_writing(KARIMOV.start_session(), is_secret=False) as search:
+        alerts = load_wanted(search, sought)
     assert [wanting.row["id"] for wanting in alerts.compare(sought[:1])] == [alert]
 
 
@@ -185,7 +186,7 @@ def test_record_with_nothing_to_watch_is_not_said_to_be_watched(town):
 
 def test_alert_whose_text_has_only_its_target_says_nothing_of_others(town):
     with listening(answer=True) as listener:
-        offer_named_targets(KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]))
+        offer_named_targets(KARIMOV.start_session(), KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]))
     assert listener.notices == []
 
 

@@ -43,7 +43,7 @@ def test_restored_node_refuses_until_a_drive_has_come_but_a_cutoff_can_be_named(
     Path("usb").mkdir()
     town.ok("stick usb")
     town.ok("stick usb", at="new")
-    assert "never synced" not in town.ok(REVOKE, "mia", "new")
+    assert "never synced" not in town.ok(f"{REVOKE} --allow void", "mia", "new")
 
 
 def test_drive_from_another_restored_node_makes_nobody_sure(town, restored):
@@ -60,7 +60,7 @@ def test_drive_from_another_restored_node_makes_nobody_sure(town, restored):
 def test_lone_survivor_names_the_cutoff_and_is_sure_of_whom_it_certifies(town, restored):
     assert "never synced" in town.ok(f"{REVOKE} --all", "mia", "new")
     town.hire("Nazarov", "mia", "mia-hq", at="new")
-    assert "never synced" not in town.ok("revoke Nazarov --reason left --yes", "mia", "new")
+    assert "never synced" not in town.ok("revoke Nazarov --reason left --yes --allow void", "mia", "new")
 
 
 def sync(home, peers, *, compared=True, holdings=()):
@@ -117,7 +117,7 @@ def test_certify_says_when_a_name_is_a_nodes(town):
 
 def test_revocation_does_not_give_a_unit_the_marked_exhibits_of_others(town):
     town.ok("add evidence exhibit_no=9 object=phone handling.tlp=AMBER", "Karimov")
-    (left_behind,) = town.json("revoke Tosheva --reason left --yes", "scc")["left_behind"]
+    (left_behind,) = town.json("revoke Tosheva --reason left --yes --allow void", "scc")["left_behind"]
     assert (left_behind["exhibits"]["count"], left_behind["marked_exhibits"]) == (0, 1)
 
 

@@ -93,13 +93,15 @@ def test_a_paper_is_of_the_period_that_was_said_and_replaces_none(town: Town, ty
 
 def test_an_officers_key_is_made_by_questions_and_found_again(town: Town, typing: Typing) -> None:
     assert "Agency: scc; unit: imt-4" in typing("--home imt-4 help writing")
-    screen = typing("--home imt-4 officer new --kdf interactive", "Турсунов Азиз", "pw", "pw", "wrong words", "")
+    screen = typing(
+        "--home imt-4 officer new --kdf interactive", "Турсунов Азиз", "my own words", "my own words", "wrong words", ""
+    )
     assert screen.endswith("  hamkor certify --key scc.key\n")
     assert "BEGIN HAMKOR CARD" in typing("--home imt-4 officer new", "y", "")
     secret = "a long pass phrase 1"
     screen = typing("--home mia-hq certify account/tursunov-aziz.card --key scc.key", secret)
     assert screen.index("officer Турсунов Азиз of scc, unit imt-4") < screen.index("Passphrase")
-    assert "Passphrase for Турсунов Азиз" in typing("--home mia-hq add case title=x", "pw")
+    assert "Passphrase for Турсунов Азиз" in typing("--home mia-hq add case title=x", "my own words")
     assert "no key was given" in town.refused("add case title=x")  # a program names its key, as ever
 
 

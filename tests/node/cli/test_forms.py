@@ -86,10 +86,11 @@ def test_without_a_terminal_nothing_is_asked(town, command):
 
 
 @pytest.mark.usefixtures("store_stays_open")
-def test_person_is_asked_whether_a_point_marks_thousands_and_a_script_is_not(town, sit):
+def test_person_is_asked_whether_a_point_marks_thousands_and_a_script_is_stopped(town, sit):
     command = "add evidence object=bag place=Termiz exhibit_no=E-9 seal_no=S-9 net_mass_g=1.020"
     assert fields(town, sit(command, "2"))["net_mass_g"] == "1020"
-    exhibit = town.json(command.replace("-9", "-10"), "Karimov")["ids"][0]
+    assert "--allow amount" in town.refused(command.replace("-9", "-10"), "Karimov")
+    exhibit = town.json(command.replace("-9", "-10") + " --allow amount", "Karimov")["ids"][0]
     assert town.json(f"show {exhibit}")["fields"]["net_mass_g"] == "1.020"
 
 

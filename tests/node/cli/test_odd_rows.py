@@ -11,6 +11,7 @@ from protocol.body import encode_record, encode_step
 from protocol.frame import Draft, sign_run
 from protocol.schema import resolve, step_schemas, type_names, type_schema
 from tests.support.office import Office
+from tests.support.purposes import set_agreed_purpose
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
 ODD = ["NaN", "-Infinity", "1e999999", "z" * 64, "\x00", "9999-12-31T23:59:59-23:00", 2**53 - 1, None, [[]], {"a": {}}]
@@ -55,7 +56,7 @@ def office(tmp_path_factory: pytest.TempPathFactory) -> Office:
 ])  # fmt: skip
 def test_a_command_gets_through(office: Office, line: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HAMKOR_DEBUG", "1")
-    monkeypatch.setenv("HAMKOR_WHY", "a test")
+    set_agreed_purpose(monkeypatch, "a test")
     status, _, error = office.run(0, *(word.replace("OUT", str(office.folder / "out")) for word in line.split()))
     assert status in (0, 1), error
 

@@ -56,7 +56,7 @@ class Desk:
         monkeypatch.setattr("node.app.subjects.prior_records.PriorCheck.notify", lambda *_, **__: [])
         monkeypatch.setattr("node.app.writing.rules.operation.OperationRules.follow_up", lambda *_: [])
         monkeypatch.setattr("node.app.writing.rules.seizure.SeizureRules.complete", lambda _self, changes: changes)
-        monkeypatch.setattr("node.app.submission.alert_readers.named_in", lambda _fields: ())
+        monkeypatch.setattr("node.app.subjects.prior_records.has_sealed_entries", lambda _session: False)
         monkeypatch.setattr("node.app.writing.path.sign_changes", self.write)
 
     def line(self, prompt: str, typed: str = "") -> str:

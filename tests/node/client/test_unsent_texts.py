@@ -6,6 +6,7 @@ import pytest
 
 from keys.keyfile import load_key_file
 from node.client.unsent_texts import BASED_ON
+from tests.support.purposes import set_agreed_purpose
 from tests.support.saved_drafts import open_saved
 from tests.support.shell import SECRET
 from tests.support.typed_network import Network
@@ -79,7 +80,7 @@ def test_drafts_go_with_a_correction_that_they_quote(network: Network) -> None:
 
 
 def test_no_draft_of_a_marked_record_is_kept(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("HAMKOR_WHY", "inquiry 3")
+    set_agreed_purpose(monkeypatch, "inquiry 3")
     record = network.write("tosheva", "add", "vehicle", "plate=01Z987ZZ", "narrative=zebra", "handling.tlp=AMBER")
     fail_to_edit(network, "fix", record)
     assert holders(network, "zebra") == set()

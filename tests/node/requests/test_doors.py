@@ -71,9 +71,9 @@ class Marked(Past):
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
-        self.office.ok(0, "amend", self.early, "region=UZ-TK", "items[0].substance=cannabis", by=0)
-        self.office.ok(0, "amend", self.late, "region=UZ-TK", "items[0].substance=cannabis", by=0)
-        self.office.ok(0, "amend", self.secret, f"place={WORD}", by=0)
+        self.office.ok(0, "amend", self.early, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
+        self.office.ok(0, "amend", self.late, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
+        self.office.ok(0, "amend", self.secret, f"place={WORD}", "--allow=value", by=0)
         more = {
             "handling": {"tlp": "AMBER", "recipients": [WORD]}, "narrative": f"{WORD} +998 90 111 22 33, 01A777BC",
             "position": {"latitude": "38.4", "longitude": "67.9"}, "seized_at": "2011-03-14T22:40:00+05:00",

@@ -31,7 +31,7 @@ def marked(town: Town) -> Iterator[str]:
 
 def test_unmarked_records_are_answered_and_the_answer_says_what_it_lacks(town: Town, marked: str) -> None:
     status, out, err = town.run(f"find 30X555AA {WHY}", "Karimov")
-    assert (status, "30X555AA" in out, "no room to log who reads them: 1" in err) == (0, True, True)
+    assert (status, "30X555AA" in out, "no room to log who reads them: 1" in err) == (9, True, True)
     status, out, err = town.run(f"find 01B204CA {WHY}")
     assert (status, marked[:7] in out, "--why" in err) == (9, False, False)
     assert town.json(f"find 01B204CA {WHY}")["no_room_to_log"] == {"count": 1}
@@ -48,7 +48,7 @@ def test_sealed_records_of_the_officer_are_still_found(town: Town, marked: str) 
         town.ok("add case title='Lochin yashirin' handling.tlp=AMBER --to Karimov --yes", "Karimov")
     status, out, err = town.run(f"find Lochin {WHY}", "Karimov")
     assert (status, "ochiq" in out, "yashirin" in out, "no room to log who reads them: 2" in err) == (
-        0,
+        9,
         True,
         False,
         True,

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from keys.errors import AdmissionError, FormatError, UsageError
+from keys.errors import AdmissionError, FormatError, LocalError, UsageError
 from ledger.entries.ledger import Ledger, create
 from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
@@ -174,7 +174,7 @@ def test_what_cannot_be_read_is_shown_as_such(desk: RequestRouter) -> None:
 
 def test_desk_answers_what_the_table_lists(desk: RequestRouter) -> None:
     for op in REQUESTS:
-        with suppress(UsageError, FormatError):  # it lacks its arguments
+        with suppress(UsageError, FormatError, LocalError):  # it lacks its arguments, or a journal of readings
             desk.answer({"op": op})
 
 

@@ -77,7 +77,9 @@ def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units
 
 
 def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, window: Window) -> None:
-    units.write("karimov", "alert", "send", "--to=imt-4", "--until=01.02.2020", "Long ago.")
+    units.write(
+        "karimov", "alert", "cancel", units.write("karimov", "alert", "send", "--to=imt-4", "Long ago."), "Over"
+    )
     for officer in ("karimov", "tosheva"):
         units.write(officer, "op", "add", "--kind=search", "--from=+1h", "--to=+8h", "--at=38.4,67.9", "--radius=900")
     assert re.search("overlaps .*No longer in force .*Long ago", text_of(window.get("/board")))

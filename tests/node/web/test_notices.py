@@ -19,10 +19,12 @@ def served(town):
         yield served
 
 
-def test_line_of_a_form_says_that_marked_alerts_were_not_compared(served):
+def test_line_of_a_form_says_that_a_marked_alert_wants_it(served):
     add_alert(targets=["30K111EN"], handling=MARKED)
     line = {"name": "vehicles", "text": "30K111EN", "finished": "1"}
-    assert "not compared" in served.window.post("/new/seizure/line", line).json["html"].lower()
+    assert (
+        "alert in force, mia-hq</a>: marked amber" in served.window.post("/new/seizure/line", line).json["html"].lower()
+    )
 
 
 def test_every_screen_has_the_warnings_about_its_server(served):

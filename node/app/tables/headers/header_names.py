@@ -92,16 +92,22 @@ class NameMatch(NamedTuple):
         return has_other_meaning(self.field, self.rest.split())
 
     @property
+    def unknown_words(self) -> str:
+        """The unused words, apart from the qualifiers that each cell of the column gets."""
+        words = self.rest
+        for qualifier in _KEPT_QUALIFIERS.get(self.field, ()):
+            words = cut_phrases(words, phrases) if (phrases := find_phrases(qualifier, words)) else words
+        return words.strip()
+
+    @property
     def verdict(self) -> WordVerdict:
         """What follows from the unused words. Those of an amount's name stand beside its unit, so none is just kept."""
-        for qualifier in _KEPT_QUALIFIERS.get(self.field, ()):
-            if phrases := find_phrases(qualifier, self.rest):
-                return self._replace(rest=cut_phrases(self.rest, phrases)).verdict
-        if self.names_something_else():
+        words = self.unknown_words.split()
+        if has_other_meaning(self.field, words):
             return "ask"
         if self.field != AMOUNT:
-            return judge(self.rest.split(), "header")
-        return judge([word for word in self.rest.split() if word not in _amount_words()], "amount header")
+            return judge(words, "header")
+        return judge([word for word in words if word not in _amount_words()], "amount header")
 
 
 def has_other_meaning(field: str, words: Sequence[str]) -> bool:

@@ -6,16 +6,16 @@ from typing import Any, Final, NamedTuple, cast
 
 from ledger.records.document import FIELD
 from ledger.records.field_values import time_ms
-from ledger.records.handling import handling_level, is_weaker, keep_mark, list_stated_parts
+from ledger.records.handling import handling_level, keep_mark, list_stated_parts
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, store_qualifiers, with_qualifiers
 from ledger.records.seized_items import without_calculated_mass
+from node.app.forms.kept_values import is_kept_line
 from node.app.forms.substances import known_substance, own_code
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow
-from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.importing.record_facts import RecordFacts
 from node.app.tables.wanted_columns import is_wanted_list
 from node.app.writing.read import step_draft
@@ -43,7 +43,6 @@ class Correction(NamedTuple):
     notes_second_id: bool = False  # see `RowFindings.is_second_id_free`
     disputed: tuple[str, ...] = ()  # the fields in which an officer's change stays instead of the row's
     handling_steps: Sequence[str] = ()  # that it must name if it gives the record the mark of a new source
-    lowers_mark: bool = False
 
 
 def changed_names(row: CheckedRow, facts: RecordFacts) -> list[str]:
@@ -78,7 +77,6 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
     draft = operation_draft(facts.target, "amend", {"set": changes}, [FIELD + name for name in changes])
     noted_row = row._replace(digest=b"") if disputed else row  # so that it is compared, and named, each time
     before = facts.values, facts.target.marked, facts.target.cause
-    handling = keep_mark(changes.get("handling"), facts.target.marked, list_stated_parts(changes.get("handling")))
     return Correction(
         noted_row,
         facts.record,
@@ -88,7 +86,6 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
         facts.is_sealed,
         disputed=tuple(disputed),
         handling_steps=[*facts.target.live.get(FIELD + "handling", ())],
-        lowers_mark=is_weaker(handling_level(handling), facts.target.marked),
     )
 
 

@@ -17,14 +17,14 @@ from ledger.search.language.phone_numbers import is_possible_phone
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose, notify
-from node.app.core.plain_text_rules import never_plain
+from node.app.core.plain_text_rules import list_stated_recipients, never_plain
 from node.app.core.session import Session
+from node.app.forms.kept_values import with_kept_values
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import record_filler
 from node.app.forms.phones import impossible_phone_error, list_stored_phones
 from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.field_names import FieldNames
-from node.app.tables.importing.kept_values import with_kept_values
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.rows.row_ids import quoted
 from node.app.tables.table_rows import ImportedRow
@@ -136,6 +136,10 @@ class RowChecker:
             if (tlp := never_plain(fields)) and not self._options.readers:
                 text = _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp)
                 return Notice(text, _("name its readers with --to"))
+            if list_stated_recipients(fields) and not self._options.readers:
+                return Notice(
+                    _("a row with recipients cannot be written unencrypted:"), _("name its readers with --to")
+                )
             if problems := record_problems(type_name, fields):
                 return Notice("; ".join(_describe_problem(problem, fields, self._names) for problem in problems))
             body = encode_record(type_name, fields)

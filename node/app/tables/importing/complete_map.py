@@ -12,7 +12,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.handling import strictest
 from ledger.search.language.folding import fold
-from node.app.core.interaction import Unranked, can_ask, choose, notify
+from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, insist, notify
 from node.app.core.session import Session
 from node.app.forms.ledger_names import find_agencies
 from node.app.forms.parse_values import UNITS
@@ -64,7 +64,7 @@ def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:
     """Return the map that says which of these rows are records. About many, one question comes first."""
     options, choices = Unranked([_("a record"), _("not a record: leave it out")]), None
     if len(rows) > _ROWS_ASKED_AT_ONCE:
-        for row in rows[:_ROWS_ASKED_AT_ONCE]:
+        for row in rows:
             notify(Notice(_("line {line}: {reason}").format(line=row.line, reason=row.text)))
         question = _("Rows that may be headings, totals or signatures: {count}.").format(count=len(rows))
         choice = choose(question, Unranked([_("all are records"), _("leave them out"), _("ask about each")]))
@@ -250,7 +250,7 @@ def find_agency_column(table: Table) -> int | None:
 def _add_agencies(session: Session, table: Table) -> Map:
     """Return the map with the column that says who seized, and the agency for each name in it.
 
-    If nobody can be asked about a name, the column stays unread, and a notice says so.
+    If nobody can be asked about a name, the column could only stay unread. Raises UsageError unless that is meant.
     """
     old_source = next((source for source in table.map.sources if source.field == "counting_agency"), None)
     index = table.place_of("counting_agency") if old_source else find_agency_column(table)
@@ -263,7 +263,8 @@ def _add_agencies(session: Session, table: Table) -> Map:
     if unknown and (not titles or not can_ask() or len(unknown) > _AGENCIES_ASKED_MAX):
         if old_source is None:
             warning = _("column {column} is left out: all rows are counted for {agency}")
-            notify(Notice(warning.format(column=source.columns[0], agency=session.key[1].agency)))
+            notice = Notice(warning.format(column=source.columns[0], agency=session.key[1].agency))
+            insist(session, QuestionKind.COLUMN, notice, _("Import it all the same?"))
         return table.map
     options = Unranked(f"{code} ({title})" for code, title in titles.items())
     for name in unknown:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from node.app.forms.amounts import SMALL_UNITS
 from node.app.forms.drug_forms import counted_form
 from node.app.forms.substances import STRENGTHS
 from node.app.forms.value_doubts import describe_fraction, list_drugs
@@ -15,8 +16,8 @@ def doubt_cells(fields: Mapping[str, Value], amount_columns: Sequence[Column]) -
     """Yield a sentence for grams such as 1.250, and for what a medicine's box says, as in «Лирика; 300 мг»."""
     for drug in list_drugs(fields):
         amount = str(drug.get("amount"))
-        is_small_unit = drug.get("unit") in ("g", "mg", "ml")
-        if is_small_unit and any(column.may_mean_thousands(amount) for column in amount_columns):
+        unasked = (column for column in amount_columns if column.counts_thousands is None)
+        if drug.get("unit") in SMALL_UNITS and any(column.may_mean_thousands(amount) for column in unasked):
             yield describe_fraction(amount)
         is_medicine_in_mg = drug.get("unit") == "mg" and counted_form(str(drug.get("substance")), "") == "tablet"
         if is_medicine_in_mg and amount in STRENGTHS:

@@ -20,10 +20,10 @@ from ledger.search.language.word_lists import has_listed
 from node.app.forms.amount_doubts import may_count_doses, names_other_unit, says_each
 from node.app.forms.amount_phrases import LINE_CHARS_MAX, list_opposed_qualifiers, split_amount_qualifiers
 from node.app.forms.amounts import NUMBER, read_amount, readings, split_words
+from node.app.forms.kept_values import is_kept_line
 from node.app.forms.lots import find_doubtful_lots
 from node.app.forms.substances import read_drug
 from node.app.forms.value_doubts import list_drugs
-from node.app.tables.importing.kept_values import is_kept_line
 from node.app.tables.rows.row_words import factor_stated, unit_stated
 from node.text.i18n import _
 from node.text.labels import describe_item

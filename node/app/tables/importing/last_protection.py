@@ -2,22 +2,20 @@
 
 The node notes how each source was imported there. An import at another node of the agency, or by an earlier release, is
 judged by the records that it wrote, as far as the officer can read them. A table that is imported without a source's
-name counts as a source if it comes again with some of its rows. Its refused rows do too, and a person is asked about
+name counts as a source if it comes again with some of its rows. Its refused rows do too, and so does
 the next table with the same columns.
 """
 
 from collections.abc import Sequence
 from typing import Final
 
-from keys.errors import UsageError
-from keys.translatable import translatable
 from ledger.records.handling import handling_level, is_weaker
 from ledger.search.language.folding import fold, words_of
 from node.api.calls.imports import ImportProtection
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.request import as_value, send
 from node.api.source_ids import list_source_ids
-from node.app.core.interaction import YesOrNo, agreed, notify
+from node.app.core.interaction import QuestionKind, YesOrNo, insist, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.purpose import to_write
@@ -34,16 +32,12 @@ from node.app.tables.table_rows import Table
 from node.app.writing.protection import Protector
 from node.app.writing.sources import RecordFinder
 from node.text.i18n import _
-from node.text.notices import notice_of
+from node.text.notices import Notice
 from protocol.codec import Value
 
 _OPEN: Final[ImportProtection] = {"is_sealed": False, "mark": ""}
 _SEALED: Final[ImportProtection] = {"is_sealed": True, "mark": ""}
 _LATEST_RECORDS_MAX: Final = 50  # by which an import that is not noted here is judged
-
-
-class PublishingError(UsageError):
-    """An import would publish the new rows of a protected source."""
 
 
 def keep_source_protected(session: Session, plan: ImportPlan) -> None:
@@ -53,24 +47,20 @@ def keep_source_protected(session: Session, plan: ImportPlan) -> None:
     """
     is_confirmed = _check_origin(session, plan)
     if plan.table is not None:
-        _check_columns(session, plan, plan.table, is_confirmed=is_confirmed or plan.options.publishes)
+        _check_columns(session, plan, plan.table, is_confirmed=is_confirmed or QuestionKind.PUBLISH in session.allowed)
 
 
 def _check_columns(session: Session, plan: ImportPlan, table: Table, *, is_confirmed: bool) -> None:
-    """Ask before publishing a table like one that was sealed. A script is warned, unless these are its refused rows."""
+    """Ask before publishing a table like one that was sealed."""
     options = plan.options
     origin = ["header", *(same_name(name) for name in table.names if name not in (WHY, FROM))]
     was_sealed, is_remainder = plan.notes.protection_of(session, origin) == _SEALED, was_to_be_sealed(table)
     is_doubtful = (is_remainder or (was_sealed and not options.source)) and not (options.readers or is_confirmed)
     if is_doubtful and (count := _count_published(session, plan, _SEALED)):
-        error = PublishingError(
-            "the last table with these columns was sealed, but every agency can read the rows of this one",
-            hint=translatable("name their readers with --to, or add --publish"),
-        )
-        if is_confirmed := is_remainder or session.is_answering:
-            _confirm_publishing(session, plan, _publishing_error(_SEALED, count) if is_remainder else error)
-        else:
-            notify(notice_of(error, is_alarm=True))
+        text = _("the last table with these columns was sealed, but every agency can read the rows of this one")
+        warning = Notice(text, _("name their readers with --to, or add --publish"), is_alarm=True)
+        _confirm_publishing(session, plan, _warn_of_publishing(_SEALED, count) if is_remainder else warning)
+        is_confirmed = True
     is_sealed = bool(options.readers) or (was_sealed and not is_confirmed)
     if is_sealed != was_sealed and not options.dry_run:
         plan.notes.protect(session, origin, _SEALED if is_sealed else _OPEN)
@@ -87,11 +77,11 @@ def _check_origin(session: Session, plan: ImportPlan) -> bool:
         "mark": mark_of_all_rows(plan.table) if plan.table else "",
     }
     noted_protection = plan.notes.protection_of(session, origin)
-    if not (options.publishes or options.readers):
+    if not (QuestionKind.PUBLISH in session.allowed or options.readers):
         last = _find_last_protection(session, plan, noted_protection)
         is_weakened = last["is_sealed"] or is_weaker(present["mark"], last["mark"])
         if is_weakened and (count := _count_published(session, plan, last)):
-            _confirm_publishing(session, plan, _publishing_error(last, count))
+            _confirm_publishing(session, plan, _warn_of_publishing(last, count))
         elif is_weakened:  # nobody has decided to publish, so the next import must not either
             present = last
     # An open table is noted only to end its protection. An open source is, so that its records need not be judged.
@@ -191,25 +181,19 @@ def _count_published(session: Session, plan: ImportPlan, last: ImportProtection)
     return sum(is_published(new.row) for new in plan.new_rows())
 
 
-def _publishing_error(last: ImportProtection, count: int) -> PublishingError:
+def _warn_of_publishing(last: ImportProtection, count: int) -> Notice:
     if last["is_sealed"]:
-        return PublishingError(
-            "the last import of this source was sealed, and this one would publish {count} new rows",
-            hint=translatable("name their readers with --to, or add --publish"),
-            count=count,
-        )
-    return PublishingError(
-        "the last import of this source was stamped {mark}, and this one would publish {count} new rows without that",
-        hint=translatable("stamp the table again, or add --publish"),
-        mark=last["mark"],
-        count=count,
+        text = _("the last import of this source was sealed, and this one would publish {count} new rows")
+        return Notice(text.format(count=count), _("name their readers with --to, or add --publish"), is_alarm=True)
+    text = _(
+        "the last import of this source was stamped {mark}, and this one would publish {count} new rows without that"
     )
+    advice = _("stamp the table again, or add --publish")
+    return Notice(text.format(mark=last["mark"], count=count), advice, is_alarm=True)
 
 
-def _confirm_publishing(session: Session, plan: ImportPlan, error: UsageError) -> None:
-    if not (plan.options.dry_run or session.is_answering):
-        raise error
-    notify(notice_of(error, is_alarm=True))
-    question = YesOrNo(_("Publish them?"), _("Let every agency read them"))
-    if not plan.options.dry_run and not agreed(question, default=False):
-        raise UsageError("nothing was changed; nothing was written")
+def _confirm_publishing(session: Session, plan: ImportPlan, warning: Notice) -> None:
+    if plan.options.dry_run:
+        notify(warning)
+    else:
+        insist(session, QuestionKind.PUBLISH, warning, YesOrNo(_("Publish them?"), _("Let every agency read them")))

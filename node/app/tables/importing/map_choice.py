@@ -7,7 +7,7 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from node.app.core.interaction import Unranked, can_ask, choose
+from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, is_accepted_unasked, risk_error
 from node.app.core.officer_files import own_file, read_own, write_own
 from node.app.core.session import Session
 from node.app.forms.regions import find_regions
@@ -26,6 +26,7 @@ from node.app.tables.table_rows import Table
 from node.app.tables.wanted_columns import is_wanted_list
 from node.text.i18n import _
 from node.text.labels import type_label
+from node.text.notices import Notice
 
 _REMEMBERED_MAPS_MAX: Final = 100
 _ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden", "data_lines", "skip_lines")  # not remembered
@@ -185,14 +186,13 @@ def _header_key(header: Sequence[str]) -> str:
 # -- guesses ------------------------------------------------------------------------------------------
 
 
-def refuse_doubtful_guesses(guesses: Sequence[Guess]) -> None:
-    """Raise UsageError if there is a guess that only a person can decide. A name that matches in part may pass."""
-    if doubtful := [guess_notice(guess).text for guess in guesses if guess.reason != "partial"]:
-        raise UsageError(
-            "nothing was written: {why}",
-            hint=translatable('rename the columns, or use a column map; to leave one out: [options] ignore = ["NAME"]'),
-            why="; ".join(doubtful),
-        )
+def refuse_guesses(session: Session, guesses: Sequence[Guess]) -> None:
+    """Raise UsageError for guesses about which nobody is asked. Only a name that matches in part can be allowed."""
+    advice = _('rename the columns, or use a column map; to leave one out: [options] ignore = ["NAME"]')
+    if undecided := [guess_notice(guess).text for guess in guesses if guess.reason != "partial"]:
+        raise UsageError("nothing was written: {why}", why="; ".join(undecided), hint=advice)
+    if guesses and not is_accepted_unasked(session, QuestionKind.COLUMN):
+        raise risk_error(QuestionKind.COLUMN, Notice("; ".join(guess_notice(guess).text for guess in guesses), advice))
 
 
 def ask_about_guesses(table: Table, guesses: Sequence[Guess]) -> Table:

@@ -28,7 +28,6 @@ class ImportOptions:
     readers: Sequence[str] | None = None  # for whom new records are sealed
     expect: int | None = None  # so many of the source's records may be retracted or rewritten
     confirms_retractions: bool = False  # however many rows are missing, the file is known not to be cut off
-    publishes: bool = False  # new rows may be open, even if the last import of the source was sealed or stamped
     is_reviewed: bool = False  # the person has seen the preview on a screen of its own, so it is not shown again
 
 

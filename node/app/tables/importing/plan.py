@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from itertools import islice
+from operator import itemgetter
 from typing import Final, NamedTuple, cast
 
 from keys.errors import BusyError, UsageError
@@ -43,6 +44,7 @@ from node.app.tables.importing.node_notes import NewNote, NodeNotes
 from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
 from node.app.tables.importing.record_facts import RecordFacts, RecordReader
 from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
+from node.app.tables.importing.row_guard import RowGuard
 from node.app.tables.importing.spool import Spool
 from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target, has_removed_target
 from node.app.tables.table_rows import ImportedRow, Table
@@ -99,19 +101,23 @@ class ImportPlan:
     and `has_questions` is set. `observe` is called with each valid row.
     """
 
+    compared_refusals = 0  # the refused rows that are valid, and so are compared with the wanted list
+
     def __init__(
         self, session: Session, source: RowSource, options: ImportOptions, observe: _Observer, *, may_ask: bool
     ) -> None:
         self._session, self.options, self.file_name = session, options, source.file_name
-        sheet = ["file", source.file_name, source.sheet] if source.sheet is not None else []
+        self.sheet_origin = sheet = ["file", source.file_name, source.sheet] if source.sheet is not None else []
         self.table = table = source.table
         has_key = bool(table and table.map.option("key"))
         origin = ["source", options.source] if options.source else [] if has_key else sheet
-        self.sheet_origin = sheet
         self._origin, self._sources, self._agency = origin, source.sources, session.key[1].agency
         self.notes = NodeNotes(session, options, origin)
         self.reader = RecordReader(session, includes_sealed=bool(options.readers))
         self.checker = RowChecker(session, source.file_name, options, table.columns_by_field() if table else {})
+        self.guard = RowGuard(session, table, self.reader, options.readers or (), may_ask=may_ask)
+        # The new and changed rows of one batch, until the guard has seen them.
+        self._unguarded: list[tuple[ImportedRow, NewRow | Correction]] = []
         self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
         self._not_new: set[int] = set()  # the lines among those that turned out to have a record
         self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))
@@ -156,7 +162,7 @@ class ImportPlan:
 
     @property
     def has_questions(self) -> bool:
-        return self._unattended is not None and self._unattended.question_count > 0
+        return self.guard.has_questions or (self._unattended is not None and self._unattended.question_count > 0)
 
     @property
     def retracted(self) -> Sequence[bytes]:
@@ -182,6 +188,10 @@ class ImportPlan:
 
     def new_rows(self) -> Iterator[NewRow]:
         return (new for new in self._new if new.row.line not in self._not_new)
+
+    def list_doubts(self) -> tuple[tuple[int, str], ...]:
+        """Return, by line, the doubts about the rows that are signed all the same."""
+        return tuple(doubt for doubt in self.guard.doubts if doubt[0] not in self._not_new)
 
     def rows_set_aside(self) -> tuple[RowWithRecord, ...]:
         """Return the first withheld and changed rows."""
@@ -233,6 +243,7 @@ class ImportPlan:
                         observe(checked)
                 with self._session.node() as node:
                     self._place_batch(node, batch)
+                self._guard_batch()
                 bar.count(self._counts["rows"], max(self._counts["rows"], source.row_count))
 
     def _place_batch(self, node: Node, batch: Sequence[tuple[ImportedRow, CheckedRow | Notice | None]]) -> None:
@@ -248,7 +259,9 @@ class ImportPlan:
         self._contents = {bytes.fromhex(state["id"]): row_content(state["fields"]) for state in states}
         for (row, checked), findings in placed:
             if type(checked) is CheckedRow and not (findings.own or findings.alike or row.unless_known):
-                self._new.append(NewRow(checked, findings.is_second_id_free))  # as nearly all rows of a new table
+                self._unguarded.append(
+                    (row, NewRow(checked, findings.is_second_id_free))
+                )  # as nearly all of a new table
                 continue
             own_handles = [self.handles.pop(own.record) for own in findings.own if own.record in self.handles]
             is_back = self.notes.has_origin and not own_handles
@@ -258,6 +271,23 @@ class ImportPlan:
                 self._place_invalid(row, checked, findings)
             elif not self._place_by_record(node, row, checked, findings, is_back=is_back):
                 self._place_as_new(node, row, checked, findings)
+
+    def _guard_batch(self) -> None:
+        rows, self._unguarded = self._unguarded, []
+        refusals = self.guard.find_refusals(
+            [(source, planned.row if isinstance(planned, NewRow) else planned) for source, planned in rows]
+        )
+        for source, planned in rows:
+            if source.line in refusals:
+                self._refuse(source, refusals[source.line])
+                self.old_values.append((planned.row.type, dict(planned.row.fields)))  # its target may be wanted
+                self.compared_refusals += 1
+            elif isinstance(planned, NewRow):
+                self._new.append(planned)
+            else:
+                self.corrections.append(planned)
+                self.rewritten += bool(planned.fields)
+        self.problems.sort(key=itemgetter(0))
 
     def _place_invalid(self, row: ImportedRow, reason: Notice, findings: RowFindings) -> None:
         """Refuse a row that gives no record, unless these very cells were imported after a question or a fix."""
@@ -289,7 +319,7 @@ class ImportPlan:
         elif row.unless_known:
             self._refuse(row, Notice(row.unless_known))
         elif not self._restore(node, row, checked, findings):
-            self._new.append(NewRow(checked, findings.is_second_id_free))
+            self._unguarded.append((row, NewRow(checked, findings.is_second_id_free)))
             if standing := [earlier.record for earlier in findings.alike if earlier.status in STANDING]:
                 self._alike.setdefault(checked.digest, standing)
 
@@ -333,7 +363,7 @@ class ImportPlan:
         elif (facts := self.reader.facts(node, earlier.record)) is None:
             self._set_aside(row, earlier.record, "changed")
         elif earlier.is_adopted and not may_adopt(row, facts):
-            self._new.append(NewRow(row))
+            self._unguarded.append((imported, NewRow(row)))
         else:
             self._compare(imported, row, facts, second_id=second_id)
         return True
@@ -359,8 +389,7 @@ class ImportPlan:
                 self._refuse(imported, notice_of(error))
                 return False
             if correction.fields or facts.values.get("import_source") != self.options.source:
-                self.corrections.append(correction)
-                self.rewritten += bool(correction.fields)
+                self._unguarded.append((imported, correction))
                 unchanged = {name: value for name, value in row.fields.items() if name not in correction.fields}
                 self.old_values.append((row.type, unchanged))
             else:

@@ -4,30 +4,22 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import chain, islice
+from itertools import islice
 from typing import Any, Final, get_args
 
 from ledger.search.language.gazetteer import UNKNOWN_REGION, substance_codes
 from node.app.core.interaction import can_ask
 from node.app.core.session import Session
 from node.app.forms.substances import known_substance, own_code
-from node.app.forms.value_doubts import ValueDoubts
 from node.app.records.drug_totals import DrugTotal, add_up_drugs
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.importing.checked_rows import CheckedRow
-from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.guards import find_stopping_error
-from node.app.tables.importing.item_remarks import (
-    doubt_heading,
-    doubt_own_lots,
-    doubt_remark,
-    doubt_second_weighing,
-    doubt_unit_in_note,
-)
+from node.app.tables.importing.item_remarks import doubt_heading, doubt_unit_in_note
 from node.app.tables.importing.known_seizures import KnownSeizures
 from node.app.tables.importing.options import RowCounts, RowWithRecord
 from node.app.tables.importing.plan import ImportPlan
-from node.app.tables.importing.wanted_import import warn_of_wanted_list
+from node.app.tables.importing.wanted_import import doubt_unwanted_list, warn_of_wanted_list
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.app.tables.rows.row_fields import cell_at, has_lost_letter
@@ -105,7 +97,8 @@ class ImportPreview:
     wanted: tuple[Notice, ...] = ()  # from `preview_import`, if it compares
     stop: Notice | None = None  # why the import would stop
     list_warnings: tuple[Notice, ...] = ()  # about a wanted list
-    lowered: int = 0  # records whose rows now name a weaker mark
+    unwanted_list: Notice | None = None  # says that it looks like a wanted list, although it is read as another type
+    heading_doubts: tuple[tuple[int, str], ...] = ()  # by line, what a title or note says that no row gets
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
     may_strike_out: bool = False  # see `SheetLayout`
     sheet: str = ""
@@ -150,23 +143,10 @@ class PreviewBuilder:
         self._list_warnings = tuple(warn_of_wanted_list(session, table)) if table else ()
         self._samples: list[tuple[int, Mapping[str, Value]]] = []
         self._lost_count, self._lost_examples = 0, list[str]()
-        self._value_doubts, self._doubts = ValueDoubts(session), list[tuple[int, str]]()
-        self._previous_fields: Mapping[str, Value] = {}
-        item_plans = table.columns.items if table else ()
-        self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
 
     def observe(self, row: CheckedRow) -> None:
         if len(self._samples) < _SAMPLES_MAX:
             self._samples.append((row.line, row.fields))
-        doubts = chain(
-            self._value_doubts.describe(row.fields),
-            doubt_remark(row.fields),
-            doubt_own_lots(row.fields),
-            doubt_cells(row.fields, self._amount_columns),
-            doubt_second_weighing(self._previous_fields, row.fields),
-        )
-        self._doubts += [(row.line, text) for text in doubts]
-        self._previous_fields = row.fields
         for value_range in self._ranges.values():
             value_range.see(row.line, row.fields)
         for value in row.fields.values():
@@ -196,21 +176,12 @@ class PreviewBuilder:
             is_node_outdated=not plan.notes.is_supported,
             unknown_regions=unknown_regions,
             on_record=plan.on_record,
-            doubts=self._doubts_of_written_rows(plan),
+            doubts=plan.list_doubts(),
             stop=notice_of(stopping_error) if stopping_error else None,
-            lowered=sum(change.lowers_mark for change in chain(plan.corrections, plan.lookalikes)),
             kept_values=Cells(plan.checker.kept_count, tuple(plan.checker.kept)),
             lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
         )
         return preview if table is None else self._with_table(preview, table)
-
-    def _doubts_of_written_rows(self, plan: ImportPlan) -> tuple[tuple[int, str], ...]:
-        """Return the doubts about new and changed rows. A feed was told about the others when it brought them."""
-        if not self._doubts:
-            return ()
-        lines = {new.row.line for new in plan.new_rows()}
-        lines.update(change.row.line for change in chain(plan.corrections, plan.lookalikes))
-        return tuple(doubt for doubt in self._doubts if doubt[0] in lines)
 
     def _with_table(self, preview: ImportPreview, table: Table) -> ImportPreview:
         kinds, hidden = (
@@ -232,13 +203,14 @@ class PreviewBuilder:
             stamped_mark=table.stamped_mark,
             may_strike_out=table.layout.may_strike_out,
             list_warnings=self._list_warnings,
+            unwanted_list=doubt_unwanted_list(table),
             sheet=table.sheet.sheet,
             encoding=table.sheet.encoding,
             map=table.map,
             header=tuple(table.names),
             first_rows=tuple((line, [*map(str, cells)]) for line, cells in first_rows),
             left_out=left_out,
-            doubts=(*heading_doubts, *preview.doubts),
+            heading_doubts=tuple(heading_doubts),
             left_out_counts=tuple(left_out_counts),
             differences=tuple(table.list_total_differences()),
             fields=tuple(fields),

@@ -8,7 +8,7 @@ from typing import Final
 
 from ledger.records.qualifiers import AS_WRITTEN, with_qualifiers
 from ledger.search.language.gazetteer import substance_name
-from node.app.core.interaction import can_ask
+from node.app.core.interaction import QuestionKind, can_ask
 from node.app.forms.parse_values import UNITS
 from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
@@ -182,6 +182,16 @@ def warning_notices(preview: ImportPreview) -> list[Notice]:
     return [*(notice for warnings in kinds for notice in warnings(preview)), *preview.list_warnings]
 
 
+def list_table_risks(preview: ImportPreview) -> Iterator[tuple[QuestionKind, Notice]]:
+    """Yield the doubts that concern no single row."""
+    yield from ((QuestionKind.AMOUNT, problem_notice(line, Notice(text))) for line, text in preview.heading_doubts)
+    if preview.may_strike_out:
+        text = _("a style rule may show some cells as struck out; hamkor reads them like all others")
+        yield QuestionKind.STRUCK_OUT, Notice(text)
+    if preview.unwanted_list is not None:
+        yield QuestionKind.NOT_WANTED, preview.unwanted_list
+
+
 def guess_notice(guess: Guess) -> Notice:
     """Say why a column is only a guess."""
     field = field_label(guess.field) if can_ask() else guess.field
@@ -202,8 +212,6 @@ def _sheet_warnings(preview: ImportPreview) -> Iterator[Notice]:
         yield Notice(
             _("the table is stamped TLP {tlp}, so every record gets that mark").format(tlp=preview.stamped_mark)
         )
-    if preview.may_strike_out:
-        yield Notice(_("a style rule may show some cells as struck out; hamkor reads them like all others"))
     if preview.counts.hidden:
         text = _("rows that are hidden in the sheet, and left out: {count}").format(count=preview.counts.hidden)
         yield Notice(text, _("to import them, unhide them, or use a column map with [options] hidden = true"))
@@ -249,9 +257,6 @@ def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
     if preview.stop is not None:
         yield preview.stop
     yield from with_rest(map(set_aside_notice, preview.disputes[:_SUMS_MAX]), len(preview.disputes))
-    if preview.lowered:
-        text = _("records whose rows now name a weaker mark: {count}").format(count=preview.lowered)
-        yield Notice(text, is_alarm=True, kind="lowered_mark")
     if counts.restored:
         yield Notice(_("records to restore, because their rows are back: {count}").format(count=counts.restored))
     if counts.gone:

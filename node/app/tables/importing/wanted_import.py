@@ -76,10 +76,14 @@ def warn_of_wanted_list(session: Session, table: Table) -> Iterator[Notice]:
     if is_wanted_list(table.map.sources):
         addressees = "".join(source.value for source in table.map.sources if source.field == "to")
         yield from warn_of_older_nodes(session, addressees.replace(",", " ").split(), WANTED_LISTS)
-    elif table.type in ("person", "vehicle", "phone") and _speaks_of_wanted(_list_titles(table)):
-        text = _("This looks like a wanted list. It makes nobody wanted unless you import it as alerts.")
-        command = f"hamkor import {quote(table.sheet.name)} --type alert"
-        yield Notice(text, _("To do so: {command}").format(command=command), is_alarm=True, kind="target")
+
+
+def doubt_unwanted_list(table: Table) -> Notice | None:
+    if table.type not in ("person", "vehicle", "phone") or not _speaks_of_wanted(_list_titles(table)):
+        return None
+    text = _("This looks like a wanted list. It makes nobody wanted unless you import it as alerts.")
+    command = f"hamkor import {quote(table.sheet.name)} --type alert"
+    return Notice(text, _("To do so: {command}").format(command=command), is_alarm=True, kind="target")
 
 
 def _list_titles(table: Table) -> list[str]:

@@ -15,9 +15,11 @@ from ledger.search.language.folding import fold
 from ledger.search.language.targets import find_numbers
 from ledger.search.language.unknown_plates import is_model
 from ledger.search.language.unused_words import changes_meaning
+from node.app.core.interaction import can_ask
 from node.app.forms.amount_phrases import list_opposed_qualifiers, split_amount_qualifiers, split_name_qualifiers
-from node.app.forms.amounts import COUNTING_UNITS, multiplied, read_unit, split_words
+from node.app.forms.amounts import COUNTING_UNITS, SMALL_UNITS, multiplied, read_unit, split_words
 from node.app.forms.fields import put_field
+from node.app.forms.kept_values import UNPAIRED_BIRTHS
 from node.app.forms.plates import split_plates
 from node.app.forms.split_answers import NOBODY, separate_phones, split_texts
 from node.app.tables.column_formats import NO_NUMBER, Column, cleaned, clock_time, is_empty, is_total_label
@@ -60,7 +62,6 @@ _MIDNIGHT: Final = re.compile(r" 0?0:00(?::00)?$")
 _YEAR: Final = re.compile(r"(?:19|20)\d\d")
 _YEAR_AS_NUMBER: Final = re.compile(r"([12])[ ,.\u00a0]?([09]\d\d)(?:[.,]0+)?")  # "1985.0", "1 985"
 _BIRTH: Final = re.compile(rf"(?:\d\d?[./-]){{0,2}}{_YEAR.pattern}(?:[./-]\d\d){{0,2}}(?:[ -]?[гйy][^\d?]{{0,14}})?")
-UNPAIRED_BIRTHS: Final = "date_of_birth"  # no seizure has this field, so `with_kept_values` moves it into the text
 _LIST_ELEMENT: Final = re.compile(r"(\w+)\[(\d{1,4})\]")
 _LONG_FRACTION: Final = re.compile(r"-?\d{1,3}\.\d{10,30}", re.ASCII)
 
@@ -245,11 +246,15 @@ def _list_header_qualifiers(plan: FieldPlan, cell: str) -> list[str]:
 
 
 def _settle_count(fields: dict[str, Value], plan: FieldPlan) -> None:
-    """Ask about an amount such as 12.000, if its row's unit counts things. Raises UsageError."""
+    """Ask about an amount such as 12.000, if its row's unit counts things or is small. Raises UsageError.
+
+    Grams about which nobody can be asked stay as they are, for `doubt_cells`.
+    """
     if plan.column is None or not re.fullmatch(r"items\[\d+\]\.amount", plan.source.field):
         return
     drug = cast("list[dict[str, Value]]", fields["items"])[plan.item_index]
-    if read_unit(split_words(str(drug.get("unit")))).value in COUNTING_UNITS:
+    unit = read_unit(split_words(str(drug.get("unit")))).value
+    if unit in COUNTING_UNITS or (unit.code in SMALL_UNITS and can_ask()):
         drug["amount"] = plan.column.settle_count(str(drug["amount"]))
 
 

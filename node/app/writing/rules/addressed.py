@@ -4,9 +4,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 
 from ledger.records.field_values import names
+from node.app.core.interaction import QuestionKind
 from node.app.writing.addressees import list_units, unknown_unit_errors
 from node.app.writing.change import RecordChange
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.findings import RuleFinding
+from node.app.writing.rules.common import Rules
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -15,13 +17,13 @@ class AddressedRules(Rules):
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
         if new_units := self.list_new_addressees(change):
-            yield from map(RuleFinding.fault, unknown_unit_errors(self._existing_units, new_units))
+            yield from map(RuleFinding.refusal, unknown_unit_errors(self._existing_units, new_units))
         if units := self._list_former_readers(change):
             text = _("{units} can no longer read this record, and will not learn of this.").format(
                 units=", ".join(units)
             )
             notice = Notice(text, _("Share it with them again, or telephone."), is_alarm=True, kind="cannot_read")
-            yield RuleFinding(notice, question=_("Send it?"))
+            yield RuleFinding(notice, QuestionKind.FACT, _("Send it?"))
 
     def _list_former_readers(self, step: RecordChange) -> list[str]:
         """Return those for whom a step is meant, and who have lost its sealed record, as by leaving a list."""

@@ -2,19 +2,24 @@
 
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Final
 
 from keys.errors import HamkorError, UsageError
 from keys.translatable import translatable
 from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
-from node.app.core.interaction import notify
+from ledger.search.reviews import DAY_MS, MONTH_MS, asked_ms, day_of
+from node.api.calls.upkeep import ReviewRequest, months_of
+from node.api.request import send
+from node.app.core.interaction import QuestionKind, notify
 from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import list_end_steps, may_end, plan_ends
+from node.app.writing.findings import RuleFinding
+from node.app.writing.read import with_assigned
 from node.app.writing.returning import ask_what_returns
 from node.app.writing.rules.addressed import AddressedRules
-from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -22,6 +27,7 @@ from node.text.record_state import describe_remaining_update, name_reviving_comm
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.field_meanings import texts_holding
+from protocol.limits import NEVER_MS
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
 _SEQUEL_COMMANDS: Final = {"update": "hamkor alert send --update ID", "cancel": "hamkor alert cancel ID"}
@@ -30,6 +36,13 @@ _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but
 
 class AlertRules(AddressedRules):
     announced_steps: Sequence[str] = ("sighting",)
+
+    def redirect(self, change: RecordChange) -> RecordChange:
+        if change.step != "sighting" or change.target is None or not change.target.end_cause:
+            return change
+        from node.app.writing.rules.sighting import redirect_sighting  # imported late: see `_check_signal`
+
+        return redirect_sighting(self.session, change, change.target)
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         yield from super().check(change)
@@ -46,12 +59,8 @@ class AlertRules(AddressedRules):
             yield from self._check_sequel(change)
         if change.assigned.get("targets"):
             is_row = change.is_imported or change.position  # of the many rows of a file, only a doubt is named
-            is_first = change.after.get("kind") == "alert" and not change.is_restored  # a sequel repeats old targets
-            known, targets = set(names(change.before.get("targets"))), names(change.assigned["targets"])
-            findings = explain_targets(
-                known, targets, may_refuse=is_first and not (is_row or self.session.is_answering)
-            )
-            yield from (finding for finding in findings if finding.question or not is_row)
+            findings = explain_targets(set(names(change.before.get("targets"))), names(change.assigned["targets"]))
+            yield from (finding for finding in findings if finding.kind or not is_row)
         if change.is_imported and (plates := _list_unlisted_plates(change)):
             yield RuleFinding(Notice(_describe_unlisted_plates(plates), kind="target"))
 
@@ -69,7 +78,7 @@ class AlertRules(AddressedRules):
         ending_links = [link for link in all_links if link.get("relation") in ENDING_RELATIONS]
         if not ending_links and (command := _SEQUEL_COMMANDS.get(str(change.fields.get("kind")))):
             hint = translatable("to end or replace one: {command}", command=command)
-            yield RuleFinding.fault(UsageError("this names no earlier alert, so all targets stay wanted", hint=hint))
+            yield RuleFinding.refusal(UsageError("this names no earlier alert, so all targets stay wanted", hint=hint))
         for link in ending_links:
             try:
                 earlier = target_of(self.session, str(link["to"]), "alert")
@@ -80,7 +89,9 @@ class AlertRules(AddressedRules):
                 yield from _check_cancelled_targets(self.session, earlier, names(change.fields["targets"]))
             elif link["relation"] == "updates" and earlier.end_cause == "cancelled":
                 text = _("alert {id} is cancelled, so this update will not be in force").format(id=earlier.short)
-                yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), question=_("Send it?"))
+                yield RuleFinding(
+                    Notice(text, is_alarm=True, kind="not_in_force"), QuestionKind.NOT_WANTED, _("Send it?")
+                )
             elif link["relation"] == "updates" and not earlier.values.get("targets"):
                 yield from _warn_of_dropped_targets(earlier, change)
                 yield from _warn_of_first_targets(change.fields)
@@ -88,7 +99,7 @@ class AlertRules(AddressedRules):
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer a new alert what its text names and the other names of its people."""
         changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
-        changes = [*map(self._with_other_names, changes)]
+        changes = [self._with_review_day(self._with_other_names(change)) for change in changes]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
             from node.app.writing.rules.sighting import name_untold_alerts  # imported late: see `_check_signal`
 
@@ -103,15 +114,39 @@ class AlertRules(AddressedRules):
 
         return complete_sighting(self.session, change, change.target, self.now_ms)
 
+    def _with_review_day(self, change: RecordChange) -> RecordChange:
+        """An alert lapses unless it is reviewed, so one that states a later end is not due for review before that."""
+        target, ends_ms = change.target, expiry_ms("alert", change.after) if change.assigned else None
+        is_own = target is None or target.agency == self.agency
+        if not is_own or ends_ms is None or not self.now_ms + MONTH_MS < ends_ms < NEVER_MS - DAY_MS:
+            return change
+        if not change.alters("valid_until", "handling") or change.after.get("kind") == "cancel":
+            return change
+        values = change.after
+        if target is not None and target.is_masked:  # the rest of its handling must stay as it is
+            values = {**target_of(self.session, target.record.hex(), content=True).values, **change.assigned}
+        handling, stated_ms = values.get("handling"), asked_ms(values.get("handling"))
+        if stated_ms is not None and stated_ms != asked_ms(change.before.get("handling")):
+            return change  # its writer has named the day
+        written_ms = self.now_ms if target is None else self.load_record(target)["time_ms"]
+        if (stated_ms or written_ms + self._review_months * MONTH_MS) >= ends_ms:
+            return change
+        parts = handling if isinstance(handling, dict) else {}
+        return with_assigned(change, {"handling": {**parts, "review_at": day_of(ends_ms + DAY_MS)}})
+
+    @cached_property
+    def _review_months(self) -> int:
+        return months_of(send(self.session, ReviewRequest(agency=self.agency, limit=1)), self.agency, "alert")
+
     def _with_named_targets(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)
         kind = change.fields.get("kind")
         may_gain_targets = kind == "alert" or (kind == "update" and "targets" in change.fields)
-        if not (is_typed and may_gain_targets and self.session.is_answering):
+        if not (is_typed and may_gain_targets):
             return change
         from node.app.writing.text_targets import offer_named_targets  # imported late: see `explain_targets`
 
-        return offer_named_targets(change)
+        return offer_named_targets(self.session, change)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)
@@ -144,9 +179,9 @@ class AlertRules(AddressedRules):
         if is_in_force or not altered:
             return
         if cause == "replaced":
-            yield RuleFinding.miss(_replaced_error(target))
+            yield RuleFinding.refusal(_replaced_error(target))
         elif any(self._widens(change, name) for name in altered if name != "to" or cause):
-            yield RuleFinding.miss(_ended_error(target, cause))
+            yield RuleFinding.refusal(_ended_error(target, cause))
         elif cause == target.cause == "expired":
             text = _("{id} is {state}, and a correction does not change that")
             yield RuleFinding(Notice(text.format(id=target.short, state=target.state), kind="not_in_force"))
@@ -234,7 +269,9 @@ def _check_cancelled_targets(session: Session, alert: Target, named: Sequence[st
     targets = target_of(session, latest.record.hex(), content=True).all_targets
     if not all(is_meant_target(target, named) for target in split_targets(targets)):
         hint = translatable("to drop some targets, send an update that lists the others")
-        yield RuleFinding.miss(UsageError("a cancellation ends all targets of alert {id}", id=latest.short, hint=hint))
+        yield RuleFinding.refusal(
+            UsageError("a cancellation ends all targets of alert {id}", id=latest.short, hint=hint)
+        )
 
 
 def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
@@ -245,7 +282,7 @@ def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[
     if dropped := list_dropped_targets(_join_texts(earlier.values), new_text):
         text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
         notice = Notice(text.format(numbers=", ".join(dropped)), is_alarm=True, kind="target")
-        yield RuleFinding(notice, question=_("Send it?"))
+        yield RuleFinding(notice, QuestionKind.NOT_WANTED, _("Send it?"))
 
 
 def _warn_of_first_targets(alert: Mapping[str, Value]) -> Iterator[RuleFinding]:
@@ -264,9 +301,7 @@ def _name_remaining_update(retracted: Target) -> Iterator[Notice]:
         yield describe_remaining_update(retracted.successor)
 
 
-def explain_targets(
-    known: Container[str], targets: Sequence[str], *, may_refuse: bool = False
-) -> Iterator[RuleFinding]:
+def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:
     """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
     from ledger.search.language.target_doubts import denies_target  # imported late: it loads the readers of names
     from node.text.targets import describe_target
@@ -274,12 +309,8 @@ def explain_targets(
     for target in (target for target in targets if target not in known):
         meaning, doubt = describe_target(target)
         text = _("Target «{target}»: {meaning}.").format(target=target, meaning=meaning)
-        if denies_target(target):
-            error = UsageError("nothing was written: {why}", why=f"{text} {doubt}") if may_refuse else None
-            yield RuleFinding(Notice(f"{text} {doubt}", kind="target"), error, may_refuse, _("Is that what you mean?"))
-            continue
         notice = Notice(f"{text} {doubt}".rstrip(), kind="target", is_detail=not doubt)
-        yield RuleFinding(notice, question=_("Is that what you mean?") if doubt else "", is_yes_usual=True)
+        yield RuleFinding(notice, QuestionKind.READING if doubt else None, is_yes_usual=not denies_target(target))
 
 
 def warn_if_not_in_force(session: Session, id_: str) -> list[Notice]:

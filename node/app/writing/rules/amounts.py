@@ -10,10 +10,11 @@ from ledger.records.merged_field import ITEM_WORDS
 from ledger.records.qualifiers import split_tag
 from ledger.records.seized_items import GRAMS
 from ledger.search.language.gazetteer import substance_name
+from node.app.core.interaction import QuestionKind
 from node.app.forms.amount_phrases import find_total_word
 from node.app.forms.lots import find_doubtful_lots
 from node.app.writing.change import RecordChange
-from node.app.writing.rules.common import RuleFinding
+from node.app.writing.findings import RuleFinding
 from node.text.i18n import _, language
 from node.text.labels import amount_text, describe_item, item_text, label, stated_mass_text
 from node.text.notices import Notice
@@ -35,7 +36,7 @@ def doubt_large_changes(change: RecordChange) -> Iterator[RuleFinding]:
             factor, old_text = min(factors)
             message = _("{what}: {was} → {now}. The values differ by a factor of {times}.")
             notice = Notice(message.format(what=subject[0], was=old_text, now=text, times=round(factor)), is_alarm=True)
-            yield RuleFinding(notice, question=_("Is that what you mean?"))
+            yield RuleFinding(notice, QuestionKind.AMOUNT)
 
 
 def note_stated_masses(change: RecordChange) -> Iterator[RuleFinding]:
@@ -70,9 +71,9 @@ def doubt_repeated_lots(change: RecordChange) -> Iterator[RuleFinding]:
             notice = Notice(
                 _("These amounts are all added up, but one may repeat the others: {text}").format(text=text)
             )
-            yield RuleFinding(notice, question=_("Is that what you mean?"))
+            yield RuleFinding(notice, QuestionKind.AMOUNT)
     except UsageError as error:
-        yield RuleFinding.fault(error)
+        yield RuleFinding.refusal(error)
 
 
 def _list_amounts(fields: Mapping[str, Value]) -> Iterator[tuple[tuple[str, str], Decimal, str]]:

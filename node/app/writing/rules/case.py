@@ -13,13 +13,15 @@ from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.rows import TransferRow
 from node.api.incomplete import Coverage
 from node.api.request import send
+from node.app.core.interaction import QuestionKind
 from node.app.core.kept_entries import send_kept_entries
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.addressees import list_units, unknown_unit_errors
 from node.app.writing.change import RecordChange, WriteChanges
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.rules.common import Rules
 from node.app.writing.target import Target
 from node.app.writing.transfer_checks import check_transfer, choose_transfer, describe_answered
 from node.text.case_handovers import describe_loss_of_continuation
@@ -64,7 +66,9 @@ class CaseRules(Rules):
         if items := list_open_items(contents) if contents is not None else ():
             lines = (item.text for item in reversed(items))  # the most pressing stands next to the question
             question = _("These items are still open. Conclude the case anyway?")
-            yield RuleFinding(Notice("\n".join(lines), is_alarm=True, kind="still_open"), question=question)
+            yield RuleFinding(
+                Notice("\n".join(lines), is_alarm=True, kind="still_open"), QuestionKind.OPEN_ITEMS, question
+            )
 
     def _check_handover(self, step: RecordChange, case: Target) -> Iterator[RuleFinding]:
         if self._first_positions.setdefault(case.record, step.position) != step.position:
@@ -74,7 +78,7 @@ class CaseRules(Rules):
         if self._describe_reached(step, case) is not None:
             return
         if step.step == TRANSFER:
-            yield from map(RuleFinding.miss, unknown_unit_errors(self._existing_units, [str(step.fields["to"])]))
+            yield from map(RuleFinding.refusal, unknown_unit_errors(self._existing_units, [str(step.fields["to"])]))
             yield from self._list_staying_exhibits(case, str(step.fields["to"]))
         elif step.step == TAKEOVER:
             yield from self._plan_takeover(case)

@@ -1,7 +1,6 @@
 """The rules for writing that hold for records of every type, and the methods with which a type adds its own."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
 from shlex import quote
 from typing import Final
 
@@ -10,13 +9,14 @@ from keys.translatable import translatable
 from ledger.records.document import LINK, TAG
 from ledger.records.field_values import time_ms
 from ledger.records.imported import is_retracted_by_import
-from node.api.calls.records import ShowRequest
+from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.rows import EntryView
 from node.api.request import send
 from node.app.core.plain_text_rules import refuse_mark
 from node.app.core.session import Session
 from node.app.forms.value_doubts import ValueDoubts
 from node.app.writing.change import RecordChange, WriteChanges, is_retraction_settled
+from node.app.writing.findings import RuleFinding
 from node.app.writing.rules.steps import (
     check_answer,
     check_new_links,
@@ -34,34 +34,6 @@ from protocol.entry import EntryId
 _END_FIELDS: Final = {"alert": "valid_until", "intel": "expires_at", "rfi": "due_at"}
 
 
-@dataclass(frozen=True, slots=True)
-class RuleFinding:
-    """What a rule has to say about a change. Without `error` or `question` it is only shown."""
-
-    notice: Notice
-    error: UsageError | None = field(default=None, compare=False)  # it stops a person; a script is only warned
-    misses_aim: bool = False  # the error stops a script too
-    question: str = ""  # a person must answer it with yes
-    is_yes_usual: bool = False  # so that Enter gives that answer
-
-    @classmethod
-    def fault(cls, error: UsageError) -> "RuleFinding":
-        """Return the finding for a value that is most likely a mistake."""
-        return cls(notice_of(error), error)
-
-    @classmethod
-    def miss(cls, error: UsageError) -> "RuleFinding":
-        """Return the finding for a change that would not do what it is meant to do."""
-        return cls(notice_of(error), error, misses_aim=True)
-
-    def of(self, change: RecordChange) -> "RuleFinding":
-        """Return the finding with the place of its change in a file. Nobody is asked about each row of a file."""
-        if not (change.position or change.is_imported):
-            return self
-        place = change.position or str(change.after.get("import_key", ""))
-        return RuleFinding(replace(self.notice, text=f"{place}: {self.notice.text}" if place else self.notice.text))
-
-
 class Rules:
     """The rules for the changes of one command. The path calls the methods in the order in which they stand."""
 
@@ -73,6 +45,10 @@ class Rules:
         self.now_ms = wall_ms()
         self._doubts = ValueDoubts(session)
 
+    def redirect(self, change: RecordChange) -> RecordChange:
+        """Return a step on the record for which it is meant, if that is another than it names."""
+        return change
+
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Yield what is wrong or doubtful about the record that would result."""
         if (name := _END_FIELDS.get(change.type)) and change.alters(name) and not change.is_imported:
@@ -82,31 +58,31 @@ class Rules:
                     "{field}: {time} has already passed", field=label(name), time=value_text(change.after[name])
                 )
                 is_useless = change.type == "alert" and not change.step and change.after.get("kind") != "cancel"
-                yield RuleFinding.fault(error) if is_useless else RuleFinding(notice_of(error))
-        if change.assigned and not change.is_imported:  # an import's preview names the lines
-            for text in self._doubts.describe(change.after, change.before):
-                yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
+                yield RuleFinding.refusal(error) if is_useless else RuleFinding(notice_of(error))
+        if change.assigned and not change.is_imported:  # an import asks about its cells, by their lines
+            for kind, text in self._doubts.describe(change.after, change.before):
+                yield RuleFinding(Notice(text, is_alarm=True), kind)
         if change.target is not None:
             yield from self._check_step(change, change.target)
         if not change.is_imported:
-            yield from map(RuleFinding.miss, check_new_links(self.session, change))
+            yield from map(RuleFinding.refusal, check_new_links(self.session, change))
 
     def _check_step(self, change: RecordChange, target: Target) -> Iterator[RuleFinding]:
         if not change.is_sealed:
             refuse_mark(change.before, change.assigned)
         if change.step == "review":
-            yield from map(RuleFinding.miss, check_review(change, target, self.agency, self.now_ms))
+            yield from map(RuleFinding.refusal, check_review(change, target, self.agency, self.now_ms))
         elif change.step in ("accept", "decline"):
-            yield from map(RuleFinding.miss, check_proposal_answer(self.session, change, target))
+            yield from map(RuleFinding.refusal, check_proposal_answer(self.session, change, target))
         elif change.step == "withdraw" or change.fields.get("detach"):
-            yield from map(RuleFinding.miss, check_withdrawal(target, self.agency))
+            yield from map(RuleFinding.refusal, check_withdrawal(target, self.agency))
         yield from map(RuleFinding, check_answer(change, target, self.now_ms))
         may_move_review = target.cause == "unreviewed" and change.alters("handling")
         if change.assigned and target.cause not in ("", "expired") and not (may_move_review or change.is_restored):
             text = _("{id} is {state}, and a correction does not change that")
             kind: NoticeKind = "not_in_force" if target.type == "alert" else ""
             yield RuleFinding(Notice(text.format(id=target.short, state=target.state), kind=kind))
-        yield from map(RuleFinding.miss, self._check_removals(change, target))
+        yield from map(RuleFinding.refusal, self._check_removals(change, target))
 
     def _check_removals(self, change: RecordChange, target: Target) -> Iterator[UsageError]:
         """Yield an error for each tag or link that would stay although the step is to remove it."""
@@ -154,13 +130,18 @@ class Rules:
 
     def list_standing_steps(self, target: Target, step_type: str) -> list[EntryView]:
         """Return a record's steps of one type that count, and that are about its present text."""
+        steps = (step for step in self.load_record(target)["steps"] if step["type"] == step_type)
+        return [step for step in steps if step["status"] == "ok" and not step.get("caveat")]
+
+    def load_record(self, target: Target) -> ShowAnswer:
+        """Return a record with its steps. A marked one is masked, so no reading is logged."""
         request = ShowRequest(prefix=target.record.hex())
         if target.mine is None:
             record = send(self.session, request)
         else:
             record = request.answer_from(target.mine.desk.look_up(request.as_map()))
-        steps = (step for step in (record["steps"] if record else ()) if step["type"] == step_type)
-        return [step for step in steps if step["status"] == "ok" and not step.get("caveat")]
+        assert record is not None, "a target is on the node"
+        return record
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Return the changes with what only the ledger or the person's answer can add to them. Raises UsageError."""

@@ -20,7 +20,7 @@ from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
 from node.api.row_state import workplace_in
 from node.app.case_contents.exhibit_condition import condition_in, find_receipt, last_condition
-from node.app.core.interaction import YesOrNo, agreed, can_ask
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, can_ask
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
@@ -38,9 +38,10 @@ from node.app.writing.custody import (
     warn_before_taking,
     without_marked_values,
 )
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_steps
 from node.app.writing.rules.amounts import doubt_large_changes
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.rules.common import Rules
 from node.app.writing.target import Target
 from node.text.changes import describe_condition_changes, describe_exhibit_handover_differences
 from node.text.holder_statements import describe_differences
@@ -82,7 +83,7 @@ class ExhibitRules(Rules):
             yield from self._check_source(change.after.get("record"))
         is_compared = is_single and change.alters("net_mass_g", "record")
         if is_compared and (warning := _describe_mismatch(self.session, change.after)):
-            yield RuleFinding(Notice(warning, is_alarm=True), question=_("Is this mass right?"))
+            yield RuleFinding(Notice(warning, is_alarm=True), QuestionKind.AMOUNT, _("Is this mass right?"))
 
     def _check_source(self, source_id: Value) -> Iterator[RuleFinding]:
         """A plate that is typed for the seizure also finds the alert that led to it, and the vehicle."""
@@ -94,7 +95,7 @@ class ExhibitRules(Rules):
             text = _("{id} is no seizure, but of the type «{type}».").format(
                 id=source["short"], type=type_label(source["type"])
             )
-            yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
+            yield RuleFinding(Notice(text, is_alarm=True), QuestionKind.VALUE)
 
     def _warn_of_untied_results(self, exhibit: Target) -> Iterator[RuleFinding]:
         results = () if exhibit.cause else load_exhibit(self.session, exhibit).get("results", ())
@@ -112,7 +113,7 @@ class ExhibitRules(Rules):
             [give] = list_reclaimable(self.session, exhibit, give_id)
             text = _("This undoes the handover {id}, and all that follow from it.").format(id=give["short"])
             question = _("Does your unit still have the exhibit?")
-            yield RuleFinding(Notice(text, kind="custody"), question=question, is_yes_usual=True)
+            yield RuleFinding(Notice(text, kind="custody"), QuestionKind.CONFIRMATION, question, is_yes_usual=True)
         elif step.step in (RECALL, REJECT) and not self._is_called_off_already(step):
             check_calling_off(self.session, exhibit, step.step, give_id)
         if step.step in ANSWER_STEPS and self._find_earlier_in_file(step, exhibit):
@@ -135,12 +136,11 @@ class ExhibitRules(Rules):
             changes = [*describe_differences(last.fields, compared).values()]
         changes = without_marked_values(self.session, exhibit, changes)
         yield from (RuleFinding(Notice(text, is_alarm=True, kind="differs")) for text in changes)
-        if changes and can_ask():
+        if changes:
             text = _("A sample, a result or a new seal counts only if it is recorded before the handover.")
             yield RuleFinding(Notice(text, command=f"hamkor evidence record {exhibit.short}"))
-        if changes and self.session.is_answering:
             text = _("To {unit}: {condition}").format(unit=give.fields["to"], condition=condition_in(give.fields).text)
-            yield RuleFinding(Notice(text), question=YesOrNo(_("Hand it over?"), _("Hand over")))
+            yield RuleFinding(Notice(text), QuestionKind.FACT, YesOrNo(_("Hand it over?"), _("Hand over")))
 
     def _find_earlier_in_file(self, step: RecordChange, exhibit: Target) -> RecordChange | None:
         """Return an earlier line that gives the same exhibit, or answers the same handover. The node knows neither."""
@@ -181,7 +181,7 @@ class ExhibitRules(Rules):
         receipt = find_receipt(load_exhibit(self.session, give.target), workplace_of(officer))
         if receipt is not None and not for_dissolved:
             fields["after"] = receipt["id"]
-        if self.session.is_answering and not give.position:
+        if not give.position:
             fields["to"] = self._resolve_receiver(str(fields["to"]))
         if self._receiver_check.is_outside(str(fields["to"])):
             fields[OUTSIDE] = True
@@ -206,14 +206,16 @@ class ExhibitRules(Rules):
 
     def _resolve_receiver(self, typed_name: str) -> str:
         """Return the unit that a word such as "customs" means, if the person agrees: it could be an officer's name."""
-        from node.app.forms.unit_lookup import UnitNames  # imported late: scripts do not need it
+        from node.app.forms.unit_lookup import UnitNames  # imported late: only a handover needs it
 
         with self.session.node() as node:
             units = UnitNames(node).match_exactly(typed_name)
         if len(units) != 1 or units[0] == typed_name:
             return typed_name
         question = _("Does {name} mean {unit}?").format(name=f"«{typed_name}»", unit=units[0])
-        is_meant = agreed(YesOrNo(question, units[0], _("Keep it as typed")))
+        is_meant = accepts(
+            self.session, QuestionKind.OFFER, YesOrNo(question, units[0], _("Keep it as typed")), default=True
+        )
         return units[0] if is_meant else typed_name
 
     def list_addressees(self, change: RecordChange) -> Iterable[str]:
@@ -256,8 +258,9 @@ def _check_taking(take: RecordChange, move: CustodyMove) -> Iterator[RuleFinding
         )
     differences = describe_exhibit_handover_differences(give, {**take.fields})
     for text in differences:
-        question = _("Accept the exhibit and record this difference?") if text == differences[-1] else ""
-        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), question=question)
+        kind = QuestionKind.FACT if text == differences[-1] else None
+        question = _("Accept the exhibit and record this difference?")
+        yield RuleFinding(Notice(text, is_alarm=True, kind="differs"), kind, question)
     if differences and give.get("outside") is True and not has_claim(take.fields):
         text = _("If it was opened outside the network, say how many grams were used there, even if that is 0.")
         yield RuleFinding(Notice(text, _("add --analysed GRAMS, --kept GRAMS or --dried GRAMS")))

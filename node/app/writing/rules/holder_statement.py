@@ -33,14 +33,15 @@ from node.api.calls.teamwork import CustodyMove, ExhibitRow, StatementRow
 from node.api.row_duties import holder, holding_units, is_pending
 from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report, list_possible_drugs
 from node.app.case_contents.exhibit_condition import condition_since, find_receipt, last_condition
+from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
 from node.app.writing.custody import check_not_gone, is_called_off, load_exhibit, require_mass, without_marked_values
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step, with_filled_fields
 from node.app.writing.receivers import ReceiverCheck
-from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target
 from node.text.holder_statements import describe_differences, list_statements
 from node.text.i18n import _
@@ -112,11 +113,13 @@ class StatementRules:
         row = load_exhibit(self._session, exhibit)
         if row.get("gone") and decimal(result.fields.get("used_g")):
             text = _("The exhibit is recorded as gone, so this result accounts for no loss.")
-            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"), question=_("Report the result anyway?"))
+            yield RuleFinding(
+                Notice(text, is_alarm=True, kind="custody"), QuestionKind.FACT, _("Report the result anyway?")
+            )
         if find_receipt(row, self._unit) is None:
             text = _("{unit} has not signed for this exhibit, and the list will say so beside the result.")
             notice = Notice(text.format(unit=self._unit), is_alarm=True, kind="custody")
-            yield RuleFinding(notice, question=_("Report the result anyway?"))
+            yield RuleFinding(notice, QuestionKind.FACT, _("Report the result anyway?"))
 
     def _check_account(self, account: RecordChange, exhibit: Target) -> None:
         """Raise UsageError unless the officer's unit has the exhibit, or has given it to somebody outside."""
@@ -154,7 +157,7 @@ class StatementRules:
                 )
                 advice = _("To put only its words right, leave it and add a comment or a second result.")
                 yield RuleFinding(
-                    Notice(text, advice, is_alarm=True, kind="custody"), question=_("Withdraw it anyway?")
+                    Notice(text, advice, is_alarm=True, kind="custody"), QuestionKind.CUSTODY, _("Withdraw it anyway?")
                 )
             elif any(move.get("ended_by") == statement["id"] for move in row["moves"]):
                 text = _("Its handover stays ended. If the exhibit is still outside, hand it over again.")
@@ -176,7 +179,7 @@ class StatementRules:
         row = load_exhibit(self._session, exhibit)
         if says_missing(step.step, step.fields):
             text = _("This is an alarm that stays in the chain of custody, also if the exhibit is found.")
-            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"), question=_("Sign this?"))
+            yield RuleFinding(Notice(text, is_alarm=True, kind="custody"), QuestionKind.CONFIRMATION, _("Sign this?"))
             return
         if (receipt := find_receipt(row, self._unit)) is None:
             return
@@ -195,8 +198,8 @@ class StatementRules:
         lines = [*describe_differences(condition_since(row, receipt).fields, compared).values()]
         lines = without_marked_values(self._session, exhibit, lines)
         for line in lines:
-            question = _("Sign it with this difference?") if line == lines[-1] else ""
-            yield RuleFinding(Notice(line, is_alarm=True, kind="differs"), question=question)
+            kind = QuestionKind.FACT if line == lines[-1] else None
+            yield RuleFinding(Notice(line, is_alarm=True, kind="differs"), kind, _("Sign it with this difference?"))
 
     def complete(self, step: RecordChange, exhibit: Target) -> RecordChange:
         """Add the receipt that a statement follows, and the handover that it ends."""

@@ -3,13 +3,14 @@
 from collections.abc import Iterator, Sequence
 
 from keys.errors import HamkorError
-from node.app.core.interaction import YesOrNo
+from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.reading.linked import load_linked
 from node.app.subjects.ending_ties import describe_ending_ties
 from node.app.subjects.likely_pairs import LikelyPair, describe_person_record, find_likely_twins
 from node.app.writing.change import RecordChange
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.findings import RuleFinding
+from node.app.writing.rules.common import Rules
 from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
@@ -25,9 +26,8 @@ class PersonRules(Rules):
         if target is None or not is_retraction or target.agency != self.agency:
             return
         for notice in describe_ending_ties(self.session, [target.record.hex()], has_sealed=target.mine is not None):
-            yield RuleFinding(
-                notice, question=YesOrNo(_("Retract it?"), _("Retract the record")) if notice.records else ""
-            )
+            kind = QuestionKind.ENDED_TIE if notice.records else None
+            yield RuleFinding(notice, kind, YesOrNo(_("Retract it?"), _("Retract the record")))
 
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         yield from super().follow_up(signed)

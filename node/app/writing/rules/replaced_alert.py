@@ -7,10 +7,11 @@ from ledger.records.handling import handling_level, is_weaker
 from node.api.calls.states import StatesRequest
 from node.api.request import send
 from node.api.row_state import list_update_ids
+from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.writing.change import RecordChange
-from node.app.writing.rules.common import RuleFinding
+from node.app.writing.findings import RuleFinding
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
@@ -22,10 +23,10 @@ def check_remark(session: Session, step: RecordChange, alert: Target) -> Iterato
     if step.readers or not has_content:
         return
     update = find_latest_update(session, alert)
-    if update is not None and update.is_secret and not is_protected_alike(alert, update):
+    if update is not None and not alert.is_as_protected_as(update):
         text = _("This goes to all readers of the replaced alert {id}, without the protection of its update {update}.")
         notice = Notice(text.format(id=alert.short, update=update.short), is_alarm=True)
-        yield RuleFinding(notice, question=_("Send it?"))
+        yield RuleFinding(notice, QuestionKind.WIDER_READERS, _("Send it?"))
 
 
 def check_mark(session: Session, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:

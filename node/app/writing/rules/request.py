@@ -12,12 +12,12 @@ from ledger.records.field_values import REPLACING_STEPS, named_officer, names, r
 from ledger.search.language.folding import fold
 from node.api.calls.teamwork import RfisRequest
 from node.api.request import send
-from node.app.core.interaction import YesOrNo
+from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
 from node.app.writing.older_nodes import WITHDRAWING, warn_of_older_nodes
 from node.app.writing.read import with_filled_fields
 from node.app.writing.rules.addressed import AddressedRules
-from node.app.writing.rules.common import RuleFinding
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.labels import answer_text, says_done
@@ -37,7 +37,7 @@ class RequestRules(AddressedRules):
         if change.target is not None and change.step == "reply":
             yield from self._check_reply(change, change.target)
         if "instead_of" in change.fields:
-            yield RuleFinding.miss(UsageError("{field} is filled in by hamkor; leave it out", field="instead_of"))
+            yield RuleFinding.refusal(UsageError("{field} is filled in by hamkor; leave it out", field="instead_of"))
         if replaced_ids := self._list_replaced(change):
             text = _("This replaces your unit's earlier answer, which no longer counts.")
             yield RuleFinding(Notice(text, records=tuple(replaced_ids)))
@@ -56,7 +56,9 @@ class RequestRules(AddressedRules):
             yield RuleFinding(Notice(_("If this is a task, any answer reports it as done."), advice))
         elif request_kind(request.values) == "task":
             question = YesOrNo(_("Is the task done?"), _("Report it as done"))
-            yield RuleFinding(Notice(_("This answer reports the task as done."), advice), question=question)
+            yield RuleFinding(
+                Notice(_("This answer reports the task as done."), advice), QuestionKind.TASK_DONE, question
+            )
 
     def _list_replaced(self, step: RecordChange) -> list[str]:
         """Return the ids of the unit's answers that a refusal or a delay would replace. They need no purpose."""
@@ -99,7 +101,7 @@ class RequestRules(AddressedRules):
         if elsewhere := list_called_officers(self._careers.authority, name, fold):
             sentences.append(_("In other units: {officers}.").format(officers=_list_officers(elsewhere)))
         notice = Notice(" ".join(sentences), is_alarm=True, kind="no_officer")
-        yield RuleFinding(notice, question=_("Send it to the unit anyway?"))
+        yield RuleFinding(notice, QuestionKind.ADDRESSEE, _("Send it to the unit anyway?"))
 
     def describe_held_state(self, step: RecordChange) -> str:
         """A second "Done" would only ring the sender again."""

@@ -9,10 +9,12 @@ from ledger.records.document import LINK
 from ledger.records.field_values import time_ms
 from ledger.records.handling import handling_level, is_weaker
 from ledger.records.seized_items import FIGURE_FIELDS
+from node.app.core.interaction import QuestionKind
 from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step
 from node.app.writing.rules.amounts import doubt_large_changes, doubt_repeated_lots, note_stated_masses
-from node.app.writing.rules.common import RuleFinding, Rules
+from node.app.writing.rules.common import Rules
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.labels import value_text
@@ -64,7 +66,7 @@ class SeizureRules(Rules):
         if seized_ms is not None and seized_ms - self.now_ms > _CLOCK_SLACK_MS:
             text = _("{time} is in the future; by this computer's clock, it is now {now}.")
             times = {"time": value_text(change.after["seized_at"]), "now": value_text(local(self.now_ms).isoformat())}
-            yield RuleFinding(Notice(text.format(**times), is_alarm=True), question=_("Is that what you mean?"))
+            yield RuleFinding(Notice(text.format(**times), is_alarm=True), QuestionKind.VALUE)
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Add the answer to whether another unit has reported the same seizure. A new record carries it as a link."""
@@ -96,7 +98,7 @@ class SeizureRules(Rules):
     def _offer_proposals(self, changes: Sequence[RecordChange]) -> list[RecordChange]:
         """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""
         session, proposals = self.session, list[RecordChange]()
-        for change in changes if session.is_answering else ():
+        for change in changes:
             if not change.is_imported and (counted := self._find_counted_instead(change)) is not None:
                 from node.app.writing.second_reports import may_carry_over, offer_proposal  # imported late: as above
 

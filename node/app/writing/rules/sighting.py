@@ -10,14 +10,14 @@ from ledger.records.field_values import time_ms
 from ledger.search.language.target_parts import list_target_choices
 from ledger.search.wanted_list import is_meant_target, read_sought
 from node.api.calls.search import SearchMatch
-from node.app.core.interaction import Unranked, can_ask, choose, notify
+from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, notify
 from node.app.core.session import Session
 from node.app.reading.discreet_search import open_search_for_writing
 from node.app.subjects.identity import read_subject
 from node.app.subjects.wanted import load_wanted
 from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_step
-from node.app.writing.rules.common import RuleFinding
 from node.app.writing.rules.replaced_alert import find_latest_update, is_protected_alike
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
@@ -37,27 +37,36 @@ def check_sighting(session: Session, step: RecordChange, alert: Target, now_ms: 
     seen_ms = time_ms(step.fields.get("seen_at"))
     if seen_ms is not None and seen_ms > now_ms + _CLOCK_SLACK_MS:
         time = value_text(step.fields["seen_at"])
-        yield RuleFinding.fault(UsageError("{field}: {time} is in the future", field=label("seen_at"), time=time))
+        text = _("{field}: {time} is in the future").format(field=label("seen_at"), time=time)
+        yield RuleFinding(Notice(text, is_alarm=True), QuestionKind.VALUE)
     # Whether a marked alert wants a plate is part of its content.
     typed, targets = step.fields.get("target"), [] if alert.marked else alert.all_targets
     if typed and targets and not is_meant_target(str(typed), targets):
         text = _("{target} is not among the targets of alert {id}").format(target=typed, id=alert.short)
-        yield RuleFinding(Notice(text, is_alarm=True), question=_("Is that what you mean?"))
+        yield RuleFinding(Notice(text, is_alarm=True), QuestionKind.READING)
 
 
 def _check_against_update(step: RecordChange, alert: Target, update: Target) -> Iterator[RuleFinding]:
-    """Refuse a report on a replaced alert that would get a withdrawn target, or other readers than the update has.
+    """Ask about a report on a replaced alert that may get a withdrawn target, or other readers than the update has."""
+    may_have_other_targets = alert.marked or update.marked or alert.all_targets != update.all_targets
+    if (may_have_other_targets and not step.fields.get("target")) or not is_protected_alike(alert, update):
+        text = _("alert {id} was replaced; report to its update {update}").format(id=alert.short, update=update.short)
+        yield RuleFinding(Notice(text, is_alarm=True, kind="not_in_force"), QuestionKind.READING)
 
-    A camera that names one of the alert's own targets is only warned, since its list may be a moment old.
+
+def redirect_sighting(session: Session, step: RecordChange, alert: Target) -> RecordChange:
+    """Return a report on a replaced alert as one on its update, if that is better protected.
+
+    A camera's list may be a moment old. Its report must neither be lost, nor tell those whom the update has left out.
     """
-    error = UsageError("alert {id} was replaced; report to its update {update}", id=alert.short, update=update.short)
-    typed, targets = str(step.fields.get("target", "")), alert.all_targets
-    may_have_other_targets = alert.marked or update.marked or targets != update.all_targets
-    if not typed and may_have_other_targets:
-        yield RuleFinding.miss(error)
-    elif not is_protected_alike(alert, update):
-        is_own_target = typed and (alert.marked or is_meant_target(typed, targets))
-        yield RuleFinding.fault(error) if is_own_target else RuleFinding.miss(error)
+    update = find_latest_update(session, alert)
+    if update is None or is_protected_alike(alert, update) or not update.is_as_protected_as(alert):
+        return step
+    target = step.fields.get("target") or _choose_target(session, alert)
+    text = _("Alert {id} was replaced, so this report goes to its update {update}.")
+    notify(Notice(text.format(id=alert.short, update=update.short), records=(update.record.hex(),)))
+    fields = {**step.fields, "target": target} if target else step.fields
+    return replace(read_step(session, update, step.step, fields), typed=step.typed, position=step.position)
 
 
 def check_urgent_comment(alert: Target, agency: str) -> Iterator[RuleFinding]:
@@ -65,10 +74,12 @@ def check_urgent_comment(alert: Target, agency: str) -> Iterator[RuleFinding]:
         yield from _warn_if_ended(alert)
         if alert.cause == "replaced" and alert.mine is not None:
             text = _("Readers who were added by an update cannot read this. Comment on the update that is in force.")
-            yield RuleFinding(Notice(text, f"hamkor show {alert.short}", is_alarm=True), question=_("Send it?"))
+            yield RuleFinding(
+                Notice(text, f"hamkor show {alert.short}", is_alarm=True), QuestionKind.FACT, _("Send it?")
+            )
         return
     error = UsageError("only {agency}, which sent the alert, can flag a comment as urgent", agency=alert.agency)
-    yield RuleFinding.miss(error)
+    yield RuleFinding.refusal(error)
 
 
 def complete_sighting(session: Session, step: RecordChange, alert: Target, now_ms: int) -> RecordChange:

@@ -1,17 +1,19 @@
 """`hamkor consultations`: show who read marked records, when and why; or who knew about a plate, phone or person."""
 
 from keys.errors import UsageError
-from node.api.arguments import LIMIT_MAX
+from node.api.arguments import MATCHES_MAX
+from node.api.incomplete import Claim
 from node.app.auditing.questions import TimeLimits, ask_who_knew, list_readings
-from node.cli.parsing.arguments import Parser, Words, add_own_key, add_why, runs
+from node.cli.parsing.arguments import Parser, Words, add_limit, add_own_key, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
-from node.cli.views.gaps import print_cut_notice, print_page_notice
+from node.cli.views.gaps import choose_limit, print_cut_notice, print_page_notice
 from node.cli.views.readings import print_knowledge, print_readings
 from node.text.cut_list import cut_by_option
 from node.text.i18n import _
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -32,7 +34,7 @@ def declare(parser: Parser) -> None:
         help=_("a plate, phone, name or record: list who wrote, received, acknowledged and read what names it"),
     )
     add_period(parser)
-    parser.add_argument("--limit", type=int, default=100)
+    add_limit(parser)
     add_cursor(parser)
     add_why(parser)
     add_own_key(parser)
@@ -44,12 +46,12 @@ def consultations(
     about: str | None,
     since: str | None,
     until: str | None,
-    limit: int,
+    limit: int | None,
     target: str | None = None,
     cursor: int = 0,
 ) -> int:
     """List the readings, newest first; or for a target, who knew about it. Exits with 1 if nothing is known here."""
-    period = TimeLimits(since, until)
+    period, limit = TimeLimits(since, until), choose_limit(session, limit, list_limits.AUDITED_ROWS)
     if about and target is not None:
         raise UsageError("give either {word} or --about, not both", word=about)
     answer = (
@@ -59,13 +61,14 @@ def consultations(
         return _print_who_knew(session, target or about or "", period, limit, cursor)
     if cursor:
         raise UsageError("--since-cursor needs --about; here, continue with --until TIME")
-    status = 0 if answer["rows"] or answer["pending"] else session.coverage.empty_status
+    session.coverage.claims(Claim.MATCHES)
+    status = 0 if answer["rows"] or answer["pending"] else 1
     if session.json:
         print_json(answer)
         return status
     print_readings(answer)
     total = answer.get("total", 0) + answer.get("pending_total", len(answer["pending"]))
-    print_cut_notice(cut_by_option([*answer["pending"], *answer["rows"]], total, LIMIT_MAX))
+    print_cut_notice(cut_by_option([*answer["pending"], *answer["rows"]], total, MATCHES_MAX))
     if answer.get("sealed_unread") and (status or about):
         note(_("Sealed readings may be missing: only those for whom a record was first sealed see who has read it."))
     if status:
@@ -84,4 +87,4 @@ def _print_who_knew(session: TerminalSession, target: str, period: TimeLimits, l
         print_knowledge(target, answer)
         print_page_notice(answer["events"], answer["total"], answer["cursor"])
         print_notices(who_knew.list_notices())
-    return 0 if answer["total"] else session.coverage.empty_status
+    return 0 if answer["total"] else 1

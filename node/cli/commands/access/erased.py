@@ -7,15 +7,16 @@ from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.reading.reader import open_reading
 from node.app.records.erase import erasure_rows, foreign_steps_text, lost_node_lines, old_node_notices, state_line
-from node.cli.parsing.arguments import Parser, add_why, runs
+from node.cli.parsing.arguments import Parser, add_limit, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json, say, say_row
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.erasure_page import print_orders
-from node.cli.views.gaps import print_page_notice
+from node.cli.views.gaps import choose_limit, print_page_notice
 from node.text.formatting import when, who_of
 from node.text.i18n import _, translate
+from protocol import list_limits
 from protocol.sentences import GROUND_DESCRIPTIONS
 
 
@@ -25,7 +26,7 @@ def declare(parser: Parser) -> None:
     parser.add_argument("id", nargs="?", metavar="ID", help=_("a record or step (default: list all that was erased)"))
     parser.add_argument("--all", action="store_true", help=_("also list what was retracted or is void"))
     add_period(parser)
-    parser.add_argument("--limit", type=int, default=100)
+    add_limit(parser)
     add_cursor(parser)
     add_why(parser)
 
@@ -37,11 +38,12 @@ def erased(
     all_: bool = False,
     since: str | None = None,
     until: str | None = None,
-    limit: int = 100,
+    limit: int | None = None,
     cursor: int = 0,
 ) -> int:
     """Print the state of a text and the orders to erase it, or list the removals. Exits with 1 if nothing is erased."""
     if id_ is None:
+        limit = choose_limit(session, limit, list_limits.AUDITED_ROWS)
         return _list_removals(session, RemovedRequest(all=all_, since=since, until=until, limit=limit, cursor=cursor))
     if all_ or since or until or cursor:
         raise UsageError("these options are for the list; leave out the id {id}", id=id_)

@@ -26,7 +26,7 @@ def declare(parser: Parser) -> None:
 
 
 def backup(session: TerminalSession, *, folder: Path) -> int:
-    """Put a dated copy of the home into `folder`, and print the command that restores it. Damage gives 1."""
+    """Put a dated copy of the home into `folder`, and print the command that restores it."""
     if (folder / SETTINGS).exists():  # `restore` and `audit` would take the folder itself, and not the newest copy
         raise LocalError("{path} is a node folder or a copy of one; give another folder for backups", path=folder)
     for partial in remove_partial_backups(session.home, folder):

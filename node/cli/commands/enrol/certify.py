@@ -10,6 +10,7 @@ from ledger.authority.evaluate import Standing
 from node.app.admin.certify import (
     CertificateChange,
     CertifyPlan,
+    confirm_side_effects,
     draft_certificates,
     find_key_cards,
     plan_certificates,
@@ -84,10 +85,11 @@ def certify(
     if name is not None and len(applicants) != 1:
         raise UsageError("--name can be used with only one card")
     acts = draft_certificates(people.authority, owner, applicants, rank=rank, unit=unit, roles=role, name=name)
-    acts = with_own_names(people, owner.public, acts, same_person=same_person)
+    acts = with_own_names(session, people, owner.public, acts, same_person=same_person)
     plan = plan_certificates(session, people, owner.public, acts, correct=correct)
     if not session.json:
         _print_plan(plan)
+    confirm_side_effects(session, plan)
     is_change = any(change.before and (change.is_needed or change.corrects) for change in plan.changes)
     if is_change and can_ask() and not confirmed(yes=session.yes):
         note(_("nothing was signed"))
@@ -139,15 +141,6 @@ def _print_plan(plan: CertifyPlan) -> None:
             note(_("To be certified: {card}").format(card=_certificate_text(change.act)))
         elif change.before is not None and (change.is_needed or change.corrects):
             _print_change(change, change.before)
-    if plan.uncertified:
-        text = _("These keys and their entries become invalid until they are certified again: {names}")
-        alarm(text.format(names=", ".join(standing.name for standing in plan.uncertified)))
-    if plan.reinstated:
-        text = _(
-            "This cancels the revocation of {names}: they can read and write again. Revoke them again right "
-            "afterwards: hamkor revoke"
-        )
-        alarm(text.format(names=", ".join(standing.name for standing in plan.reinstated)))
     say_left_behind(plan.left_behind, is_revocation=False)
 
 
@@ -159,12 +152,6 @@ def _print_change(change: CertificateChange, before: Standing) -> None:
         alarm(_("What was written in {old} will belong to {new}, also in earlier figures.").format(**units))
     elif before.unit != change.act.unit:
         say(_("What was written so far stays with {old}. If that unit was mistyped, add --correct.").format(**units))
-    for text, ids in (
-        (_("This key's orders to erase these texts lapse, so they can be read again: {ids}"), change.lapsing_orders),
-        (_("This key's earlier orders to erase these texts count again: {ids}"), change.reviving_orders),
-    ):
-        if ids:
-            alarm(text.format(ids=", ".join(text_id[:10] for text_id in ids)))
     if change.still_reads is not None:
         say(
             _("Sealed records that this key can read now, and will still be able to read: {count}").format(

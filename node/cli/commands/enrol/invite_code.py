@@ -135,7 +135,7 @@ def _decide_on_guest(
             return 1
     people = fetch_people(home.charter(), node)
     acts = draft_certificates(people.authority, certifier, [card])
-    (act,) = with_own_names(people, certifier.public, acts, same_person=False)
+    (act,) = with_own_names(session, people, certifier.public, acts, same_person=False)
     ids = sign_acts(session, key, [act], node) if find_needed(home.charter(), people, certifier.public, [act]) else []
     with suppress(HamkorError):  # the code may have expired meanwhile, but the certificate is valid
         send(node, VisitRequest(secret=secret, state="done", file=encode_invitation(invitation_of(home)[0])))

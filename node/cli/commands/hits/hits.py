@@ -14,16 +14,17 @@ from node.app.hits.keeping import follow_outdated_records
 from node.app.hits.news import mark_seen
 from node.app.hits.queries import read_hits
 from node.app.hits.summaries import approval_notice, review_notices
-from node.cli.parsing.arguments import Parser, add_key, add_why, add_yes, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_limit, add_why, add_yes, list_of, runs
 from node.cli.terminal.output import alarm, bold, note, print_json, say, say_lines
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
-from node.cli.views.gaps import count_masked, print_cut_notice
+from node.cli.views.gaps import choose_limit, count_masked, print_cut_notice
 from node.cli.views.hit_lines import target_lines, waiting_lines
 from node.cli.views.written import print_delivery
 from node.client import Node
 from node.text.cut_list import cut_by_option
 from node.text.i18n import _
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -43,14 +44,14 @@ def declare(parser: Parser) -> None:
         action="store_true",
         help=_("watch the matching targets for another 180 days; by default, all that are ending or have ended"),
     )
-    parser.add_argument("--limit", type=int, default=20)
+    add_limit(parser)
     add_yes(parser)
     add_why(parser)
     add_key(parser)
 
 
 def hits(
-    session: TerminalSession, *, words: list[str], agree: bool, drop: bool, limit: int, renew: bool = False
+    session: TerminalSession, *, words: list[str], agree: bool, drop: bool, limit: int | None, renew: bool = False
 ) -> int:
     """List, approve, drop or renew targets. Exits with 1 if there is nothing to show, or nothing was signed."""
     with session.node() as node:
@@ -58,7 +59,7 @@ def hits(
             return _approve_waiting(session, node, words)
         if drop or renew:
             return _decide_kept(session, node, words, renews=renew)
-        text, limit = " ".join(words), max(1, limit)
+        text, limit = " ".join(words), max(1, choose_limit(session, limit, list_limits.FIND_ROWS))
         answer = read_hits(session, node, words=text, limit=limit, review=True, with_marked=True)
         if followed := follow_outdated_records(session, node, answer):
             print_notices(followed)

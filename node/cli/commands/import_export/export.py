@@ -112,4 +112,4 @@ def export_table(
         return StorageError.exit_code
     if table.records:
         return 0
-    return session.coverage.empty_status if sealed else 1  # without --sealed, no key would add a record
+    return 1

@@ -9,14 +9,13 @@ from itertools import groupby
 
 from node.api.arguments import MATCHES_MAX
 from node.api.calls.search import SearchMatch
-from node.api.incomplete import STATUS
 from node.api.row_state import is_in_force, is_standing
 from node.app.analysis.lookup import Lookup, list_latest, look_up
 from node.app.core.typed_text import text_of
 from node.app.network.freshness import warn_if_stale
 from node.app.reading.reader import describe_partial_match, open_reading
 from node.app.records.find import SearchResult, read_search, save_search
-from node.cli.parsing.arguments import Parser, add_own_key, add_text, add_why, runs
+from node.cli.parsing.arguments import Parser, add_limit, add_own_key, add_text, add_why, runs
 from node.cli.terminal.output import (
     alarm,
     bold,
@@ -31,7 +30,7 @@ from node.cli.terminal.output import (
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.row_lines import hit_line
 from node.cli.terminal.session import TerminalSession
-from node.cli.views.gaps import count_masked, print_cut_notice
+from node.cli.views.gaps import choose_limit, count_masked, print_cut_notice
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
@@ -53,7 +52,7 @@ def declare(parser: Parser) -> None:
             " tag: near:LAT,LON,KM plate: phone:"
         ),
     )
-    parser.add_argument("--limit", type=int, default=list_limits.FIND_ROWS)
+    add_limit(parser)
     parser.add_argument("--format", choices=("text", "json", "ids"), default="text")
     parser.add_argument("--save", metavar="NAME", help=_("save the query, to use it later as @NAME"))
     parser.add_argument(
@@ -66,7 +65,13 @@ def declare(parser: Parser) -> None:
 
 
 def find(
-    session: TerminalSession, *, words: list[str], limit: int, format_: str, save: str | None, partly: bool = False
+    session: TerminalSession,
+    *,
+    words: list[str],
+    limit: int | None,
+    format_: str,
+    save: str | None,
+    partly: bool = False,
 ) -> int:
     """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched."""
     text = text_of(words, _("Plate, phone or name?"))
@@ -75,6 +80,7 @@ def find(
         if save:
             save_search(session.home, save, query)
         is_for_person = format_ == "text" and not session.json
+        limit = choose_limit(session, limit, list_limits.FIND_ROWS if format_ == "text" else MATCHES_MAX)
         lookup = look_up(session, node, query, partial(list_latest, limit=limit, is_for_person=is_for_person))
     outcome = lookup.listing
     if session.json or format_ == "json":
@@ -85,13 +91,11 @@ def find(
     else:
         _print_text(lookup, limit, partly=partly)
         warn_if_stale(session)
-    if outcome.answer.get("coming") or outcome.answer.get("held_back"):
-        return STATUS
     lists_followed = session.json or format_ != "ids"
     has_followed = lists_followed and lookup.connections and lookup.connections.followed.records
     has_alert = lists_followed and lookup.has_unlisted_alert
     is_found = outcome.matches or has_followed or has_alert or (partly and lookup.partial_matches)
-    return 0 if is_found else session.coverage.empty_status
+    return 0 if is_found else 1
 
 
 def _describe_for_programs(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> dict[str, object]:

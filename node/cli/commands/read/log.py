@@ -142,7 +142,7 @@ def _print_period(session: TerminalSession, key: str, period: TimeLimits, limit:
         print_readings(readings)
         print_cut_notice(cut_by_option(readings["rows"], readings["total"], LIMIT_MAX))
         note(_("Reading an unmarked record leaves no trace, and a reading with a locked key names only an account."))
-    return 0 if answer["total"] or reading_count else session.coverage.empty_status
+    return 0 if answer["total"] or reading_count else 1
 
 
 def _read_cursor_or_time(word: str) -> int | str:

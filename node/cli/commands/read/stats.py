@@ -39,7 +39,7 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
         if session.json:
             contradicted = {"contradicted": outcome.contradicted_count} if outcome.contradicted_count else {}
             print_json({**answer, "query": outcome.query, **contradicted, **describe_unfollowed(outcome.gap_notices)})
-            return 0 if rows else session.coverage.empty_status
+            return 0 if rows else 1
         if outcome.query:
             from node.text.queries import query_notice  # imported late: it loads the search code
 
@@ -49,11 +49,11 @@ def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
             from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
 
             print_notices([no_match_notice(node, outcome.query), *explain_empty_figures(session, node, outcome.query)])
-            return session.coverage.empty_status
+            return 1
     if rows:
         table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])
     print_notices(outcome.double_count_notices)
-    return 0 if rows else session.coverage.empty_status
+    return 0 if rows else 1
 
 
 def _format_row(row: StatsRow, by: str) -> tuple[str, int, Decimal, str]:

@@ -37,7 +37,7 @@ def wanted(session: TerminalSession, *, follow: bool) -> int:
         else:
             _print_list(listed, has_time=follow, has_gaps=session.coverage.has_gaps)
         sys.stdout.flush()
-    return session.coverage.empty_status if is_empty else 0
+    return 1 if is_empty else 0
 
 
 def _print_list(listed: Wanted, *, has_time: bool, has_gaps: bool) -> None:

@@ -8,10 +8,10 @@ from node.api.request import as_value, send
 from node.app.core.results import WriteResult
 from node.app.reading.reader import open_reading
 from node.app.teamwork.reviews import keep_records, load_due_records, set_review_term
-from node.cli.parsing.arguments import Parser, add_key, add_own_key, add_why, add_yes, command, list_of, runs
+from node.cli.parsing.arguments import Parser, add_key, add_limit, add_own_key, add_why, add_yes, command, list_of, runs
 from node.cli.terminal.output import format_type, note, print_json, table
 from node.cli.terminal.session import TerminalSession
-from node.cli.views.gaps import count_masked, print_cut_notice
+from node.cli.views.gaps import choose_limit, count_masked, print_cut_notice
 from node.text.cut_list import cut_by_option
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
@@ -23,7 +23,7 @@ from protocol import list_limits
 def declare(parser: Parser) -> None:
     runs(parser, due, "hamkor review")
     parser.add_argument("--all", action="store_true", help=_("include the records of all agencies"))
-    parser.add_argument("--limit", type=int, default=40)
+    add_limit(parser)
     add_why(parser)
     add_own_key(parser)
     commands = parser.add_subparsers(metavar="COMMAND", required=False)
@@ -32,7 +32,7 @@ def declare(parser: Parser) -> None:
         commands, "due", due, _("list the records due for review, the longest overdue first"), "hamkor review due"
     )
     sub.add_argument("--all", action="store_true", help=_("include the records of all agencies"))
-    sub.add_argument("--limit", type=int, default=40)
+    add_limit(sub)
     add_why(sub)
     add_own_key(sub)
 
@@ -81,9 +81,9 @@ def declare(parser: Parser) -> None:
     add_key(sub)
 
 
-def due(session: TerminalSession, *, all_: bool, limit: int) -> int:
+def due(session: TerminalSession, *, all_: bool, limit: int | None) -> int:
     """List the records that are due for review. Exit with 1 if there is none."""
-    rows_max = max(limit, list_limits.REVIEW_JSON_ROWS if session.json else 1)
+    rows_max = max(1, choose_limit(session, limit, list_limits.LISTED_ROWS))
     with open_reading(session) as node:
         answer = load_due_records(session, node, of_all_agencies=all_, limit=rows_max)
     session.coverage.claims(Claim.LIST if answer["rows"] else Claim.ALL)

@@ -3,12 +3,10 @@
 from pathlib import Path
 
 from node.app.admin.units import plan_team, sign_team
-from node.app.core.interaction import can_ask, confirmed
 from node.cli.parsing.arguments import Parser, add_agency_key, runs
-from node.cli.terminal.output import alarm, note, print_json, say
+from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
-from node.text.labels import type_label
 
 
 def declare(parser: Parser) -> None:
@@ -20,21 +18,10 @@ def declare(parser: Parser) -> None:
 
 
 def team(session: TerminalSession, *, unit: str, agency: list[str], key: Path) -> int:
-    """Sign the list of a team's agencies. If that would undo answers, show them first, and ask a person."""
+    """Sign the list of a team's agencies. If that would undo answers, they are shown first."""
     plan = plan_team(session, key, unit, agency)
     if plan.present is not None and plan.is_needed:
         note(_("until now: {state}").format(state=", ".join(plan.present) or "–"))
-    if plan.undone and not session.json:
-        alarm(
-            _("These answers will no longer count as the word of {unit}: {count}").format(
-                unit=unit, count=len(plan.undone)
-            )
-        )
-        for row in plan.undone:
-            say(f"  {row['short']}  {type_label(row['type'])}  {row['step']}  {row['agency']}")
-    if plan.undone and can_ask() and not confirmed(yes=session.yes):
-        note(_("nothing was signed"))
-        return 1
     ids = sign_team(session, key, plan)
     if session.json:
         print_json({"ids": ids, "undone": plan.undone})

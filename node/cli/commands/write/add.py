@@ -85,13 +85,13 @@ def add(
     if _is_table(file=file, fields=fields):
         return _add_table(session, readers=readers, file=file, type_=type_)
     if edit:
-        template = _build_template(type_=type_, fields=fields, file=file)
+        template = _build_template(session, type_=type_, fields=fields, file=file)
         refuse_editor(sealed=Protector(session).plan(type_, template, readers).is_sealed)
         with typed(session, type_) as text:
             return write_record(session, type_, _edit_until_valid(session, type_, template, text), readers=readers)
-    records = given_fields(empty=False, fields=fields, file=file)
+    records = given_fields(session, empty=False, fields=fields, file=file)
     changes = read_records(session, type_, records, readers)
-    if len(changes) == 1 and session.is_answering:
+    if len(changes) == 1 and changes[0].is_sealed:
         from node.app.submission.submit import submit_record  # imported late: it loads the forms
 
         return submit_record(session, changes[0]).written
@@ -141,8 +141,8 @@ def _edit_until_valid(
         mistakes = [">>> " + _(problem.template).format(**problem.values) for problem in problems]
 
 
-def _build_template(*, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
+def _build_template(session: TerminalSession, *, type_: str, fields: list[str], file: str | None) -> dict[str, Value]:
     """Return the editor's initial fields: those of the command line, then the missing required ones, empty."""
-    typed_fields = given_fields(empty=True, fields=fields, file=file)[0][1]
+    typed_fields = given_fields(session, empty=True, fields=fields, file=file)[0][1]
     required: list[str] = type_schema(type_)["required"]
     return typed_fields | {name: "" for name in required if name not in typed_fields and name != "counting_agency"}

@@ -41,7 +41,7 @@ def amend(session: TerminalSession, *, id_: str, fields: list[str], unset: list[
             return write_changes(session, [read_form_correction(session, target, changed)])
     else:
         check_removal_alone(fields, unset or [], target.values)
-        changed = amended_fields(settle_amounts(fields), target.values)
+        changed = amended_fields(settle_amounts(session, fields), target.values)
         for name, count in dropped(target.values, changed).items():
             message = _(
                 "{name}: {count} earlier values are replaced; to add a value instead: hamkor fix {id} '{name}+=...'"

@@ -5,6 +5,7 @@ import shlex
 from keys.errors import UsageError
 from node.api.calls.rows import ProposedChange
 from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
@@ -41,11 +42,12 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
         return settle(session, id_=id_, take=take)
     with open_reading(session) as node:
         rows = send(node, ConflictsRequest(prefix=id_ and parse_id_prefix(id_), **session.purpose()))
+    session.coverage.claims(Claim.MATCHES)
     if id_ is not None:
         rows = [row for row in rows if row["id"].startswith(parse_id_prefix(id_))]
     if session.json:
         print_json(rows)
-        return 0 if rows else session.coverage.empty_status
+        return 0 if rows else 1
     for row in rows:
         _print_record(row)
     count_masked(rows)
@@ -60,7 +62,7 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
             note(_("to choose single items of a list, for example: {command}").format(command=example))
     else:
         note(_("there are no conflicts on this node"))
-    return 0 if rows else session.coverage.empty_status
+    return 0 if rows else 1
 
 
 def _print_record(row: ConflictRow) -> None:

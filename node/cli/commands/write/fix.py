@@ -71,7 +71,7 @@ def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[st
     target = shown_target(session, id_=id_)
     if fields or unset:
         check_removal_alone(fields, unset or [], target.values)
-        changed = changes(target.type, settle_amounts(fields), target.values)
+        changed = changes(target.type, settle_amounts(session, fields), target.values)
         changed |= removed_fields(unset or [], {**target.values, **changed})
     elif can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)

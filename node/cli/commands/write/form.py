@@ -106,7 +106,7 @@ def new(
     """Write a record through its form, for `new` and `seizure`. A complete command line needs no form."""
     owner, now_ms = session.officer, wall_ms()
     type_, fields = choose_type(type_, fields)
-    typed_fields = LedgerNames(session).read(type_, parse_fields(settle_amounts(fields)))
+    typed_fields = LedgerNames(session).read(type_, parse_fields(settle_amounts(session, fields)))
     filled = fill_record(type_, typed_fields, owner, now_ms)
     if not can_ask() or (typed_fields and not record_problems(type_, filled)):
         files = _to_form_files([path.resolve() for path in photo])
@@ -130,7 +130,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
     may_resume = is_plain and not answers.given and "record" not in answers.values
     if may_resume and (draft := _resume_draft(session, questions, type_=type_)):
         answers = replace(draft, lines=draft.lines | answers.lines, values=draft.values | answers.values)
-    is_asked = not session.yes and must_choose_readers(answers, readers)
+    is_asked = must_choose_readers(answers, readers)
     readers = choose_readers(session, answers, readers)
     answers.given = {name: value for name, value in answers.given.items() if name != "counting_agency"}
     protector = Protector(session)

@@ -23,5 +23,5 @@ def step(session: TerminalSession, *, id_: str, step: str, fields: list[str], fi
     """Write any step that the record's type has, or many from a file."""
     target = target_of(session, id_)
     check_has_no_command(step)
-    entries = given_fields(empty=True, fields=fields, file=file)
+    entries = given_fields(session, empty=True, fields=fields, file=file)
     return write_changes(session, read_steps(session, target, step, entries))

@@ -95,7 +95,7 @@ def test_person_confirms_a_removal_from_another_agencys_case_and_a_script_is_tol
     with answering("no"):
         town.refused(line, "Karimov")
     assert is_in_case(town, case)
-    assert "belongs to scc" in town.ok(line, "Karimov")
+    assert "belongs to scc" in town.ok(f"{line} --allow ended-tie", "Karimov")
     assert not is_in_case(town, case)
 
 

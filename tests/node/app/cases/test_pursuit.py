@@ -158,7 +158,9 @@ def test_handover_names_a_sealed_alert_of_the_story_that_the_receiver_cannot_rea
 
 
 def test_alert_is_not_taken_for_an_exhibits_seizure_without_a_word(town):
-    assert "is no seizure" in town.ok(f"add evidence exhibit_no=1 object=bag record={send_another()}", "Karimov")
+    assert "is no seizure" in town.ok(
+        f"add evidence exhibit_no=1 object=bag record={send_another()} --allow value", "Karimov"
+    )
 
 
 @pytest.mark.slow

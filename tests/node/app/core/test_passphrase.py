@@ -45,14 +45,14 @@ def pipe() -> Iterator[tuple[int, int]]:
 def test_new_passphrase_is_asked_for_until_it_was_typed_twice(
     typed: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    typed += ["sir", "sir", "left over"]
-    assert ask(new=True) == b"sir"
+    typed += ["sir soz 1", "sir soz 1", "left over"]
+    assert ask(new=True) == b"sir soz 1"
     assert typed == ["left over"]
-    typed[:] = ["sir", "sit", "", "sir", "sir"]
-    assert ask(new=True) == b"sir"
+    typed[:] = ["sir soz 1", "sit soz 1", "", "sir", "sir soz 1", "sir soz 1"]
+    assert ask(new=True) == b"sir soz 1"
     told = capsys.readouterr().err
     assert "differ" in told
-    assert "empty" in told
+    assert told.count("at least 8 characters") == 2
     assert "--no-passphrase" not in told, "an officer's key must have one"
 
 
@@ -79,7 +79,7 @@ def test_end_of_input_at_the_prompt_is_an_error(typed: list[str]) -> None:
 
 def test_empty_new_passphrase_is_refused_from_a_descriptor(pipe: tuple[int, int]) -> None:
     os.close(pipe[1])
-    with pytest.raises(KeyFileError, match="empty"):
+    with pytest.raises(KeyFileError, match="at least 8 characters"):
         ask(pipe[0], new=True)
 
 
@@ -109,12 +109,10 @@ def test_without_a_terminal_a_descriptor_is_asked_for(monkeypatch: pytest.Monkey
         ask()
 
 
-@pytest.mark.parametrize(
-    ("passphrase", "is_new", "is_warned"),
-    [("short", True, True), ("олтин калит", True, True), ("twelve chars", True, False), ("short", False, False)],
-)
-def test_script_is_warned_of_a_short_new_passphrase(pipe, capsys, passphrase, is_new, is_warned) -> None:
-    os.write(pipe[1], f"{passphrase}\n".encode())
-    assert ask(pipe[0], new=is_new) == passphrase.encode()
-    printed = capsys.readouterr()
-    assert (printed.out, "is short" in printed.err) == ("", is_warned)
+@pytest.mark.parametrize("passphrase", ["short", "етти та", "  seven 7  "])
+def test_new_passphrase_of_fewer_than_eight_characters_is_refused(pipe, passphrase) -> None:
+    os.write(pipe[1], f"{passphrase}\n{passphrase}\nсаккизта\n".encode())
+    with pytest.raises(KeyFileError, match="at least 8 characters"):
+        ask(pipe[0], new=True)
+    assert ask(pipe[0]) == passphrase.encode(), "an old key still opens"
+    assert ask(pipe[0], new=True) == "саккизта".encode()

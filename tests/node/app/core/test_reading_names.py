@@ -20,7 +20,7 @@ def test_readings_before_a_sealed_write_look_like_any_other(town):
     person = {"names": [{"name": "Ochilov Davron"}], "phones": ["+998901234567"]}
     marked = add("person", {**person, "handling": {"tlp": "AMBER"}})
     sealed = add("person", {"names": [{"name": "Qodirov Burgut"}]}, readers=["Karimov"])
-    town.ok(f"same {marked} {sealed}", "Karimov")
+    town.ok(f"same {marked} {sealed} --allow shown-link", "Karimov")
     town.ok(f"fix {sealed} phones=+998901234567 --why 'case 7'", "Karimov")
     town.ok("add person names=Burgut phones=+998901234567 --to Karimov --yes --why 'case 8'", "Karimov")
     town.ok(f"fix {marked} date_of_birth=1984 --why 'case 9'", "Karimov")

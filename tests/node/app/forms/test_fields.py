@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 from keys.errors import FormatError, HamkorError, UsageError
 from keys.keyfile import KdfCost, KeyOwner, create_key_file
 from keys.signing import SigningKey
+from node.app.core.session import Session
 from node.app.forms.fields import parse_fields
 from node.cli import main
 from node.cli.parsing.field_input import given_fields
@@ -28,7 +29,7 @@ def read(
     """The fields of each record that `hamkor add` would write."""
     if monkeypatch is not None:
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(stdin.encode())))
-    found = given_fields(fields=words, file=file, empty=empty)
+    found = given_fields(Session(), fields=words, file=file, empty=empty)
     return [parse_record(encode_record("seizure", fields)).fields for _where, fields in found]
 
 

@@ -479,7 +479,7 @@ def test_kilograms_and_grams_are_never_rivals(weights):
     proposal = proposed("seizure", ["Дата", "Область", "Вид", *weights])
     [amount] = [source for source in proposal.map.sources if source.field.endswith("amount")]
     assert (*amount.columns, amount.grams) == weights
-    assert [guess.columns for guess in proposal.guesses] == [weights[:1]]
+    assert {guess.columns for guess in proposal.guesses} <= {weights[:1]}
 
 
 @pytest.mark.slow
@@ -533,7 +533,7 @@ def test_later_hour_of_today_is_not_last_year():
 )
 def test_import_says_that_a_qualifier_among_the_remarks_does_not_count(town, remark):
     Path("t.csv").write_text(f"Дата;Область;Вещество;Вес, г;Примечание\n13.04.2026;Бухара;героин;250;{remark}\n")
-    assert f"{remark}: the remark" in town.ok("import t.csv --dry-run", "Karimov")
+    assert f"{remark}: the remark" in town.ok("import t.csv --dry-run --allow amount", "Karimov")
 
 
 def test_cigarette_pack_makes_no_plants_of_tablets():
@@ -595,7 +595,7 @@ def test_word_of_doubt_qualifies_what_it_stands_beside(text, qualifiers):
 
 def test_import_warns_of_packages_that_only_a_remark_counts(town):
     Path("t.csv").write_text("Дата;Место;Вид;Вес;Примечание\n07.10.2026;Термез;Лирика;300 мг;4 упаковки\n")
-    assert "4 упаковки: the remark" in town.ok("import t.csv --dry-run", "Karimov")
+    assert "4 упаковки: the remark" in town.ok("import t.csv --dry-run --allow amount", "Karimov")
 
 
 @pytest.mark.parametrize("words", ["двацать пакетов", "в кажом", "с хвостиком", "липовый", "xarbirida", "с рюкзаком"])

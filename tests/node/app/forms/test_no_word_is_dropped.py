@@ -14,12 +14,14 @@ from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.figure_words import with_name_filters
 from ledger.search.language.periods import parse_period
 from ledger.search.query import parse_query, split_query, with_period, without_question_words
+from node.app.core.interaction import QuestionKind
+from node.app.core.session import Session
 from node.app.forms.drug_forms import FORMS, form_of
 from node.app.forms.normalize import fit, record_filler
 from node.app.forms.regions import place_of
 from node.app.tables.headers.column_samples import sample_columns
 from node.app.tables.importing.header_rows import find_header, with_one_header
-from node.app.tables.importing.map_choice import refuse_doubtful_guesses
+from node.app.tables.importing.map_choice import refuse_guesses
 from node.app.tables.propose_map import likeliest
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
@@ -67,7 +69,7 @@ def imported(folder: Path, *lines: str) -> list[dict[str, Any]]:
     sheet = with_one_header(sheet_of(folder / "t.csv", "t.csv"))
     header = find_header(sheet, "")
     proposal = likeliest(header.cells, "", sample_columns(sheet.rows(), header))[0]
-    refuse_doubtful_guesses(proposal.guesses)
+    refuse_guesses(Session(allowed={QuestionKind.COLUMN}), proposal.guesses)
     if proposal.guesses or proposal.unknown:
         raise UsageError(f"shown: {proposal.guesses} {proposal.unknown}")
     rows = [*Table(sheet, proposal.map, proposal.type)]

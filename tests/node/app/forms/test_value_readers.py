@@ -184,8 +184,8 @@ def test_words_beside_a_plate_do_not_settle_a_conflict_about_the_text() -> None:
 
 @pytest.mark.parametrize("text", ["не 01A123BC", "MAN 18 TGX 440", "VAZ 2107", "Nexia 3", "BMW X5"])
 def test_no_guess_is_signed_as_a_plate(text: str) -> None:
-    with pytest.raises(UsageError, match=r"is not a plate|are invalid"):
-        KARIMOV.draft_record("seizure", **example("seizure") | {"vehicles": text})
+    fields = KARIMOV.draft_record("seizure", **example("seizure") | {"vehicles": text}).fields
+    assert (fields.get("vehicles", []), text in fields["narrative"]) == ([], True)
 
 
 def test_a_correction_keeps_the_values_that_the_record_has() -> None:

@@ -130,7 +130,7 @@ def test_slash_separates_only_whole_phones(text, count):
     assert fit(type_schema("seizure"), {"phones": text}, NOW_MS)["phones"] == ["+998901112233", "+998914445566"][:count]
 
 
-def test_target_that_is_denied_is_not_wanted(town):
+def test_target_that_seems_to_be_denied_is_pointed_out_and_stops_no_alert(town):
     for target in (
         "80B855CA emas, 80B856CA",
         "не 80 B 657 CA а 80B658CA",
@@ -143,7 +143,7 @@ def test_target_that_is_denied_is_not_wanted(town):
         "30B555KA - неверный",
         "не Рахимов, а Рахмонов Азиз",
     ):
-        assert "wanted too" in town.refused(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
+        assert "wanted too" in town.ok(f"alert send --to mia-hq --target '{target}' Stop", "Karimov")
     for target in (
         "80B855CA не останавливать",
         "не белая, 80B856CA",
@@ -292,7 +292,7 @@ def test_rows_of_one_record_may_repeat_each_other(town, amounts, is_doubted):
     rows = "".join(f"7;01.03.2026;Навои;героин;{amount}\n" for amount in amounts.split("|"))
     Path("t.csv").write_text(f"N;Дата;Область;Вид;Вес, г\n{rows}")
     Path("m.toml").write_text('[options]\ngroup = "N"\n')
-    assert ("may repeat" in town.ok("import t.csv --yes --map m.toml", "Karimov")) == is_doubted
+    assert ("may repeat" in town.ok("import t.csv --yes --map m.toml --allow amount", "Karimov")) == is_doubted
 
 
 @pytest.mark.parametrize("name", ["анаша (трава)", "анаша сушеная", "quritilgan anasha"])

@@ -78,7 +78,9 @@ def test_person_who_declines_a_standing_purpose_reads_nothing_whatever_would_mat
 
 def test_person_agrees_once_for_each_text_which_is_not_saved(town, marked, monkeypatch):
     monkeypatch.setenv("HAMKOR_WHY", SECRET)
-    assert "every agency can read the purpose" in town.ok("find Oddiy", "Karimov")  # a script agrees to nothing
+    told = town.refused("find Oddiy", "Karimov")  # a script agrees to nothing
+    assert ("every agency can read the purpose" in told, marked[:7] in told) == (True, False)
+    assert marked[:7] in town.ok("find Oddiy --allow purpose", "Karimov")  # that holds for one command
     with answering("yes"):
         assert marked[:7] in town.ok("find Oddiy", "Karimov")
         assert "HAMKOR_WHY" not in town.ok("find Oddiy", "Karimov")

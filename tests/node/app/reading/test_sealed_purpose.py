@@ -6,6 +6,7 @@ import pytest
 
 from tests.histories.shifts import running, unlocked
 from tests.support.cluster import until
+from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import town
 
 __all__ = ["town"]
@@ -59,7 +60,7 @@ def test_marked_plain_record_that_is_only_counted_or_followed_gets_no_secret_pur
     tip_id = town.json(tip, "Tosheva")["ids"][0]
     seizure = "add seizure seized_at=now region=UZ-SU items='opium 3 kg' vehicles=60M600MM handling.tlp=AMBER"
     with running("mia-hq") if is_running else nullcontext(), unlocked("Karimov"), monkeypatch.context() as patch:
-        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        set_agreed_purpose(patch, "operation Lochin")
         assert "also known" in town.ok(f"{seizure} --to mia-hq --yes", "Karimov")
         assert "opium" in town.ok("find 60M600MM type:seizure", "Karimov")
     readings = town.ok(f"consultations {tip_id}")
@@ -85,7 +86,7 @@ def test_writing_on_a_sealed_record_publishes_no_purpose_for_the_plain_ones_that
     case = add("case title=Termiz --to scc-hq")
     town.ok(f"link {case} {seizure} --relation includes", "Karimov")
     with monkeypatch.context() as patch:
-        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        set_agreed_purpose(patch, "operation Lochin")
         town.ok(line.format(case=case, exhibit=exhibit), "Karimov")
     assert "Lochin" not in town.ok(f"consultations {seizure}")
 
@@ -117,6 +118,6 @@ def test_purpose_stays_secret_if_the_sealed_record_is_named_second(town, monkeyp
     plain = town.json(f"{seizure} vehicles=60M600MM", "Tosheva")["ids"][0]
     sealed = town.json(f"{seizure} --to mia-hq", "Karimov")["ids"][0]
     with monkeypatch.context() as patch:
-        patch.setenv("HAMKOR_WHY", "operation Lochin")
+        set_agreed_purpose(patch, "operation Lochin")
         town.run(line.format(plain=plain, sealed=sealed), "Karimov")
     assert "Lochin" not in town.run(f"consultations {plain}")[1]

@@ -24,7 +24,7 @@ def test_copy_has_the_corrections_and_the_mark_and_its_exhibits_are_not_lost(tow
     own = write(town, f"add evidence exhibit_no=1 object=bag record={seizure}")
     other = write(town, f"add evidence exhibit_no=2 object=box record={seizure}", "Karimov")
     write(town, f"comment {seizure} weighed")
-    write(town, f"fix {seizure} items='geroin 700 g kukun' handling.tlp=AMBER")
+    write(town, f"fix {seizure} items='geroin 700 g kukun' handling.tlp=AMBER --allow amount")
     revoke(town, last)
     _status, copy, said = town.run(f"add --again {seizure}", "Karimov")
     shown = town.json(f"show {copy} --why 'case 7'", "Karimov")

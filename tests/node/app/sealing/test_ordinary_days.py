@@ -12,7 +12,7 @@ __all__ = ["town"]
 
 def test_an_officer_moves_to_another_agency(town: Town) -> None:
     old, theirs = town.report("eski --to scc", "Tosheva"), town.report("ularniki --to sss", "Umarov")
-    town.ok("revoke 'scc Aliyev' --reason moved --yes", "scc")
+    town.ok("revoke 'scc Aliyev' --reason moved --yes --allow void", "scc")
     town.hire("Aliyev", "sss", "sss-hq", "moved")
     new = town.report("yangi --to scc", "Tosheva")
     town.page(theirs, "Umarov")
@@ -24,7 +24,7 @@ def test_an_officer_moves_to_another_agency(town: Town) -> None:
 
 def test_an_officer_leaves(town: Town, monkeypatch) -> None:
     record = town.report("eski --to Tosheva", "Umarov")
-    assert "hamkor --home mia-hq stolen" in town.ok("revoke tosheva --reason left --yes", "scc")
+    assert "hamkor --home mia-hq stolen" in town.ok("revoke tosheva --reason left --yes --allow void", "scc")
     assert "scc Tosheva: key" in town.page(record).partition("keep what they already received")[2]
     monkeypatch.setattr("node.cli.commands.enrol.namesakes.needed", lambda _: "Tosheva N.")
     card = town.card("Tosheva", "scc", "scc-hq", "namesake")
@@ -46,7 +46,7 @@ def test_a_laptop_is_lost_and_replaced(town: Town) -> None:
     assert (record[:7] in text, other[:7] in text) == (True, False)
     assert "NOT REVOKED: the key of Yusupov" in text
     assert {row["name"] for row in town.json("authority")["keys"] if row["ended"]} == {"imt-4", "Aliyev"}
-    assert "two keys" in town.hire("Aliyev", "scc", "imt-4", "anew")
+    town.hire("Aliyev", "scc", "imt-4", "anew", options="--same-person")
     town.page(record, "Umarov")
     assert "uniki" in town.page(record, "anew")
 

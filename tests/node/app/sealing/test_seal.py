@@ -109,15 +109,16 @@ def test_readers_that_a_form_has_shown_are_not_shown_or_confirmed_again(staff):
     assert lines == []
 
 
-def test_a_red_record_for_a_familiar_list_stops_a_person_but_no_script(staff):
+def test_a_red_record_for_a_familiar_list_is_asked_about_and_stops_a_script(staff):
     staff.make_list("Karimov", "shamol", "Karimov")
     with scripted() as lines:
         write(staff.session("Karimov", yes=True), ["shamol"], {})
         write(staff.session("Karimov"), ["shamol"], RED)
-    assert lines == [FOR_LIST, LIST_WARNING]
+    assert lines[:2] == [FOR_LIST, LIST_WARNING]
+    assert lines[2].startswith("nothing was written")
     with talking("no") as lines:
         write(staff.session("Karimov"), ["shamol"], {}, RED)
-    assert lines == [LIST_WARNING, FOR_LIST, ASKED, "nothing was signed"]
+    assert lines == [LIST_WARNING, ASKED, "nothing was changed; nothing was written"]
 
 
 def test_targets_are_looked_for_in_every_record_but_the_follow_up_of_an_alert(staff):

@@ -357,7 +357,7 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         (("import-csv", table, "--type", "case", "--map", fields), "cannot be written unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--to", "scc"), "--yes"),
         ((*INTEL, f"narrative={WORD}", "--to", "unit-0,oficer 1"), "scc officer 1"),
-        ((*INTEL, f"narrative={WORD}", "--to", ","), "called ','"),
+        ((*INTEL, f"narrative={WORD}", "--to", ","), "list of readers is empty"),
     ):
         status, _, err = office.run(0, *words, by=0)
         assert (status != 0, told in err) == (True, True), (words, err)

@@ -47,12 +47,12 @@ def test_alert_whose_plate_was_read_in_a_report_is_not_also_called_uncertain(tow
     assert (said.count(alert[:7]), "uncertain" in said) == (1, False)
 
 
-def test_stop_with_a_locked_key_says_all_that_was_not_compared(town):
+def test_stop_with_a_locked_key_compares_marked_alerts_and_says_that_sealed_ones_were_not(town):
     add_alert(targets=["01A125BC"], handling=MARKED)
     TOSHEVA.add("vehicle", ["Tosheva"], plate="01A125BC")  # which this node, of another agency, cannot read
     session = Session(home_option=Path("mia-hq"), key_option=Path("Tosheva.key"))
     left_out = [notice.text for notice in _compare_with_wanted(session, read_sought("01A125BC"))[2]]
-    assert [any(word in text for text in left_out) for word in ("marked", "locked")] == [True, True]
+    assert [any(word in text for text in left_out) for word in ("marked", "locked")] == [False, True]
 
 
 def test_search_does_not_say_that_it_was_cut_if_it_was_not(town):

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from protocol import list_limits
+from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import town as town
 
 
@@ -13,7 +14,7 @@ def test_marked_alerts_of_every_batch_are_found(town, monkeypatch):
     for plate in plates:
         fields = f"kind=alert status=actual to=mia-hq instruction=Stop targets={plate} handling.tlp=AMBER"
         town.ok(f"add alert {fields}", "Tosheva")
-    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    set_agreed_purpose(monkeypatch, "case 7")
     Path("t.csv").write_text("\n".join(("plate", *plates)))
     said = "".join(town.run("import t.csv --type vehicle --yes", "Karimov")[1:])
     assert [plate for plate in plates if f"{plate} is WANTED" in said] == [*plates]

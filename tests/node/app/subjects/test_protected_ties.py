@@ -20,6 +20,7 @@ from tests.support.cluster import until
 from tests.support.overhearing import overhearing
 from tests.support.paths import ROOT
 from tests.support.persons import town
+from tests.support.purposes import agreed_purpose
 from tests.support.released import released_program
 from tests.support.sealed_town import answering
 
@@ -106,7 +107,7 @@ def test_a_node_hears_no_name_that_only_the_officer_reads(town, is_home_closed):
         running("mia-hq"),
         overhearing() as sent,
         closed,
-        patch.dict("os.environ", HAMKOR_WHY=f"case {is_home_closed}"),
+        agreed_purpose(f"case {is_home_closed}"),
     ):
         town.ok(f"same {start} {middle}", "Karimov")
         town.ok(f"same {end} {middle}", "Karimov")

@@ -63,7 +63,7 @@ def send_random_alerts(client, draw):
 def test_all_outputs_agree_with_the_list(net, seed, monkeypatch):
     client, draw = net.client("mia"), random.Random(seed)
     alerts = send_random_alerts(client, draw)
-    cameras = next(client.wanted())
+    cameras = next(client.wanted(allow="without-marked"))
     for number, (field, value) in enumerate(THINGS):
         sought = [one for _text, readings in list_sought({field: [value]}) for one in readings]
         matches = WantedList(alerts).compare(sought)
@@ -228,7 +228,7 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
     assert feed(rows) == (0, 0, [])
     assert feed(rows | {2: ALERT | {"targets": ["45J459JJ"]}}) == (0, 0, [update])
     assert feed({1: rows[1]}) == feed({1: rows[1]}) == (0, 0, [update])
-    assert "45J452JJ" in [target["value"] for target in next(client.wanted())]
+    assert "45J452JJ" in [target["value"] for target in next(client.wanted(allow="without-marked"))]
     run(net, "mia", "alert", "cancel", update, "found")
     assert feed({1: rows[1]}) == (0, 1, [])
 
@@ -247,7 +247,7 @@ def test_feed_does_not_retract_a_target_that_an_officer_has_added(net):
         return fed.retracted, [notice.records[0] for notice in fed.notices if notice.kind == "updated_alert"]
 
     assert [feed(), feed()] == [(1, [extended]), (0, [extended])]
-    assert "46J468JJ" in [target["value"] for target in next(client.wanted())]
+    assert "46J468JJ" in [target["value"] for target in next(client.wanted(allow="without-marked"))]
     run(net, "mia", "alert", "cancel", extended, "found")
     assert feed() == (1, [])
 
@@ -423,7 +423,7 @@ def test_look_up_and_cameras_read_a_target_alike(net, target, words, row):
     client = net.client("mia")
     client.add("alert", ALERT | {"targets": [target]})
     assert [match.get("wanted") for match in client.find(words)] == ["wanted"]
-    assert [(wanted["kind"], wanted["value"]) for wanted in next(client.wanted())] == [row]
+    assert [(wanted["kind"], wanted["value"]) for wanted in next(client.wanted(allow="without-marked"))] == [row]
 
 
 def test_feed_names_only_the_targets_that_are_doubtful(net):
@@ -434,10 +434,10 @@ def test_feed_names_only_the_targets_that_are_doubtful(net):
     assert "01A7*7BC" in str(notice)
 
 
-def test_command_without_the_option_for_a_purpose_does_not_advise_it(town):
+def test_new_record_that_no_marked_alert_wants_is_told_nothing_of_them(town):
     town.ok("add alert kind=alert status=actual to=scc-hq targets=01A111AA instruction=x handling.tlp=AMBER", "Karimov")
-    assert "set HAMKOR_WHY" in town.ok("new vehicle plate=01A222AA", "Karimov")
-    assert "add --why" in town.ok("add vehicle plate=01A333AA", "Karimov")
+    for line in ("new vehicle plate=01A222AA", "add vehicle plate=01A333AA"):
+        assert town.run(line, "Karimov")[2] == ""
 
 
 def test_stop_names_the_alert_that_possibly_wants_what_may_also_be_an_id(town):
@@ -610,7 +610,9 @@ def test_update_says_which_name_or_headline_it_takes_off_the_list(town):
     assert "20A555BB: only in the text" in said
     update = f"alert send --update {said.split()[0]} --yes"
     assert "no longer wanted" not in town.ok(f"{update} 'Yoqubov Temur is armed'", "Karimov")
-    assert "20A555BB, Yoqubov, Temur: no longer wanted" in town.ok(f"{update} Armed --headline Car", "Karimov")
+    assert "20A555BB, Yoqubov, Temur: no longer wanted" in town.ok(
+        f"{update} Armed --headline Car --allow not-wanted", "Karimov"
+    )
 
 
 def test_retracting_an_updated_alert_says_that_its_update_stays(town):
@@ -698,12 +700,12 @@ def test_roadside_gets_one_verdict_wherever_the_alert_is_listed(net, target, wor
 @pytest.mark.parametrize(("change", "words"), [
     ("--target 25H802AA", ""), ("--sealed", ""), ("--sealed --target 25H802AA", "--target 25H802AA"),
 ])  # fmt: skip
-def test_stop_on_a_replaced_alert_signs_no_withdrawn_plate_and_publishes_no_secret(town, change, words):
+def test_stop_on_a_replaced_alert_is_not_lost_and_publishes_no_secret(town, change, words):
     alert = town.json("alert send --to scc-hq --target 25H801AA Stop --yes", "Karimov")["ids"][0]
     town.ok(f"alert send --update {alert} Again --yes", "Karimov")
     update = town.json(f"alert send --update {alert} {change} More --yes", "Karimov")["ids"][0]
-    assert f"its update {update[:7]}" in town.refused(f"alert sighting {alert} stopped informer {words}", "Karimov")
-    assert "informer" not in town.ok(f"show {alert}", "Umarov")
+    assert f"its update {update[:7]}" in town.ok(f"alert sighting {alert} stopped informer {words}", "Karimov")
+    assert ("informer" in town.ok(f"show {alert}", "Umarov")) == ("--sealed" not in change)
     town.ok(f"alert sighting {update} stopped informer {words}", "Karimov")
 
 

@@ -36,7 +36,7 @@ def test_next_table_after_a_sealed_one_is_asked_about(town):
     town.ok("import 1.csv --yes --to scc", "Karimov")
     with saying("no"):
         assert "was sealed" in town.refused("import 2.csv", "Karimov")
-    assert "was sealed" in town.ok("import 2.csv --yes", "Karimov")
+    assert "was sealed" in town.refused("import 2.csv --yes", "Karimov")
     town.ok("import 3.csv --yes --publish", "Karimov")
     assert "was sealed" not in town.ok("import 4.csv --yes", "Karimov")
 

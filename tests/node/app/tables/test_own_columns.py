@@ -96,7 +96,7 @@ def test_conditional_format_that_strikes_text_out_gets_one_warning(town):  # noq
             sheet.write_row(line, 0, row.split(";"))
         struck = book.add_format({"font_strikeout": True})
         sheet.conditional_format("A2:F9", {"type": "formula", "criteria": '=$F2="x"', "format": struck})
-    warnings = town.json("import t.xlsx --yes", "Karimov")["warnings"]
+    warnings = town.json("import t.xlsx --yes --allow struck-out", "Karimov")["warnings"]
     assert sum("struck out" in warning for warning in warnings) == 1
 
 

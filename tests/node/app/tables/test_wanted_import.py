@@ -55,7 +55,7 @@ def test_person_is_asked_once_for_the_addressees_and_the_instruction(town):
 
 def test_list_that_is_imported_as_persons_names_the_command(town):
     write_list()
-    assert "hamkor import list.csv --type alert" in town.ok("import list.csv --yes", "Karimov")
+    assert "hamkor import list.csv --type alert" in town.ok("import list.csv --yes --allow not-wanted", "Karimov")
 
 
 def test_register_is_kept_current(town):

@@ -11,6 +11,7 @@ from protocol import list_limits
 from protocol.body import encode_step
 from protocol.erasure import Erasure, encode_erasure
 from tests.support.alert_chains import add_update
+from tests.support.purposes import set_agreed_purpose
 from tests.support.raw_writing import sign
 from tests.support.sealed_town import answering, first_screen, town
 
@@ -204,7 +205,7 @@ def test_a_late_update_stays_cancelled_when_the_middle_and_then_the_first_alert_
 
 def test_driver_does_not_stay_wanted_because_the_senders_colleagues_cannot_read_the_sealed_alert(town):
     alert = send(town, "--sealed", by="Tosheva", to="mia-hq")
-    town.ok("revoke Tosheva --reason left --yes", "scc")  # Aliyev stays in the agency, in another unit
+    town.ok("revoke Tosheva --reason left --yes --allow void", "scc")  # Aliyev stays in the agency, in another unit
     assert wanted(town) == [PLATE]
     follow(town, "cancel", alert)
     assert wanted(town) == []
@@ -223,7 +224,7 @@ def update_apart(town, words):
 def test_cancellation_also_ends_a_sealed_update_that_has_a_plain_rival(town, named):
     ids = update_apart(town, f"Hush --sealed --target {OTHER_PLATE}")
     assert wanted(town) == [PLATE, OTHER_PLATE]
-    follow(town, "cancel", ids[named])
+    follow(town, "cancel", ids[named], "Found --allow not-wanted")
     assert wanted(town) == []
 
 
@@ -274,7 +275,7 @@ def test_cancelling_another_agencys_alert_says_that_ones_own_update_ends(town, i
     update = follow(town, "update", follow(town, "update", alert, by="Umarov"), f"--target {OTHER_PLATE}", "Umarov")
     if is_marked:
         town.ok(f"fix {update} handling.tlp=AMBER", "Umarov")
-    said = town.ok(f"alert cancel {alert} Found --yes", "Umarov")
+    said = town.ok(f"alert cancel {alert} Found --yes --allow not-wanted", "Umarov")
     assert f"also cancels the update {update[:7]}" in said
     assert (OTHER_PLATE in said, wanted(town)) == (not is_marked, [PLATE])
 
@@ -293,12 +294,12 @@ def test_cancellation_by_an_old_id_names_all_that_ends_but_no_marked_target_with
         follow(town, "update", alert, f"--target {PLATE} --target {OTHER_PLATE}")
         if mark:
             town.ok(f"fix {alert} handling.tlp={mark}", "Karimov")
-        return town.ok(f"alert cancel {alert} Found --yes", "Karimov")
+        return town.ok(f"alert cancel {alert} Found --yes --allow not-wanted", "Karimov")
 
     loss = f"no longer be wanted: {PLATE}, {OTHER_PLATE}"
     assert loss in cancel_updated_alert()
     assert "no longer be wanted" not in cancel_updated_alert("AMBER")
-    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    set_agreed_purpose(monkeypatch, "case 7")
     assert loss in cancel_updated_alert("AMBER")
 
 
@@ -312,7 +313,7 @@ def test_cancellation_that_names_only_one_of_the_targets_is_refused(town, mark):
         f"alert send --cancel {alert} --target {PLATE} Found --yes",
         f"{by_fields} links[0].to={alert} links[0].relation=cancels",
     ):
-        assert "ends all targets" in town.refused(line, "Karimov")
+        assert "ends all targets" in town.refused(f"{line} --allow not-wanted", "Karimov")
     assert wanted(town) == [PLATE, OTHER_PLATE]
     follow(town, "cancel", update, f"--target {OTHER_PLATE} --target '01 a 444 aa' Found")
     assert "CANCELLED" in town.ok(f"show {update} --why check")
@@ -341,11 +342,11 @@ def test_undoing_an_import_first_names_the_work_of_officers_on_its_alerts(town):
 
 
 @pytest.mark.parametrize(("kind", "command"), [("cancel", "alert cancel ID"), ("update", "alert send --update ID")])
-def test_cancellation_or_update_that_names_no_alert_stops_a_person_and_warns_a_script(town, kind, command):
+def test_cancellation_or_update_that_names_no_alert_is_refused(town, kind, command):
     line = f"add alert kind={kind} status=actual to[]=scc-hq instruction=Found"
     with answering():
         assert f"hamkor {command}" in town.refused(line, "Karimov")
-    assert "all targets stay wanted" in town.ok(f"{line} --yes", "Karimov")
+    assert "all targets stay wanted" in town.refused(f"{line} --yes", "Karimov")
 
 
 @pytest.mark.parametrize("protection", ["", "--sealed"])

@@ -224,7 +224,9 @@ def test_cancellation_goes_to_the_units_of_the_whole_chain_and_is_repeated_only_
     first = add_alert(to=["imt-4"])
     middle = add_update(first, to=["scc-hq"])
     latest = add_update(middle, to=["mia-hq"])
-    sent = send("Found", cancels=middle)
+    with pytest.raises(UsageError, match="also cancels the update"):
+        send("Found", cancels=middle)
+    sent = send("Found", cancels=middle, by=KARIMOV.with_options(allowed={"not-wanted"}))
     assert sent.alert.to == ["scc-hq", "mia-hq", "imt-4"]
     assert f"This also cancels the update {latest[:7]}." in sent.said
 

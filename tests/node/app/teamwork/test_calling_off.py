@@ -10,6 +10,7 @@ from node.api.row_duties import holding_units
 from protocol.body import encode_step
 from tests.histories.officers import PASSPHRASE
 from tests.support.page_world import serving_officer
+from tests.support.purposes import set_agreed_purpose
 from tests.support.raw_writing import sign
 from tests.support.sealed_town import Town, first_screen
 
@@ -26,7 +27,7 @@ def town(town_folder) -> Iterator[Town]:
 
 @pytest.fixture(autouse=True)
 def _purpose(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    set_agreed_purpose(monkeypatch, "case 7")
 
 
 def write(town: Town, line: str, by: str = "Karimov", at: str = "mia-hq") -> str:

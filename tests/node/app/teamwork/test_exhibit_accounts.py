@@ -104,7 +104,7 @@ def test_remark_and_refusal_are_quoted_in_the_list_and_on_the_first_page(bag):
 @pytest.mark.ci
 def test_return_from_outside_ends_the_handover_and_is_shown_as_one(bag):
     assert "not given to anybody outside" in bag.refuse("Karimov", "record", "--what came_back --seal A1 --mass 1000")
-    bag.do("Karimov", "give", "--to 'Forensic Centre' --seal A1 --mass 1000")
+    bag.do("Karimov", "give", "--to 'Forensic Centre' --allow addressee --seal A1 --mass 1000")
     command = f"evidence record {bag.id} --what came_back --seal B2 --mass 950 --used 50 --document 7/26"
     bag.town.ok(command, "Saidov")
     assert "reported this already" in bag.town.ok(command, "Saidov")
@@ -252,7 +252,7 @@ def test_contradiction_is_shown_wherever_the_seizure_counts(in_laboratory):
     report(bag, "heroin", "--left 1000 --used 0", "F-1", who="Karimov")
     for text in (town.page(bag.seizure), town.page(case), bag.listed(), bag.first_page(record=bag.seizure)):
         assert "has found tramadol" in " ".join(text.split())
-    assert "has found tramadol" in " ".join(town.ok(f"fix {case} status=closed", "Karimov").split())
+    assert "has found tramadol" in " ".join(town.ok(f"fix {case} status=closed --allow open-items", "Karimov").split())
     assert (town.json("stats")["contradicted"], town.json("stats")["rows"]) == (1, figures)
     town.ok(SEIZURE.replace("heroin", "opium"), "Karimov")
     assert "contradicted" not in town.json("stats opium")
@@ -287,7 +287,7 @@ def test_programs_and_tables_get_the_results(in_laboratory):
 
 
 def test_return_hides_no_reason_that_an_officer_gave_for_withdrawing(bag):
-    bag.do("Karimov", "give", "--to 'Forensic Centre' --seal A1 --mass 1000")
+    bag.do("Karimov", "give", "--to 'Forensic Centre' --allow addressee --seal A1 --mass 1000")
     bag.do("Karimov", "withdraw", "--reason 'refused: seal torn'")
     bag.do("Karimov", "record", "--what came_back --seal A9 --mass 1000")
     assert "seal torn" in bag.listed()
@@ -471,7 +471,7 @@ def test_case_warns_of_a_loss_again_when_its_explanation_is_withdrawn(town, bag)
 
 def test_loss_outside_is_an_alarm_although_the_registration_has_no_mass(town):
     bag = Bag(town, condition="")
-    bag.do("Karimov", "give", "--to 'Forensic centre' --seal A1 --mass 1000")
+    bag.do("Karimov", "give", "--to 'Forensic centre' --allow addressee --seal A1 --mass 1000")
     assert "295 g LESS" in town.ok(f"evidence record {bag.id} --what came_back --seal L1 --mass 700 --used 5", "Saidov")
     assert "295 g LESS" in bag.list_alarms()[0]
     page = bag.first_page()
@@ -502,7 +502,7 @@ def test_active_substance_does_not_contradict_its_plant_or_family(town, seized, 
 def test_withdrawing_a_result_after_the_return_warns_that_its_sample_becomes_an_alarm(town, in_laboratory):
     result = report(in_laboratory)
     in_laboratory.move("Tosheva", "mia-hq", "Karimov", "--seal A1 --mass 995")
-    assert "may become an alarm" in " ".join(town.ok(f"retract {result} mistyped", "Tosheva").split())
+    assert "may become an alarm" in " ".join(town.ok(f"retract {result} mistyped --allow custody", "Tosheva").split())
 
 
 def test_seizures_proof_does_not_become_clean_when_a_result_is_erased(town, in_laboratory):

@@ -17,7 +17,7 @@ from tests.support.raw_writing import attest_everywhere, sign
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 
-OUTSIDE = "--to 'Forensic Centre' --seal A1 --mass 1000"
+OUTSIDE = "--to 'Forensic Centre' --allow addressee --seal A1 --mass 1000"
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ import pytest
 from node.api.row_duties import holding_units
 from tests.histories.officers import PASSPHRASE
 from tests.support.page_world import serving_officer
+from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import Town
 
 
@@ -75,7 +76,7 @@ def find_row(rows: list[dict], exhibit: str) -> dict:
 def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
     town: Town, options: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    set_agreed_purpose(monkeypatch, "case 7")
     exhibit = give_to_customs(town, "E-77", options, is_taken=False)
     mistake = write(town, f"add evidence exhibit_no=E-78 object=bag seal_no=A2 net_mass_g=1 {options}")
     for record in (exhibit, mistake):

@@ -7,6 +7,7 @@ import pytest
 
 from keys.errors import UsageError
 from node.app.analysis.dossier import load_dossier
+from node.app.core.interaction import RiskError
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
 from node.app.subjects.sightings import load_sightings_since
@@ -109,9 +110,8 @@ def test_locked_key_is_opened_before_a_remark_that_may_answer_a_sealed_update(to
     update = town.json(f"alert send --update {alert} --sealed --to sss-hq More --yes", "Tosheva")["ids"][0]
     session = UMAROV.start_session()
     _path, key = session.memory.unlocked.popitem()
-    with patch.object(Session, "unlock", return_value=key), listening() as listener:
+    with patch.object(Session, "unlock", return_value=key), pytest.raises(RiskError, match=update[:7]):
         preview(session, [UMAROV.draft_step(alert, "comment", text="informer")])
-    assert any(update[:7] in notice.text for notice in listener.notices)
 
 
 def test_sighting_that_reaches_the_card_of_an_update_is_not_said_to_reach_nobody(town):
@@ -126,11 +126,11 @@ def test_file_on_a_replaced_alert_is_warned_of_but_a_sealed_comment_is_not(town)
     alert = send("01B904BC")
     update = town.json(f"alert send --update {alert} --sealed More --yes", "Tosheva")["ids"][0]
     Path("informer.txt").write_text("Olim")
-    assert update[:7] in town.ok(f"attach {alert} informer.txt", "Karimov")
+    assert update[:7] in town.ok(f"attach {alert} informer.txt --allow wider-readers", "Karimov")
     assert update[:7] not in town.ok(f"comment {alert} informer --to mia-hq --yes", "Karimov")
 
 
-def test_camera_with_an_old_list_may_report_but_no_target_of_a_marked_update_is_guessed(town):
+def test_camera_with_an_old_list_may_always_report(town):
     alert = send("01B905BC")
     update = town.json(f"alert send --update {alert} --target 01B906BC --yes", "Tosheva")["ids"][0]
     assert report(alert, target="01B905BC")
@@ -138,8 +138,7 @@ def test_camera_with_an_old_list_may_report_but_no_target_of_a_marked_update_is_
     assert report(alert, target="01B905BC")
     TOSHEVA.fix(alert, handling=MARKED)
     assert KARIMOV.check_step(alert, "comment", text="Both are marked") == []
-    with pytest.raises(UsageError, match="was replaced"):
-        report(alert)
+    assert report(alert)
 
 
 def test_person_without_a_purpose_is_shown_no_target_of_a_marked_alert():
@@ -158,11 +157,11 @@ def test_cancelled_alert_without_an_update_can_be_marked(town):
 
 
 @pytest.mark.parametrize("answer", [False, True, None], ids=["no", "yes", "script"])
-def test_person_is_asked_before_a_remark_that_may_answer_a_marked_alert_which_was_not_compared(town, answer):
+def test_remark_that_may_answer_a_marked_alert_is_signed_on_a_plain_one_only_after_a_yes(town, answer):
     plain = send("01B911BC")
     marked = send("01B911BC", handling=MARKED)
     report("01B911BC", answer=answer, text="Lochin was in it")
-    assert ("Lochin" in town.ok(f"show {plain}", "Umarov")) == (answer is not False)
+    assert ("Lochin" in town.ok(f"show {plain}", "Umarov")) == (answer is True)
     for alert in (plain, marked):
         TOSHEVA.step(alert, "retract", reason="over")
 
@@ -190,21 +189,22 @@ def test_other_alert_does_not_give_away_the_target_of_a_marked_one():
 
 
 @pytest.mark.parametrize(("words", "marked"), [("--target 01B917BC", ""), ("Again", "alert"), ("Again", "update")])
-def test_no_target_is_guessed_for_a_replaced_alert_whose_update_may_want_another(town, words, marked):
+def test_report_on_a_replaced_alert_names_the_update_that_may_want_another_target(town, words, marked):
     ids = {"alert": send("01B916BC")}
     ids["update"] = town.json(f"alert send --update {ids['alert']} {words} --yes", "Tosheva")["ids"][0]
     if marked:
         TOSHEVA.fix(ids[marked], handling=MARKED)
-    [refusal] = KARIMOV.check_step(ids["alert"], "sighting", outcome="seen")
-    assert refusal.startswith("refusal: alert")
-    assert ids["update"][:7] in refusal
+    [doubt] = KARIMOV.check_step(ids["alert"], "sighting", outcome="seen")
+    assert doubt.startswith("doubt: alert")
+    assert ids["update"][:7] in doubt
 
 
 def test_target_of_a_sealed_update_is_not_published_on_the_plain_alert_even_by_a_script(town):
     alert = send("01B918BC")
-    town.ok(f"alert send --update {alert} --sealed --target 01B919BC --yes", "Tosheva")
-    assert KARIMOV.check_step(alert, "sighting", outcome="seen", target="01B919BC")[0].startswith("refusal")
-    assert KARIMOV.check_step(alert, "sighting", outcome="seen", target="01B918BC")[0].startswith("fault")
+    update = town.json(f"alert send --update {alert} --sealed --target 01B919BC --yes", "Tosheva")["ids"][0]
+    for target in ("01B919BC", "01B918BC"):
+        report(alert, target=target, text="Informer was there")
+    assert [town.ok(f"show {one}", "Tosheva").count("Informer") for one in (alert, update)] == [0, 2]
 
 
 def test_remark_on_a_replaced_alert_needs_no_yes_if_its_update_is_open_to_all(town):

@@ -10,6 +10,7 @@ from keys.keyfile import read_owner
 from node.api.calls.teamwork import WaitingRequest
 from node.api.request import send
 from protocol.version import Version
+from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import PASSPHRASE, Town, first_screen
 from tests.support.sealed_town import town as town
 from tests.support.writing_officers import KARIMOV, MARKED, PAST, TOSHEVA, Officer
@@ -96,7 +97,7 @@ def test_case_sends_each_unit_its_own_task_and_lists_those_that_are_open(town, m
     line = f"rfi task --case {case} --to scc-hq,imt-4 --officer Aliyev --officer Tosheva Zupost --yes"
     first, second = town.json(line, "Karimov")["ids"]
     town.carry("mia-hq", "scc-hq")
-    monkeypatch.setenv("HAMKOR_WHY", "case 7")
+    set_agreed_purpose(monkeypatch, "case 7")
 
     news = town.ok("news", "Tosheva", "scc-hq")
     assert "[FOR YOU]" in news

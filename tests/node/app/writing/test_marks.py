@@ -37,9 +37,12 @@ def client_of(officer="Karimov"):
         (None, ""),
     ],
 )
-def test_a_program_lowers_only_the_parts_that_it_names_and_is_told(shared_town, handling, mark):
+def test_a_program_lowers_only_the_parts_that_it_names_and_only_on_purpose(shared_town, handling, mark):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
-    written = client_of().fix(car, {"handling": handling})
+    if mark != "AMBER H2":
+        with pytest.raises(hamkor.RefusedError, match='allow="weaker-mark"'):
+            client_of().fix(car, {"handling": handling})
+    written = client_of().fix(car, {"handling": handling}, allow="weaker-mark")
     assert mark_of(car) == mark
     assert any(notice.kind == "lowered_mark" for notice in written.notices) == (mark != "AMBER H2")
 
@@ -54,7 +57,7 @@ def test_a_program_lowers_only_the_parts_that_it_names_and_is_told(shared_town, 
 )
 def test_a_command_lowers_only_the_parts_that_it_names(shared_town, words, mark):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
-    shared_town.ok(f"amend {car} {words}", "Karimov")
+    shared_town.ok(f"amend {car} {words} --allow weaker-mark", "Karimov")
     assert mark_of(car) == mark
 
 
@@ -73,7 +76,7 @@ def test_a_feed_keeps_a_mark_that_its_rows_stop_mentioning(shared_town):
     client = client_of()
 
     def feed(**fields):
-        fed = client.feed("vehicle", {1: {"plate": "85K310KA", **fields}}, source="cars")
+        fed = client.feed("vehicle", {1: {"plate": "85K310KA", **fields}}, source="cars", allow="weaker-mark")
         is_lowered = any(notice.kind == "lowered_mark" for notice in fed.notices)
         return fed.corrected, is_lowered, client.find("85K310KA")[0]["marked"]
 

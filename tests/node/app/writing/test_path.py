@@ -37,25 +37,13 @@ def test_result_tells_of_each_change_that_was_not_needed_and_of_each_proposal():
     ]
 
 
-def test_script_is_warned_of_each_faulty_row_once_however_often_the_rows_are_checked():
+@pytest.mark.parametrize("as_somebody", [as_person, as_script])
+def test_row_with_an_unknown_unit_is_refused_by_its_line(as_somebody):
     session = session_of()
-    rows = [("line 1", {**ALERT, "to": "imt-5"}), ("line 2", ALERT), ("line 3", {**ALERT, "to": "imt-6"})]
-    changes = read_records(session, "alert", rows)
-    with as_script() as seen:
-        for _time in range(2):
-            assert preview(session, changes) == (changes, [])
-    assert seen.texts == [f"line 1: {UNKNOWN_UNIT.format('imt-5')}", f"line 3: {UNKNOWN_UNIT.format('imt-6')}"]
-
-
-def test_fault_stops_a_person_unless_they_only_import_it():
-    session = session_of()
-    alert = read_record(session, "alert", {**ALERT, "to": "imt-5"})
-    imported = replace(alert, is_imported=True)
-    with as_person() as seen:
-        with pytest.raises(UsageError, match=UNKNOWN_UNIT.format("imt-5")):
-            preview(session, [alert])
-        assert preview(session, [imported]) == ([imported], [])
-    assert seen.texts == [UNKNOWN_UNIT.format("imt-5")]
+    changes = read_records(session, "alert", [("line 1", ALERT), ("line 2", {**ALERT, "to": "imt-5"})])
+    with as_somebody() as seen, pytest.raises(UsageError, match=UNKNOWN_UNIT.format("imt-5")):
+        preview(session, changes)
+    assert seen.texts == ["line 2:"]
 
 
 def test_imported_step_is_neither_shown_again_nor_left_out():

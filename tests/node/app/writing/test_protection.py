@@ -69,7 +69,8 @@ def test_other_readers_need_the_right_to_tell_the_source(town):
 def test_only_the_agency_of_the_source_chooses_a_weaker_mark(town):
     seizure = add_example(town, "seizure", "handling.tlp=AMBER handling.codes=H1")
     line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} handling.tlp=GREEN"
-    _status, ours, warning = town.run(line, "Karimov")
+    assert "--allow weaker-mark" in town.refused(line, "Karimov")
+    _status, ours, warning = town.run(f"{line} --allow weaker-mark", "Karimov")
     assert f"weaker mark than {seizure[:7]}" in warning
     theirs = town.json(line, "Tosheva")["ids"][0]
     assert [town.json(f"show {exhibit} {WHY}")["marked"] for exhibit in (ours.strip(), theirs)] == ["H1", "AMBER H1"]
@@ -122,7 +123,7 @@ def test_exhibit_that_is_raised_to_red_is_for_its_recipients_or_says_that_it_is_
     line = f"add evidence exhibit_no=1 object=Zarbof record={seizure} handling.tlp=RED"
     exhibit = town.json(f"{line} handling.recipients=Yusupov --yes", "Karimov")["ids"][0]
     assert list_readers(town, [exhibit], "Tosheva", "Yusupov") == [{"Yusupov"}]
-    assert "will not narrow the readers" in town.ok(line, "Karimov")
+    assert "will not narrow the readers" in town.ok(f"{line} --allow wider-readers", "Karimov")
 
 
 def test_an_end_keeps_the_readers_of_its_alert_when_the_cancellation_has_others(town):
@@ -300,9 +301,9 @@ def test_record_with_several_sources_takes_the_marks_of_all_and_says_where_each_
         f"It is marked AMBER H1, because {sources[1][:7]} is.",
     ]
     weakened = Protector(session_of()).plan("alert", {**fields, "handling": {"tlp": "GREEN"}}, None)
-    assert [notice.text for notice in weakened.notices] == [
+    assert [notice.text for notice in weakened.notices] == [f"It is marked H1, because {sources[1][:7]} is."]
+    assert [finding.notice.text for finding in weakened.risks] == [
         f"This has a weaker mark than {sources[0][:7]}, which is marked AMBER.",
-        f"It is marked H1, because {sources[1][:7]} is.",
         f"This has a weaker mark than {sources[2][:7]}, which is marked AMBER.",
     ]
 

@@ -10,13 +10,13 @@ import pytest
 
 from keys.errors import KeyFileError
 from keys.keyfile import read_owner
+from node.app.core.interaction import DeclinedError, RiskError
 from node.app.core.session import Session
 from node.app.station.guests import refuse_guest
-from node.app.submission.alert_readers import offer_readers_of_alerts
-from node.app.writing.path import DeclinedError, preview, write_changes
+from node.app.writing.path import preview, write_changes
 from node.client import open_node
 from node.home import open_home
-from tests.support.clerk import saying
+from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import answering, town
 from tests.support.writing_officers import UMAROV, imported, listening
 
@@ -56,7 +56,7 @@ def test_purpose_for_a_sealed_record_is_not_published(town, line, readers):
     record = write(town, f"{SEIZURE if line != 'show {}' else 'add case title=Lochin --yes'} --to {readers}")
     town.run("find 01A111AA --why 'routine check'", "Karimov")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("HAMKOR_WHY", "the deputy governor")
+        set_agreed_purpose(patch, "the deputy governor")
         assert town.run(line.format(record), "Karimov")[0] in (0, 1)
     assert "routine check" in published_purposes(town)
     assert "deputy governor" not in published_purposes(town)
@@ -187,7 +187,7 @@ def test_sealed_report_of_all_time_does_not_publish_its_purpose(town):
 def test_marked_record_that_is_shared_is_named_only_for_a_purpose(town, monkeypatch):
     case = town.json("add case title=Burgut handling.tlp=AMBER --to mia-hq --yes", "Karimov")["ids"][0]
     assert "Burgut" not in town.ok(f"tell {case} --to imt-4 --yes", "Karimov")
-    monkeypatch.setenv("HAMKOR_WHY", "a joint inquiry")
+    set_agreed_purpose(monkeypatch, "a joint inquiry")
     assert "Burgut" in town.ok(f"tell {case} --to scc-hq --yes", "Karimov")
 
 
@@ -217,10 +217,12 @@ def test_adding_a_reader_to_a_list_in_use_warns_of_its_red_records(town):
 def test_alert_that_is_begun_on_another_agencys_h2_record_warns_before_it_goes_further(town, unit, is_warned):
     tip = town.report("Denov vehicles=40A111BB handling.codes=H2 --to scc-hq")
     line = f"add alert kind=alert status=actual to={unit} targets=40A111BB instruction=Stop --to {unit} --yes"
-    notices = " ".join(town.ok(f"{line} links[0].to={tip} links[0].relation=mentions", "Tosheva").split())
+    notices = " ".join(
+        town.ok(f"{line} links[0].to={tip} links[0].relation=mentions --allow wider-readers", "Tosheva").split()
+    )
     assert ("Without the consent of mia" in notices) == is_warned
     assert "Without the consent of mia" in " ".join(
-        town.ok(f"tell {notices.split()[0]} --to imt-4 --yes", "Tosheva").split()
+        town.ok(f"tell {notices.split()[0]} --to imt-4 --yes --allow wider-readers", "Tosheva").split()
     )
 
 
@@ -255,7 +257,7 @@ def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town
 @pytest.mark.parametrize(("unit", "is_warned"), [("sss-hq", True), ("mia-hq", False)])
 def test_task_beyond_the_readers_of_another_agencys_limited_case_is_warned_of(town, unit, is_warned):
     case = write(town, "add case title=Burgut handling.codes=H1 --to scc-hq --yes")
-    said = " ".join(town.ok(f"rfi task --case {case} --to {unit} Check --yes", "Tosheva").split())
+    said = " ".join(town.ok(f"rfi task --case {case} --to {unit} Check --yes --allow wider-readers", "Tosheva").split())
     assert (f"{case[:7]} is marked H1. Without the consent of mia," in said) == is_warned
 
 
@@ -287,7 +289,7 @@ def test_what_follows_a_sealed_statement_on_a_plain_record_is_not_published(town
 def test_handling_code_is_added_and_removed_like_any_item(town):
     person = write(town, "add person names=Lochin handling.codes=H1")
     for edit, mark in (("+=H2", "H1 H2"), ("-=H1", "H2")):
-        town.ok(f"fix {person} handling.codes{edit} --why 'case 7'", "Karimov")
+        town.ok(f"fix {person} handling.codes{edit} --why 'case 7' --allow weaker-mark", "Karimov")
         assert town.json(f"show {person} --why 'case 7'", "Karimov")["marked"] == mark
 
 
@@ -322,18 +324,20 @@ def test_seizure_is_offered_a_seal_even_if_only_the_locked_key_opens_the_alert(t
     session = UMAROV.start_session()
     _path, key = session.memory.unlocked.popitem()
     with patch.object(Session, "unlock", return_value=key), listening(answer=True):
-        assert offer_readers_of_alerts(session, "seizure", {"vehicles": ["60C445CC"]}, None) == ["sss-hq", "scc-hq"]
+        seizure = UMAROV.draft_record(
+            "seizure", seized_at="now", region="UZ-SU", items="opium 7 g", vehicles="60C445CC"
+        )
+        [protected], _notices = preview(session, [seizure])
+    assert {reader.unit for reader in protected.readers.readers} == {"sss-hq", "scc-hq"}
 
 
-def test_script_is_warned_and_a_clerk_is_asked_before_a_plain_seizure_follows_a_sealed_alert(town):
+def test_no_plain_seizure_follows_a_sealed_alert_unless_somebody_says_so(town):
     town.ok("alert send --to mia-hq --target 60C446CC Quiet --sealed --yes", "Karimov")
     seizure = "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' vehicles=60C446CC --yes"
     assert "Only a sealed alert has named 60C446CC" in town.run(seizure, "Karimov")[2]
     assert "Only a sealed alert" not in town.run(f"{seizure} --to mia-hq", "Karimov")[2]
     Path("t.csv").write_text("date,region,drug,amount,plate\n15.03.2025,Buxoro,heroin,5 g,60C446CC\n")
-    with saying("yes", "no") as questions:
-        town.run("import t.csv", "Karimov")
-    assert questions == ["Is this right?", "Sign this?"]
+    assert "--allow sealed-lead" in town.refused("import t.csv --yes", "Karimov")
     assert town.json("find substance:heroin 60C446CC")["hits"] == []
 
 
@@ -347,7 +351,9 @@ def test_script_is_warned_of_a_sealed_alert_that_has_ended(town):
 def test_correction_that_adds_the_target_of_a_sealed_alert_to_a_plain_seizure_is_warned_of(town):
     write(town, "alert send --to mia-hq --target 60C448CC Quiet --sealed --yes")
     seizure = write(town, "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' --yes")
-    assert "Only a sealed alert has named 60C448CC" in town.ok(f"amend {seizure} vehicles=60C448CC --yes", "Karimov")
+    assert "Only a sealed alert has named 60C448CC" in town.ok(
+        f"amend {seizure} vehicles=60C448CC --yes --allow sealed-lead", "Karimov"
+    )
 
 
 def imported_seizure(plate, readers=None):
@@ -358,7 +364,7 @@ def imported_seizure(plate, readers=None):
 def test_warning_of_a_sealed_alert_names_only_what_a_plain_seizure_has(town):
     town.ok("alert send --to sss-hq --target 60C449CC --target 60C550CC Quiet --sealed --yes", "Tosheva")
     changes = [imported_seizure("60C449CC", ["scc-hq"]), imported_seizure("60C550CC")]
-    with listening() as listener:
+    with listening() as listener, pytest.raises(RiskError):
         preview(UMAROV.start_session(), changes)
     [warning] = [notice.text for notice in listener.notices if notice.kind == "sealed_lead"]
     assert "60C550CC" in warning

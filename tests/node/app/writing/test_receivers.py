@@ -15,7 +15,7 @@ def read_give(session, exhibit, to, position=""):
 @pytest.fixture(scope="module")
 def town(shared_town):
     """Yusupov has left, and Nazarov serves in no unit."""
-    shared_town.ok("revoke Yusupov --reason left --yes", "mia")
+    shared_town.ok("revoke Yusupov --reason left --yes --allow void", "mia")
     shared_town.ok("officer new --name Nazarov --agency sss -o Nazarov.key", secret=True)
     shared_town.ok("certify Nazarov.card", "sss")
     return shared_town
@@ -46,9 +46,9 @@ def test_giver_must_confirm_a_name_that_calls_only_themselves_or_somebody_who_ha
     assert seen.questions == ["Hand it over?"]
 
 
-def test_row_of_a_file_is_warned_of_an_outsider_without_a_question(town):
+def test_row_of_a_file_is_asked_about_an_outsider_like_any_other(town):
     session = session_of()
-    with as_person() as seen:
+    with as_person("yes") as seen:
         ReceiverCheck(session).confirm_outsider(read_give(session, make_target("evidence"), "Lab", "line 2"))
     assert seen.texts == ["«Lab» is no unit or officer of this network, so the exhibit will wait for nobody."]
 

@@ -136,7 +136,9 @@ def test_exhibit_is_not_given_to_a_machine(town):
     exhibit = KARIMOV.add("evidence", exhibit_no="E-3", object="opium")
     town.ok("init --charter charter --name depot --agency mia --unit depot --no-passphrase", at="depot")
     town.ok("certify depot/node.card", "mia")
-    assert "wait for nobody" in town.ok(f"evidence give {exhibit} --to depot --seal A --mass 5", "Karimov")
+    assert "wait for nobody" in town.ok(
+        f"evidence give {exhibit} --to depot --seal A --mass 5 --allow addressee", "Karimov"
+    )
 
 
 @pytest.mark.parametrize(("theirs", "ours"), [("02-01 23:30", "02-02 00:30"), ("03-02 00:30", "03-01 23:30")])

@@ -17,6 +17,7 @@ from node.client import open_node
 from protocol.body import parse_consultation
 from tests.support.cluster import until
 from tests.support.office import SEIZURE, Office
+from tests.support.purposes import set_agreed_purpose
 
 pytestmark = pytest.mark.live
 SECRET_PLACE = "Hidden yard 17"
@@ -134,7 +135,7 @@ def test_a_search_by_hidden_words_is_one_reading_whatever_it_finds(office: Offic
 def test_purpose_may_stand_in_the_environment_and_other_nodes_hear_of_the_reading(
     office: Office, marked: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setenv("HAMKOR_WHY", "patrol 3")
+    set_agreed_purpose(monkeypatch, "patrol 3")
     assert SECRET_PLACE in office.ok(0, "show", marked)
     until(office.cluster.converged, 20, "both hold it")
     until(lambda: "patrol 3" in [row["why"] for row in readings(office, 1, marked)], 20, "it is written, and comes")

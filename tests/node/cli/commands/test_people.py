@@ -87,7 +87,7 @@ def test_agency_hands_on_the_exhibit_of_its_dissolved_unit(town: Town) -> None:
 def test_node_names_void_records_until_a_colleague_writes_them_again(town: Town) -> None:
     town.carry("mia-hq", "imt-4")
     seizure = write(town, SEIZURE, "Aliyev", "imt-4")
-    assert "imt-4: not heard from yet. Whatever" in town.ok("revoke Aliyev --reason left --yes", "scc")
+    assert "imt-4: not heard from yet. Whatever" in town.ok("revoke Aliyev --reason left --yes --allow void", "scc")
     town.carry("mia-hq", "imt-4")
     for screen in ("status", ""):
         assert f"add --again {seizure[:7]}" in " ".join(town.run(screen, at="imt-4")[1].split())
@@ -260,19 +260,23 @@ def test_new_passphrase_keeps_the_key_and_its_mark(
 ) -> None:
     for command, path in (("officer", Path("Karimov.key")), ("agency", Path("mia.key"))):
         owner, cost, mark = load_key_file(path, PASSPHRASE)[1], read_cost(path), Path(f"{path}.mark").stat()
-        assert change_passphrase(f"{command} passphrase --key {path}", b"wrong", b"new")
+        assert change_passphrase(f"{command} passphrase --key {path}", b"wrong", b"a new phrase")
         assert change_passphrase(f"{command} passphrase --key {path}", PASSPHRASE, b"")
         with monkeypatch.context() as patch:
             patch.setattr(files, "settle_file", Mock(side_effect=OSError(28, os.strerror(28))))
-            assert change_passphrase(f"{command} passphrase --key {path}", PASSPHRASE, b"new")
-        assert change_passphrase(f"{command} passphrase --key {path}", PASSPHRASE, b"new") == 0
+            assert change_passphrase(f"{command} passphrase --key {path}", PASSPHRASE, b"a new phrase")
+        assert change_passphrase(f"{command} passphrase --key {path}", PASSPHRASE, b"a new phrase") == 0
         assert "still open with the old passphrase" in capsys.readouterr().out
-        assert (load_key_file(path, b"new")[1], read_cost(path), Path(f"{path}.mark").stat()) == (owner, cost, mark)
+        assert (load_key_file(path, b"a new phrase")[1], read_cost(path), Path(f"{path}.mark").stat()) == (
+            owner,
+            cost,
+            mark,
+        )
         with pytest.raises(PassphraseError):
             load_key_file(path, PASSPHRASE)
-        assert change_passphrase(f"{command} passphrase --key {path}", b"new", PASSPHRASE) == 0
+        assert change_passphrase(f"{command} passphrase --key {path}", b"a new phrase", PASSPHRASE) == 0
     write(town, SEIZURE, "Karimov")
-    assert change_passphrase("officer passphrase --key mia.key", PASSPHRASE, b"new")
+    assert change_passphrase("officer passphrase --key mia.key", PASSPHRASE, b"a new phrase")
 
 
 def test_waiting_signer_locks_the_file_that_replaced_the_old_one(

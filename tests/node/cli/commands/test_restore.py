@@ -40,7 +40,7 @@ def network(original_network: Path, tmp_path_factory: pytest.TempPathFactory) ->
     FileStore(home.files_path).pin(SEALED_FILE)
     FileStore(home.files_path).note_step(SEALED_FILE, STEP)
     network.text("--home", "scc", "unlink", "sss")
-    network.text("--home", "scc", "copy", "copy")
+    assert network.shell.here("--home", "scc", "copy", "copy")[0] == 9  # it lacks the file that was never fetched
     return network
 
 

@@ -289,15 +289,14 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
     first.stop()
 
 
-def test_short_passphrase_gets_a_warning_in_time_to_choose_another(tmp_path: Path) -> None:
+def test_short_passphrase_is_refused_and_another_is_asked_for(tmp_path: Path) -> None:
     founder = QuickTerminal(tmp_path, "hamkor agency new mia --title M --key mia.key --kdf interactive")
     founder.answers("Choose a passphrase", "short")
-    founder.reads("This passphrase is short")
-    founder.answers("Repeat the passphrase", "")
+    founder.reads("needs at least 8 characters")
     founder.answers("Choose a passphrase", "five words are long enough")
     founder.answers("Repeat the passphrase", "five words are long enough")
     founder.ends()
-    assert founder.seen.count("is short") == 1
+    assert founder.seen.count("at least 8") == 1
     assert "differ" not in founder.seen
 
 

@@ -66,7 +66,7 @@ def test_a_person_is_asked_about_a_table_that_comes_again_but_not_about_another_
     assert questions == ["Publish them?"]
     assert "--publish" in town.refused(f"{IMPORT} --yes", "Saidov")  # who has no notes on its sealed rows
     write_table(3)
-    town.ok(f"{IMPORT} --yes", "Karimov")
+    town.ok(f"{IMPORT} --yes --allow publish", "Karimov")
     town.carry("mia-hq", "imt-4")
     assert count_open(town) == 1
 
@@ -96,9 +96,9 @@ def test_person_who_agrees_publishes_a_table_that_was_sealed(town):
     assert count_open(town) == 1
 
 
-def test_script_is_warned_each_time_that_a_table_with_these_columns_was_sealed(town):
+def test_script_is_stopped_each_time_that_a_table_with_these_columns_was_sealed(town):
     write_table(1)
     town.ok(f"{IMPORT} --to mia-hq --yes", "Karimov")
     for number in (2, 3):
         write_table(number)
-        assert "the last table with these columns was sealed" in town.ok(f"{IMPORT} --yes", "Karimov")
+        assert "the last table with these columns was sealed" in town.refused(f"{IMPORT} --yes", "Karimov")

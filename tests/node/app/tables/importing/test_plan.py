@@ -499,7 +499,7 @@ def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: F
 
 def test_cell_that_is_typed_into_a_masked_row_changes_nothing(feed: Feed) -> None:
     feed.town.ok(f"add vehicle plate={feed.plate(1)} make=MAN handling.tlp=AMBER", "Karimov")
-    feed.town.ok(f"export m{feed.number}.jsonl type:vehicle", "Karimov")
+    feed.town.ok(f"export m{feed.number}.jsonl type:vehicle --allow without-marked", "Karimov")
     row = next(row for row in map(json.loads, Path(f"m{feed.number}.jsonl").read_text().splitlines()) if row["marked"])
     answer = feed.take(json.dumps(row | {"fields": {"plate": feed.plate(2)}}), status=1)
     assert (answer["changed"], "is marked" in answer["problems"][0]["reason"]) == ([], True)

@@ -100,10 +100,10 @@ def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) ->
     assert "1 was already imported" in town.ok("import g.csv", "Karimov"), "the answer is remembered"
 
 
-def test_partial_match_warns_a_script_each_time_and_is_still_asked_at_a_terminal(town: Town) -> None:
+def test_partial_match_stops_a_script_and_is_asked_at_a_terminal(town: Town) -> None:
     Path("w.csv").write_text("Дата регистрации;Вид;Вес, г\n02.02.2023;героин;250\n", "utf-8")
     for line in ("import w.csv --yes", "import w.csv"):
-        assert "matches only partly" in town.ok(line, "Karimov")
+        assert "matches only partly" in town.refused(line, "Karimov")
     with saying("yes", "yes") as questions:
         town.ok("import w.csv", "Karimov")
     assert questions[0] == "Is column «Дата регистрации» the field «seized on»?"

@@ -10,7 +10,7 @@ QUESTION = {"urgency": "urgent", "question": "Who?"}
 
 
 def test_only_the_units_that_a_change_brings_in_must_exist():
-    unknown = "fault: there is no unit 'imt-{}'; the nearest are: imt-4"
+    unknown = "refusal: there is no unit 'imt-{}'; the nearest are: imt-4"
     procedure = KARIMOV.draft_record("sop", title="Searches", version="1", to=["imt-5", "scc-hq", "imt-6"])
     assert KARIMOV.check(procedure) == [unknown.format(5), unknown.format(6)]
     question = KARIMOV.add("rfi", **QUESTION, to=["imt-5"])

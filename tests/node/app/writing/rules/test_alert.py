@@ -120,7 +120,7 @@ def test_comment_is_not_said_to_end_an_alert_that_expires_while_it_is_written():
 @pytest.mark.slow
 @pytest.mark.ci
 def test_update_and_cancellation_keep_a_dissolved_addressee_but_cannot_be_given_a_new_one():
-    unknown = ["fault: there is no unit 'imt-5'; the nearest are: imt-4"]
+    unknown = ["refusal: there is no unit 'imt-5'; the nearest are: imt-4"]
     assert KARIMOV.check(KARIMOV.draft_record("alert", **ALERT | {"to": ["imt-5"]})) == unknown
     for kind in ("update", "cancel"):
         fields = {"kind": kind, "to": ["imt-5"], "links": [{"to": send(), "relation": f"{kind}s"}]}
@@ -204,7 +204,7 @@ def test_update_may_drop_a_target_or_words_of_the_text_without_a_question():
     assert KARIMOV.check(KARIMOV.draft_record("alert", **update)) == []
 
 
-def test_denied_target_refuses_only_a_scripts_first_alert():
+def test_denied_target_refuses_no_alert():
     denied = ALERT | {"targets": ["не 01A111BC"]}
     first = KARIMOV.draft_record("alert", **denied)
     update = KARIMOV.draft_record(
@@ -213,7 +213,7 @@ def test_denied_target_refuses_only_a_scripts_first_alert():
     effects = [
         KARIMOV.check(change)[0].partition(":")[0] for change in (first, imported(first), in_file(first), update)
     ]
-    assert effects == ["refusal", "doubt", "doubt", "doubt"]
+    assert effects == ["doubt"] * 4
 
 
 def test_past_stop_on_an_alert_without_targets_raises_no_doubt():

@@ -3,8 +3,9 @@
 import pytest
 
 from ledger.records.imported import undo_reason
+from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_correction
-from node.app.writing.rules.common import RuleFinding, list_other_links
+from node.app.writing.rules.common import list_other_links
 from node.text.labels import label
 from node.text.notices import Notice
 from protocol.body import encode_step
@@ -34,7 +35,7 @@ def held_state(officer, record, step, **fields):
     return officer.rules(change.type).describe_held_state(change)
 
 
-def test_finding_about_a_row_names_the_row_and_asks_nothing():
+def test_finding_about_a_row_names_the_row():
     finding = RuleFinding(Notice("Too much", "weigh it", is_alarm=True), question="Really?")
     plain = KARIMOV.draft_record("case", title="Convoy")
     keyed = KARIMOV.draft_record("case", title="Convoy", import_key="K-9")
@@ -45,18 +46,18 @@ def test_finding_about_a_row_names_the_row_and_asks_nothing():
         (imported(in_file(keyed)), "line 7: Too much"),
         (imported(plain), "Too much"),
     ]:
-        assert finding.of(change) == RuleFinding(Notice(text, "weigh it", is_alarm=True))
+        assert finding.of(change) == RuleFinding(Notice(text, "weigh it", is_alarm=True), question="Really?")
 
 
 @pytest.mark.parametrize(
     ("type_name", "fields", "name", "effect"),
     [
-        ("alert", ALERT, "valid_until", "fault"),
+        ("alert", ALERT, "valid_until", "refusal"),
         (
             "alert",
             ALERT | {"kind": "update", "links": [{"to": "ab" * 32, "relation": "updates"}]},
             "valid_until",
-            "fault",
+            "refusal",
         ),
         (
             "alert",

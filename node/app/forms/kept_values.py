@@ -1,4 +1,4 @@
-"""Keeps an optional description that is not understood in a record's notes, so that its row need not be refused."""
+"""Keeps an optional description that is not understood in a record's notes, so that it need not be refused."""
 
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -13,7 +13,6 @@ from node.app.forms.amounts import is_piece_word
 from node.app.forms.normalize import fit
 from node.app.forms.split_answers import PEOPLE_FIELDS
 from node.app.forms.value_readers import move_words_to_text
-from node.app.tables.rows.row_fields import UNPAIRED_BIRTHS
 from protocol.schema import record_problems, type_schema
 
 # A record without one of these says less, but nothing false. That is not so for an amount, a marking or an end.
@@ -21,21 +20,26 @@ _DESCRIPTIONS: Final = (
     "citizenship", "country", "producing_country", "departure_country", "destination_country", "date_of_birth", "role",
     "phones", "vehicles", "vin", "imei", "imsi", "hs_code", "issued", "position",
 )  # fmt: skip
+UNPAIRED_BIRTHS: Final = "date_of_birth"  # no seizure has this field, so `with_kept_values` moves it into the text
+_NUMBERS: Final = ("phones", "vehicles")  # one with two readings is kept as it is written, and not guessed
 _BIRTH_AND_PLACE: Final = re.compile(r"((?:\d\d?\.\d\d?\.)?\d{4})(?:,| ?(?:г\.? ?р|года? рожд|й\.|y\.|-?yil))([^\d?]*)")
 _BIRTHPLACE_WORD: Final = re.compile(r"s|selo|pos|kishlak|aul|urojen[a-z]+|qishlo[a-z]+|village")
 
 
-def with_kept_values(type_name: str, row: Mapping[str, Any], now_ms: int) -> tuple[dict[str, Any], list[str]]:
-    """Return a row's fields with such values moved to `narrative`, and the lines that this has gained."""
+def with_kept_values(
+    type_name: str, row: Mapping[str, Any], now_ms: int, *, only_numbers: bool = False
+) -> tuple[dict[str, Any], list[str]]:
+    """Return the fields with such values, or only phones and plates, moved to `narrative`, and its new lines."""
     schema, fields, kept_values = type_schema(type_name), dict(row), list[str]()
     is_understood = partial(_is_understood, type_name, now_ms)
     if "narrative" not in schema["properties"] or not isinstance(fields.get("narrative", ""), str):
         return fields, []
     own_names = {*schema["properties"], *([UNPAIRED_BIRTHS] if "suspects" in schema["properties"] else ())}
-    for name in _DESCRIPTIONS:
+    for name in _NUMBERS if only_numbers else _DESCRIPTIONS:
         if name in fields and name in own_names:
             kept_values += _take_unclear_values(fields, name, is_understood)
-    kept_values += _take_unclear_forms(fields, is_understood)
+    if not only_numbers:
+        kept_values += _take_unclear_forms(fields, is_understood)
     return fields | {"narrative": "\n".join([fields.get("narrative", ""), *kept_values]).strip()}, kept_values
 
 
@@ -89,6 +93,8 @@ def _is_understood(type_name: str, now_ms: int, name: str, value: Any) -> bool:
         return False
     if name == "items":  # any word may be a form; a value with two readings stays a question
         return not questions
+    if questions and name in _NUMBERS:
+        return False
     return name in schema["properties"] and not any(
         problem.field.startswith(name) for problem in record_problems(type_name, fitted)
     )

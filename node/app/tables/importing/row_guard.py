@@ -1,0 +1,104 @@
+"""Decides which rows of an import may be signed. An error, or a risk that nobody accepts, refuses only its own row."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain
+
+from node.app.core.interaction import RISKS, QuestionKind, Unranked, choose, is_accepted_unasked, with_flag
+from node.app.core.session import Session
+from node.app.forms.value_doubts import ValueDoubts
+from node.app.tables.cell_question import CellQuestion
+from node.app.tables.importing.changed_rows import Correction
+from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.doubtful_cells import doubt_cells
+from node.app.tables.importing.item_remarks import doubt_own_lots, doubt_remark, doubt_second_weighing
+from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.row_changes import corrected_target, read_row_steps, to_record
+from node.app.tables.table_rows import ImportedRow, Table
+from node.app.writing.findings import RuleFinding
+from node.app.writing.path import WriteBatch, list_obstacles
+from node.text.i18n import _
+from node.text.notices import Notice
+from protocol.codec import Value
+
+
+class RowGuard:
+    """Guards the rows of one plan.
+
+    Without `may_ask`, a person is to see the preview first. Their questions are then only listed among the `doubts`.
+    """
+
+    def __init__(
+        self, session: Session, table: Table | None, reader: RecordReader, readers: Sequence[str], *, may_ask: bool
+    ) -> None:
+        self._session, self._reader, self._readers, self._may_ask = session, reader, [*readers], may_ask
+        self._batch, self._value_doubts = WriteBatch(), ValueDoubts(session)
+        item_plans = table.columns.items if table else ()
+        self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
+        self._previous_fields: Mapping[str, Value] = {}
+        self._declined: set[Notice] = set()
+        self.doubts: list[tuple[int, str]] = []  # by line, about the rows that are signed all the same
+        self.has_questions = False
+
+    def find_refusals(self, rows: Sequence[tuple[ImportedRow, CheckedRow | Correction]]) -> dict[int, Notice]:
+        """Return, by line, why some of these new and changed rows must not be signed."""
+        obstacles = self._list_obstacles([planned for _source, planned in rows])
+        refusals = {}
+        for source, planned in rows:
+            findings = [*obstacles[source.line], *self._doubt_values(planned)]
+            if reason := self._find_refusal(source, findings):
+                refusals[source.line] = reason
+            else:
+                self.doubts += [(source.line, finding.notice.text) for finding in findings]
+        return refusals
+
+    def _list_obstacles(self, rows: Sequence[CheckedRow | Correction]) -> dict[int, list[RuleFinding]]:
+        session = self._session
+        new_rows = [row for row in rows if isinstance(row, CheckedRow)]
+        lines, changes = [row.line for row in new_rows], [to_record(row, self._readers) for row in new_rows]
+        corrections = {row.record: row for row in rows if isinstance(row, Correction)}
+        steps = [(corrected_target(session, correction), correction.draft) for correction in corrections.values()]
+        for group in read_row_steps(session, self._reader, steps):
+            lines += (corrections[step.target.record].row.line for step in group if step.target)
+            changes += group
+        return defaultdict(list, zip(lines, list_obstacles(session, changes, self._batch), strict=True))
+
+    def _doubt_values(self, planned: CheckedRow | Correction) -> Iterator[RuleFinding]:
+        """Yield what only a table can get wrong, and what is doubted in any record's new values."""
+        fields, before = (
+            (planned.fields, {}) if isinstance(planned, CheckedRow) else (planned.row.fields, planned.before[0])
+        )
+        for kind, text in self._value_doubts.describe(fields, before):
+            yield RuleFinding(Notice(text), kind)
+        if "items" in fields and fields["items"] != before.get("items"):
+            texts = chain(
+                doubt_remark(fields),
+                doubt_own_lots(fields),
+                doubt_cells(fields, self._amount_columns),
+                doubt_second_weighing(self._previous_fields, fields),
+            )
+            yield from (RuleFinding(Notice(text), QuestionKind.AMOUNT) for text in texts)
+        self._previous_fields = fields
+
+    def _find_refusal(self, source: ImportedRow, findings: Sequence[RuleFinding]) -> Notice | None:
+        if error := next((finding.notice for finding in findings if finding.error), None):
+            return error
+        session = self._session
+        for kind, warning in ((finding.kind, finding.notice) for finding in findings if finding.kind in RISKS):
+            if warning in session.accepted_warnings or is_accepted_unasked(session, kind):
+                continue
+            if not session.is_answering:
+                return with_flag(kind, warning)
+            if not self._may_ask:
+                self.has_questions = True
+            elif warning in self._declined or not self._ask(source, warning):
+                self._declined.add(warning)
+                return warning
+            else:
+                session.accepted_warnings.add(warning)
+        return None
+
+    def _ask(self, source: ImportedRow, warning: Notice) -> bool:
+        text = _("line {line}: {reason}").format(line=source.line, reason=warning.text)
+        question = CellQuestion(text, line=source.line, cells=source.cells)
+        return choose(question, Unranked([_("sign it as it is"), _("leave it out")])) == 0
