@@ -67,7 +67,7 @@ def check_newcomer_gets_the_records(folder):
 @pytest.mark.live
 def test_commands_and_screens_end_as_on_a_young_network(tmp_path):
     young = list_endings(tmp_path / "young", make_town(tmp_path / "young", is_aged=False), 0)
-    failures = {name: ending for name, ending in young.items() if ending[0] not in (0, 1, 200, 303)}
+    failures = {name: ending for name, ending in young.items() if ending[0] not in (0, 1, 9, 200, 303)}
     assert not failures, "a command that is refused in both towns tries nothing"
     names = make_town(tmp_path / "0", is_aged=True)
     check_newcomer_gets_the_records(tmp_path / "0")

@@ -60,7 +60,7 @@ with hamkor.testing.network("mia", "scc") as net:
         "fields": mia.get(seizure.id)["fields"],
         "keys": dict.fromkeys(mia.get(seizure.id)),
         "total": [total["key"], total["count"], str(total["mass_g"])],
-        "wanted": [target["value"] for target in next(scc.wanted())],
+        "wanted": [target["value"] for target in next(net.client("scc", why="patrol").wanted())],
         "changes": sorted(row["type"] for page in mia.changes() for row in page["rows"]),
         "problems": problems,
         "notes": hamkor.audit(net.home("mia"), charter=net.charter).entries > 0,

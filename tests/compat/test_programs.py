@@ -23,20 +23,12 @@ def call(function, line, signs=False):
     words = ["--home", "home", *shlex.split(line), "--json"]
     if signs:
         source, sink = os.pipe()
-        os.write(sink, b"secret\\n")
+        os.write(sink, b"a long secret\\n")
         words += ["--passphrase-fd", str(source)]
     with contextlib.redirect_stdout(io.StringIO()) as out:
         status = function(parser.parse_args(words)) if function else main(words)
     assert status == 0, line
     return json.loads(out.getvalue())
-
-def options(parser):
-    found = {}
-    for action in parser._actions:
-        found |= dict.fromkeys(action.option_strings, action.dest)
-        if isinstance(action.choices, dict):
-            found |= {name: options(inner) for name, inner in action.choices.items()}
-    return found
 
 if "write" in sys.argv:
     call(agency.new_agency, "agency new scc --title Customs --key scc.key --kdf interactive", True)
@@ -67,7 +59,6 @@ print(json.dumps({
     "record": call(reading.show, f"show {plain}"),
     "audit": [audit["verdict"], audit["root"]],
     "home": str(common.home_path(argparse.Namespace(home="elsewhere"))),
-    "options": options(parser),
 }))
 """
 

@@ -89,7 +89,7 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
             assert identify_index() == index, line
         assert "01A777BC" in Path("all.csv").read_text()
         assert Path("proof").exists()
-        assert "a bundle; marked records in it: 1" in town.ok(f"consultations {case} {WHY} --limit 50")
+        assert "a bundle; marked records in it: 1" in town.run(f"consultations {case} {WHY} --limit 50")[1]
         assert town.json(f"consultations {case} --limit 50")["coverage"]["unanswered"] == ["consultations"]
         assert "review" in town.json("news")["coverage"]["unanswered"]
 

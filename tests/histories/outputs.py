@@ -548,7 +548,9 @@ def check_unodc(outputs, text):
 
 def check_plain_export(outputs):
     """Without --sealed, an export says how many records it leaves out."""
-    status, out, _err = outputs.town.run("export table --format jsonl --json", at=outputs.view.node)
+    status, out, _err = outputs.town.run(
+        "export table --format jsonl --json --allow without-marked", at=outputs.view.node
+    )
     sealed_count = sum(record.is_sealed for record in outputs.view.present)
     assert (status, json.loads(out)["sealed_left_out"]) == (0, sealed_count)
     assert len(Path("table").read_text().splitlines()) == len(outputs.view.present) - sealed_count

@@ -74,5 +74,5 @@ def test_handover_is_the_same_whatever_its_protection_its_node_and_later_events(
         town.ok(f"erase {' '.join(remarks)} --reason court --yes", key)
     assert {first: read_handover(first) for first in expected} == expected, "law 2"
 
-    town.ok("revoke Tosheva --reason left --yes", "scc")
+    town.ok("revoke Tosheva --reason left --yes --allow void", "scc")
     assert [outline(read_handover(first)) for first in expected] == [*map(outline, expected.values())], "law 1"

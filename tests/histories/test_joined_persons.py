@@ -58,7 +58,7 @@ class PersonHistory:
     def take_away(self, line, record):
         owner = self.owners[record]
         before = self.read_words(HOME[owner])
-        said = self.town.ok(line, owner, HOME[owner])
+        said = self.town.ok(f"{line} --allow ended-tie", owner, HOME[owner])
         after = self.read_words(HOME[owner])
         assert after == {word for word in before if record not in word[0]}, f"law 2: {line} changed another tie"
         ended = {other for pair, _agency, _is_yes in before - after for other in pair}
@@ -91,7 +91,7 @@ def test_joined_persons_keep_the_laws(seed, tmp_path):
         history.check_same_answers()
         words = history.read_words("mia-hq")
         assert words, "the history is too dull"
-        history.town.ok("revoke Yusupov --reason left --yes", "mia")
+        history.town.ok("revoke Yusupov --reason left --yes --allow void", "mia")
         history.town.ok("reindex")
         assert history.read_words("mia-hq") == words, "law 1: an agency's word went with its officer"
         record = next(iter(history.names))

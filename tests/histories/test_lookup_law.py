@@ -139,7 +139,8 @@ def check_terminal(history, words, answer):
     matches, partial = ids_of(answer["hits"]), ids_of(answer.get("partial", ()))
     followed, linked = ids_of(answer.get("followed", {}).get("hits", ())), ids_of(answer.get("linked_alerts", ()))
     at_terminal, in_pipe = run_with_and_without_terminal(history.town, f"find {words}")
-    assert (at_terminal[0], at_terminal[3]) == (in_pipe[0], in_pipe[3]), "a terminal changes what is loaded"
+    assert at_terminal[0] == in_pipe[0]
+    assert without_screen_arguments(at_terminal[3]) == without_screen_arguments(in_pipe[3])
     assert history.ids_in(at_terminal[1]) == matches | partial | followed | linked
     assert history.ids_in(in_pipe[1]) == matches | followed
     assert sum(map(int, re.findall(r"(?:Alert in force[a-z ]*|Possibly wanted): (\d+); --json", in_pipe[2]))) == len(
@@ -233,8 +234,9 @@ ARGUMENTS = {
 }  # fmt: skip
 NOT_RUN = {"watch", "prove", "as-of", "checkpoint export"}  # they wait, or need a checkpoint
 # A screen holds only so many rows. The node counts the others, which `test_same_answers.py` checks.
-SCREEN_ARGUMENTS = {"limit", "open_max", "settled_max", "owed_max", "own_max", "brief", "named"}
+SCREEN_ARGUMENTS = {"limit", "updates_max", "open_max", "settled_max", "owed_max", "own_max", "brief", "named"}
 SHORTENED = {"alert list", "evidence list", "rfi list", "rfi due", "news", "handover"}
+SHORTENED |= {"find", "erased", "review", "review due", "hits", "consultations"}
 # These print something else in a pipe, on which released scripts rely.
 OTHER_OUTPUT = {
     "news --since 1d",  # a terminal also lists what the unit itself has written

@@ -241,7 +241,7 @@ class CarelessProgram(CarelessWriter):
         update = {"kind": "update", "status": "actual", "to": ["scc-hq"], "instruction": word}
         car = {"plate": "01A777BC", "owner": word}
         stamp = {"handling": {"tlp": "AMBER"}} if self.protection == "marked" else {}
-        readers = options.split()[1:] if "--to" in options else []
+        readers = options.split()[1:] if "--to" in options else None
         calls = [
             lambda: client.feed("vehicle", {1: car | stamp}, source="cars", to=readers),
             lambda: client.feed("vehicle", {1: car | {"make": "MAN"}}, source="cars"),
@@ -279,7 +279,7 @@ def list_leaks(writer):
     while (page := town.json(f"log --limit 1000 --since-cursor {cursor}", at="imt-4"))["entries"]:
         entries += page["entries"]
         cursor = page["cursor"]
-    town.ok("export all.jsonl --format jsonl", at="imt-4")
+    town.ok("export all.jsonl --format jsonl --allow without-marked", at="imt-4")
     seen = json.dumps([entry.get("fields") for entry in entries]) + Path("all.jsonl").read_text()
     words = sorted(set(re.findall(r"zusecret\d+x", seen)))
     if writer.protection == "plain":

@@ -127,7 +127,7 @@ class World:
             for action in history.actions:
                 line = f"{action.line.format(*self.ids)} {action.protection * is_protected}"
                 line = re.sub(r"(add \w+)(.*) (handling\.tlp=\w+)", r"\1 \3\2", line)  # fields come before options
-                status, out, err = self.town.run(f"{line} --json", action.officer)
+                status, out, err = self.town.run(f"{line} --json --allow shown-link", action.officer)
                 if action.other_way and "would reveal it" in out + err:
                     action.line = action.other_way
                     status, out, err = self.town.run(f"{action.line.format(*self.ids)} --json", action.officer)
@@ -169,7 +169,11 @@ class World:
         """Return a command's status, its answer, and all that it has printed or written into files."""
         shutil.rmtree("out", ignore_errors=True)
         Path("out").mkdir()
-        status, out, err = self.town.run(line.format(*self.ids, officer=officer, now="2099-01-01"), at=home)
+        status, out, err = self.town.run(
+            line.format(*self.ids, officer=officer, now="2099-01-01")
+            + " --allow wider-readers" * line.startswith("prove"),
+            at=home,
+        )
         assert status != 2 or home != "mia-hq", (line, err)  # the line is mistyped
         files = [f"{path.name} {_read_file(path)}" for path in Path("out").iterdir()]
         return status, out, "\n".join([out, err, *files])
@@ -218,8 +222,8 @@ class World:
         """Yield the name and the JSON of each answer that a program with an officer's key gets."""
         client = hamkor.Client(home, key=f"{officer}.key", passphrase=PASSPHRASE, why=purpose)
         answers = {f"library: find {words}": client.find(words) for words in ("", *[*self.history.words][:_FEW])}
-        answers["library: stats"] = client.stats(by="agency")
-        answers["library: wanted"] = next(client.wanted())
+        answers["library: stats"] = client.stats(by="agency", allow="without-marked")
+        answers["library: wanted"] = next(client.wanted(allow="without-marked"))
         answers["library: changes"] = [*{row["id"]: row for page in client.changes() for row in page["rows"]}.values()]
         for name, answer in answers.items():
             yield name, json.dumps(answer, default=str)
@@ -358,7 +362,8 @@ def _list_gaps_in_watch(world):
         return [f"watch has {latest.get(id_)} for {row}" for id_, row in expected.items() if latest.get(id_) != row]
 
     command = [sys.executable, "-m", "tests.histories.shifts", "Karimov", "--home", "scc-hq", "watch", query, "--json"]
-    env = os.environ | {"HAMKOR_WHY": "case 7", "PYTHONPATH": str(ROOT)}
+    command += ["--why", "case 7"]
+    env = os.environ | {"PYTHONPATH": str(ROOT)}
     with running("scc-hq"), output.open("w") as stream, Popen(command, stdout=stream, env=env) as watch:
         try:
             add_case = partial(world.town.ok, "add case title=Ready --yes", "Umarov", "scc-hq")

@@ -77,7 +77,7 @@ class SeizureHistory:
             f"handling.review_at={day_of(wall_ms() + 3 * DAY_MS)}" * is_overdue,
             draw.choice(["", "", "handling.tlp=AMBER", "--to mia-hq,scc-hq", only_karimov]),
         ]
-        written = self.write(f"add seizure {' '.join(fields)} --yes", officer)
+        written = self.write(f"add seizure {' '.join(fields)} --yes --allow value", officer)
         assert written, self.lines[-1]
         record = written["ids"][0]
         self.owners[record] = officer

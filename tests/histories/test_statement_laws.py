@@ -75,5 +75,5 @@ def test_statements_are_the_same_whatever_their_protection_their_node_and_later_
         town.ok(f"erase {' '.join(remarks)} --reason court --yes", key)
     assert all(read_outline(town, ids) == expected[-1] for ids, _outlines in played), "law 2"
 
-    town.ok("revoke Tosheva --reason left --yes", "scc")
+    town.ok("revoke Tosheva --reason left --yes --allow void", "scc")
     assert all(read_outline(town, ids) == expected[-1] for ids, _outlines in played), "law 1"

@@ -12,7 +12,7 @@ from keys.keyfile import KeyOwner, create_key_file
 from node.cli import main
 from tests.support.cluster import CHEAP, Cluster, Node, until
 
-SECRET = b"secret"
+SECRET = b"a long secret"
 
 
 class Office:

@@ -211,7 +211,8 @@ class Disclosure:
         self._refuse_sealed_ids(request)
         ids = ids_in(request, "records")
         stored_ids = {entry.id for entry_id in ids if (entry := self._ledger.entry(entry_id)) is not None}
-        if not ids and request.get("searched") is not True and (self._journal is None or not self.has_room()):
+        is_probe = not (ids or request.get("searched") or request.get("why"))  # it asks whether readings can be logged
+        if is_probe and (self._journal is None or not self.has_room()):
             raise no_room_error()
         if not stored_ids and request.get("searched") is not True:
             return 0

@@ -110,7 +110,7 @@ def test_entries_that_arrive_while_the_passphrase_is_typed_are_not_made_void(tow
 @pytest.mark.slow
 @pytest.mark.ci
 def test_another_keys_missing_entries_delay_nothing(town, records):
-    assert "Other nodes have" not in town.ok("revoke Yusupov --reason left --yes", "mia")
+    assert "Other nodes have" not in town.ok("revoke Yusupov --reason left --yes --allow void", "mia")
 
 
 @pytest.mark.slow

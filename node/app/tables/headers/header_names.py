@@ -93,11 +93,11 @@ class NameMatch(NamedTuple):
 
     @property
     def unknown_words(self) -> str:
-        """The unused words, apart from the qualifiers that each cell of the column gets."""
+        """The unused words, apart from further names of an amount and the qualifiers that each of its cells gets."""
         words = self.rest
         for qualifier in _KEPT_QUALIFIERS.get(self.field, ()):
             words = cut_phrases(words, phrases) if (phrases := find_phrases(qualifier, words)) else words
-        return words.strip()
+        return " ".join(word for word in words.split() if self.field != AMOUNT or word not in _amount_words())
 
     @property
     def verdict(self) -> WordVerdict:
@@ -105,9 +105,7 @@ class NameMatch(NamedTuple):
         words = self.unknown_words.split()
         if has_other_meaning(self.field, words):
             return "ask"
-        if self.field != AMOUNT:
-            return judge(words, "header")
-        return judge([word for word in words if word not in _amount_words()], "amount header")
+        return judge(words, "amount header" if self.field == AMOUNT else "header")
 
 
 def has_other_meaning(field: str, words: Sequence[str]) -> bool:

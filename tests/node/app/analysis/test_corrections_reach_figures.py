@@ -45,7 +45,7 @@ def test_a_mass_follows_its_amount_even_if_an_earlier_release_left_it(town: Town
 
 
 def test_an_untouched_export_is_unchanged_in_every_format(town: Town) -> None:
-    seize(town, "героин 2 кг 350 г порошок", more="position.latitude=38.400 position.longitude=67.90")
+    seize(town, "героин 2 кг 350 г порошок", more="position.latitude=38.400 position.longitude=67.90 --allow value")
     seize(town, "опий 10.50 г смола; трамадол 1200 таблеток", more="suspects='Иванов И.И., гражданин России'")
     with pytest.MonkeyPatch.context() as patch:  # as an earlier release signed it
         patch.setattr(value_readers, "parse_phone", lambda text, _choose: text)

@@ -50,9 +50,9 @@ def test_sealed_amounts_add_to_the_qualified_part_for_their_readers(town: Town) 
     assert "includes 200 tablets stated approximately" in Path("plain.html").read_text("utf-8")
 
 
-def test_a_seizure_hours_in_the_future_gets_a_question_or_a_warning(town: Town) -> None:
+def test_a_seizure_hours_in_the_future_is_asked_about(town: Town) -> None:
     line = "add seizure region=UZ-XO items='опий 5 г смола' seized_at="
-    assert "is in the future" in town.ok(f"{line}+3h", "Karimov")
+    assert "is in the future" in town.refused(f"{line}+3h", "Karimov")
     assert "is in the future" not in town.ok(f"{line}+20min", "Karimov")
     with answering("no") as questions:
         town.run(f"{line}+3h", "Karimov")

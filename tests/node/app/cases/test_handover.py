@@ -260,7 +260,9 @@ def test_case_lists_its_alerts_in_force_and_the_exhibits_that_stay(town: Town) -
     assert "Exhibits that have not been handed over" in page
     town.ok(f"alert cancel {sent} found --yes", "Karimov")
     assert "sent-from-it" not in read(town, f"show {second}", "Tosheva").partition("Alerts in force")[2]
-    assert "An alert from sss-hq is still in force" in town.ok(f"fix {second} status=closed", "Tosheva")
+    assert "An alert from sss-hq is still in force" in town.ok(
+        f"fix {second} status=closed --allow open-items", "Tosheva"
+    )
 
 
 @each_protection
@@ -284,7 +286,7 @@ def test_continuing_case_says_what_was_taken_back_in_the_first(town: Town, prote
     wrong = put_report(town, first, "wrong-man", protection)
     second = take(first)
     remove_from_case(KARIMOV.with_options(command="link").start_session(), wrong, first)
-    town.ok(f"retract {first} unfounded", "Karimov")
+    town.ok(f"retract {first} unfounded --keep-text", "Karimov")
     shown = read(town, f"show {second}", "Tosheva")
     assert f"{wrong[:7]} was removed from the earlier case" in shown
     assert "was retracted: unfounded" in shown

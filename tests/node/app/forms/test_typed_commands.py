@@ -164,10 +164,10 @@ def test_hour_stays_approximate_when_only_the_day_is_corrected(town):
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_correction_warns_of_a_place_outside_the_region(town):
+def test_correction_stops_at_a_place_outside_the_region(town):
     record = town.json("add seizure seized_at=now region=UZ-BU items='опий 5 г'", "Karimov")["ids"][0]
     assert "does not seem to lie" not in town.ok(f"fix {record} place=Гиждуван", "Karimov")
-    assert "does not seem to lie" in town.ok(f"fix {record} place='Таджикистан, Пенджикент'", "Karimov")
+    assert "does not seem to lie" in town.refused(f"fix {record} place='Таджикистан, Пенджикент'", "Karimov")
 
 
 @pytest.mark.slow

@@ -60,7 +60,7 @@ def test_person_sees_what_a_phrase_was_read_as(town, command):
 
 def test_messages_name_a_zero_a_span_and_blotters(town):
     line = "add seizure region=Навои seized_at='{}' items='{}'"
-    assert "is zero" in town.ok(line.format("now", "опий 0 г"), "Karimov")
+    assert "is zero" in town.refused(line.format("now", "опий 0 г"), "Karimov")
     assert "span of time" in town.refused(line.format("вчера 22:00-23:00", "опий 5 г"), "Karimov")
     assert "blotters have no unit" in town.refused(line.format("now", "ЛСД 5 марок"), "Karimov")
 
@@ -86,10 +86,10 @@ def test_coming_day_is_not_moved_into_the_past_in_silence(capsys):
         time_of("25.12.26 10:00", NOW)
 
 
-def test_title_that_qualifies_the_rows_is_warned_of(town):
+def test_title_that_qualifies_the_rows_stops_a_script(town):
     title = "Изъятия за январь (вес брутто)"
     Path("t.csv").write_text(f"{title}\nДата;Область;Вид;Вес, г\n14.01.2026;Навои;героин;50\n", "utf-8")
-    assert f"{title}: this is not applied" in town.refused("import t.csv", "Karimov")
+    assert f"{title}: this is not applied" in town.refused("import t.csv --yes", "Karimov")
 
 
 def test_person_sees_what_a_deadline_was_read_as(town):
@@ -144,9 +144,9 @@ def test_person_sees_what_a_phrase_from_the_editor_was_read_as(town, monkeypatch
         assert "2026-03-14 21:00" in town.refused("add seizure --edit", "Karimov")
 
 
-def test_code_that_no_country_has_is_warned_of(town):
+def test_code_that_no_country_has_stops_a_script(town):
     line = "add seizure region=Навои seized_at=now items='опий 5 г' departure_country=RT"
-    assert "RT is not a known country" in town.ok(line, "Karimov")
+    assert "RT is not a known country" in town.refused(line, "Karimov")
 
 
 def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
@@ -161,7 +161,7 @@ def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
 def test_cell_that_a_person_may_mean_otherwise_is_warned_of(town):
     for cells, is_doubted in [(("1.250;NA", "300;TJ"), True), (("1.250;AF", "3.5;TJ"), False)]:
         write_rows("Вес, г;Страна отправления", *cells)
-        output = town.refused("import t.csv", "Karimov")
+        output = "".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:])
         assert ("if 1250 is meant" in output, "Namibia" in output) == (is_doubted, is_doubted)
 
 

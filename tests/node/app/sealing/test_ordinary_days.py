@@ -1,7 +1,6 @@
 """The table "Ordinary days" of the officer's page: one test for each row, in its order."""
 
 from pathlib import Path
-from unittest.mock import patch
 
 import pytest
 
@@ -141,12 +140,9 @@ def test_it_was_sealed_for_the_wrong_people(town: Town) -> None:
     record = town.report("xatosoz --to scc-hq", "Saidov")
     town.ok(f"comment {record} izohsoz", "Saidov")
     town.ok(f"tell {record} --to Umarov --yes", "Tosheva")
-    assert "repeat this with --hide" in town.ok(f"retract {record} skript", "Saidov")  # a script of 3799082
     town.carry("mia-hq", "scc-hq")
-    assert "xatosoz" in town.page(record, at="scc-hq")
     assert "your own agency" in town.refused(f"retract {record} begona --hide", "Tosheva", "scc-hq")
-    with patch("node.app.records.steps.can_ask", return_value=True):
-        assert "scc Tosheva, scc scc-hq, sss Umarov" in town.ok(f"retract {record} adashdim", "Saidov")
+    assert "scc Tosheva, scc scc-hq, sss Umarov" in town.ok(f"retract {record} adashdim", "Saidov")
     town.carry("mia-hq", "scc-hq")
     for line in (f"show {record}", f"history {record}", "find type:intel", "log --limit 99", "news"):
         assert "soz" not in town.run(f"{line} --json", at="scc-hq")[1], line

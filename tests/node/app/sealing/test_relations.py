@@ -111,14 +111,18 @@ def test_log_of_a_stopped_node_has_a_sealed_comment_on_a_marked_record_and_logs_
     assert "case 7" in town.ok(f"consultations {case}")
 
 
-def test_script_needs_no_passphrase_because_records_are_sealed_for_its_key(town: Town, monkeypatch) -> None:
+def test_script_with_a_locked_key_is_asked_for_no_passphrase_and_learns_that_its_answer_is_incomplete(
+    town: Town, monkeypatch
+) -> None:
     write(town, "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=01A111AA")
     write(town, f"{SEIZURE} 'items=heroin 24 kg powder'", "Karimov")
     monkeypatch.setenv("HAMKOR_KEY", "Karimov.key")
     lines = ("wanted", "wanted --key Karimov.key", "changes", "same", "review", "stats", "export {}.csv --format csv")
     before = [town.run(f"{line.format('before')} --json")[0] for line in lines]
     write(town, f"{SEIZURE} 'items=heroin 24 kg powder' {FOR_KARIMOV}")
-    assert [town.run(f"{line.format('after')} --json")[0] for line in lines] == before
+    after = [town.run(f"{line.format('after')} --json")[0] for line in lines]
+    assert all(status in (earlier, 9) for earlier, status in zip(before, after, strict=True))
+    assert (after[lines.index("stats")], 9 in before) == (9, False)
 
 
 def test_list_with_a_locked_key_counts_the_officers_entries_without_fetching_them(town: Town, monkeypatch) -> None:

@@ -245,7 +245,7 @@ def test_retracting_or_erasing_a_record_first_shows_the_ties_that_end(town):
         said = town.refused(f"retract {theirs} mistaken", "Tosheva")
     assert all(words in said for words in ("This ends the ties", first, third))
     assert further in town.followed(first)
-    town.ok(f"retract {theirs} mistaken", "Tosheva")
+    town.ok(f"retract {theirs} mistaken --allow ended-tie", "Tosheva")
     assert town.followed(first) == town.followed(second) == {}
     assert "is retracted" in town.refused(f"same {ours} {theirs}", "Karimov")
     town.ok(f"retract {theirs} --undo", "Tosheva")

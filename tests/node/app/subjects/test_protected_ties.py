@@ -59,7 +59,7 @@ def test_an_outsider_sees_no_trace_of_a_protected_record_between_two_plain_ones(
 def test_the_link_goes_into_the_record_with_fewer_readers_or_the_stricter_mark(town):
     def find_holder(*protections):
         records = [town.person(town.names(1)[0], more=protection) for protection in protections]
-        said = town.ok(f"same {' '.join(records)}", "Karimov")
+        said = town.ok(f"same {' '.join(records)} --allow shown-link", "Karimov")
         links = [town.json(f"show {record} {WHY}", "Karimov")["links"] for record in records]
         return [*map(len, links)], "will see the link" in said
 
@@ -117,7 +117,7 @@ def test_a_node_hears_no_name_that_only_the_officer_reads(town, is_home_closed):
         assert ("NOT searched" in said) == is_home_closed
         fields = "seized_at=2026-03-14 region=Buxoro 'items=heroin 1 kg powder'"
         assert alerts[0][:7] in town.ok(f"add seizure {fields} 'suspects={first}' --yes", "Karimov")
-        with answering("yes"):  # to the purpose
+        with answering():
             assert hidden not in town.ok(f"alert send --to scc-hq --target '{first}' Detain", "Karimov")
     secrets = (hidden.split()[0].lower(), last.split()[0].lower(), "75h00")
     assert first.split()[0] in "".join(sent)
@@ -130,7 +130,8 @@ def test_watch_reports_what_a_later_tie_leads_to_and_what_becomes_of_it(town):
     ours, theirs, old_alert = town.person(first), town.person(second, by="Tosheva"), town.alert(second)
     secret, output = town.person(hidden, more=FOR_OFFICER), Path("watched")
     command = [sys.executable, "-m", "tests.histories.shifts", "Karimov", "--home", "mia-hq", "watch", first, "--json"]
-    env = os.environ | {"HAMKOR_WHY": "case 7", "PYTHONPATH": str(ROOT)}
+    command += ["--why", "case 7"]
+    env = os.environ | {"PYTHONPATH": str(ROOT)}
 
     def list_lines(record):
         return [line for line in map(json.loads, output.read_text().split("\n")[:-1]) if line["id"] == record]

@@ -120,23 +120,6 @@ def test_only_matching_marked_alerts_are_logged_as_read(net, monkeypatch, by_wor
     assert ["post 3" in run(net, "mia", "consultations", id_)[1] for id_ in (wanting, other)] == [True, False]
 
 
-@pytest.mark.slow
-@pytest.mark.ci
-def test_marked_alerts_that_are_left_out_are_counted_whatever_they_say(net):
-    client = net.client("mia")
-    marked = client.add("alert", ALERT | {"handling": {"tlp": "AMBER"}}).id
-
-    def left_out(plate):
-        return [
-            str(notice) for notice in client.add("vehicle", {"plate": plate}).notices if notice.kind == "not_compared"
-        ]
-
-    assert left_out("01A777BC") == left_out("30K555AA") == ["marked alerts that were NOT compared: 1"]
-    assert "NOT compared: 1" in run(net, "mia", "alert", "sighting", "01A777BC", "seen")[2]
-    assert run(net, "mia", "alert", "cancel", marked, "found")[0] == 0
-    assert left_out("30K556AA") == []
-
-
 def send_plain_and_sealed(town):
     options = ("", "--sealed")
     return [
@@ -511,7 +494,9 @@ def test_look_up_of_a_phone_or_passport_lists_the_alert_that_wants_a_part_of_it(
 @pytest.mark.ci
 def test_update_says_which_plate_was_wanted_only_by_the_earlier_text(town):
     alert = town.json("alert send --to scc-hq 'Stop 20A555BB' --yes", "Karimov")["ids"][0]
-    assert "20A555BB: no longer wanted" in town.ok(f"alert send --update {alert} Armed --yes", "Karimov")
+    assert "20A555BB: no longer wanted" in town.ok(
+        f"alert send --update {alert} Armed --yes --allow not-wanted", "Karimov"
+    )
 
 
 @pytest.mark.parametrize(

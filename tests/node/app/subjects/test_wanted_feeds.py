@@ -131,7 +131,7 @@ def test_follower_at_a_stopped_node_gets_its_list_again_with_a_warning(net, monk
     monkeypatch.setattr("node.app.feed.following._QUIET_S", 0.1)
     client = net.client("mia")
     client.add("alert", ALERT)
-    lists = client.wanted(follow=True)
+    lists = client.wanted(follow=True, why="camera 1")
     first, stale = next(lists), next(lists)
     assert [*stale] == [*first] != []
     assert ["nothing new can be shown" in notice for notice in stale.notices if notice.is_alarm] == [True]

@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 def preview(town, header, *rows):
     Path("t.csv").write_text("\n".join([header, *rows]), "utf-8")
-    return " ".join("".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:]).split())
+    return " ".join("".join(town.run("import t.csv --yes --dry-run --allow column", "Karimov")[1:]).split())
 
 
 def preview_heroin(town, header, *rows):
@@ -96,9 +96,9 @@ def test_year_of_birth_in_a_workbook_gains_no_month(town):
     assert '"date_of_birth": "1982"' in town.run(f"show {record} --json", "Karimov")[1]
 
 
-def test_work_phone_of_a_person_stops_no_script(town):
+def test_work_phone_of_a_person_is_only_a_partial_match(town):
     Path("t.csv").write_text("ФИО;Телефон служебный\nНосиров Анвар;901234567\n")
-    status, output, error = town.run("import t.csv --type person --yes", "Karimov")
+    status, output, error = town.run("import t.csv --type person --yes --allow column", "Karimov")
     assert status == 0, output + error
 
 

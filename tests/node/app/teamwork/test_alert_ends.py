@@ -56,7 +56,7 @@ def test_update_keeps_what_it_does_not_name_and_shows_the_difference(town):
 
     later = follow(town, "update", alert, "--status actual")  # the id of a replaced alert means the latest
     assert town.json(f"show {later} --why check")["fields"] == after["fields"] | {"status": "actual"}
-    follow(town, "cancel", alert)
+    follow(town, "cancel", alert, "Found --allow not-wanted")
     assert "no longer in force" in town.refused(f"alert send --update {later} Again", "Karimov")
 
 

@@ -203,7 +203,7 @@ def test_update_keeps_an_end_that_is_to_come_but_not_one_that_has_passed():
     expired = add_alert(valid_until=PAST)
     with pytest.raises(UsageError, match="the alert has expired, and an update keeps its end"):
         send("Follow", replaces=expired)
-    assert send(None, replaces=expired, fields={"valid_until": "2020-01-02 10:00"}).result.ids
+    assert send(None, replaces=expired, fields={"valid_until": FUTURE}).result.ids
     assert send("Follow", replaces=add_alert(valid_until=FUTURE)).alert.values["valid_until"].startswith("2096-01-01")
 
 

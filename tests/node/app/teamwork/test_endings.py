@@ -145,7 +145,7 @@ def test_alert_that_nobody_answers_for_is_listed_for_its_readers_until_a_coordin
     alert = town.json(f"alert send --to mia-hq --target {PLATE} --sealed --yes Stop", "Tosheva")["ids"][0]
     later(days)
     assert "endings" not in town.json("news", "Karimov")
-    town.ok("revoke Tosheva --reason left --yes --clock-is-right", "scc")
+    town.ok("revoke Tosheva --reason left --yes --clock-is-right --allow void", "scc")
     assert [ending["id"] for ending in town.json("news", "Karimov")["endings"]] == [alert]
     assert "nobody answers for it, so send it again" in town.ok("")
     town.ok(f"alert cancel {alert} 'sent anew' --yes --clock-is-right", "Karimov")
@@ -165,7 +165,9 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
     send_alert(town)
     later(280)
     assert "lapse at once" not in town.ok("review terms alert --months 7 --clock-is-right", "Karimov")
-    assert "unless they were reviewed: 1" in town.ok("review terms alert --months 6 --clock-is-right", "Karimov")
+    assert "unless they were reviewed: 1" in town.ok(
+        "review terms alert --months 6 --clock-is-right --allow review-term", "Karimov"
+    )
 
 
 @pytest.mark.slow
@@ -173,7 +175,7 @@ def test_shorter_review_term_first_says_how_many_alerts_lapse(town, later):
 def test_shorter_review_term_counts_an_alert_with_a_stated_day(town, later):
     town.ok(f"fix {send_alert(town)} handling.review_at={day_of(wall_ms() + 5 * DAY_MS)}", "Karimov")
     later(21)
-    assert "reviewed: 1" in town.ok("review terms alert --months 12 --closed-days 10", "Karimov")
+    assert "reviewed: 1" in town.ok("review terms alert --months 12 --closed-days 10 --allow review-term", "Karimov")
 
 
 def test_update_does_not_take_over_a_review_day_that_has_passed(town, later):
@@ -211,7 +213,9 @@ def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
     town.ok("add seizure seized_at='09.02.2020 10:00' region=UZ-SU 'items=opiy 9 g kukun' --to mia-hq --yes", "Karimov")
     assert "at once" not in town.ok("review terms seizure --months 12", "Karimov")
     later(280)
-    assert "unless they were reviewed: 2" in town.ok("review terms seizure --months 6 --clock-is-right", "Karimov")
+    assert "unless they were reviewed: 2" in town.ok(
+        "review terms seizure --months 6 --clock-is-right --allow review-term", "Karimov"
+    )
     assert "at once" not in town.ok("review terms seizure --months 5 --clock-is-right", "Karimov")
 
 
@@ -371,7 +375,7 @@ def test_renewal_names_silent_and_open_watches_apart(town, later):
 def test_cancelling_by_the_first_id_names_the_targets_that_were_last_in_force(town):
     first = town.json("alert send --to scc-hq --target 75M482OA Stop --yes", "Karimov")["ids"][0]
     update = town.json(f"alert send --update {first} --target 30K246MM --yes", "Karimov")["ids"][0]
-    cancellation = town.json(f"alert cancel {first} Found --yes", "Karimov")["ids"][0]
+    cancellation = town.json(f"alert cancel {first} Found --yes --allow not-wanted", "Karimov")["ids"][0]
     assert [link["to"] for link in town.json(f"show {cancellation}")["links"]] == [update]
 
 

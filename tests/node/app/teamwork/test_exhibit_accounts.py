@@ -85,7 +85,7 @@ def test_withdrawn_sample_accounts_for_nothing(bag):
     sample = bag.do("Karimov", "record", "--what sampled --seal A1 --mass 700 --used 300")
     bag.move("Karimov", "scc-hq", "Tosheva", "--seal A1 --mass 700")
     assert bag.proof_alarms() == []
-    bag.write("Karimov", f"retract {sample} mistake")
+    bag.write("Karimov", f"retract {sample} mistake --allow custody")
     assert [alarm[:22] for alarm in bag.proof_alarms()] == ["THE MASS IS 300 g LESS"]
 
 

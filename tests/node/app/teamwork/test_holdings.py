@@ -80,7 +80,7 @@ def test_a_retracted_exhibit_stays_with_the_unit_that_awaits_or_holds_it(
     exhibit = give_to_customs(town, "E-77", options, is_taken=False)
     mistake = write(town, f"add evidence exhibit_no=E-78 object=bag seal_no=A2 net_mass_g=1 {options}")
     for record in (exhibit, mistake):
-        write(town, f"retract {record} gone")
+        write(town, f"retract {record} gone --keep-text")
     board = town.json("evidence list")
     assert (find_row(board["rows"], exhibit)["retracted"], find_row(board["rows"], mistake)) == ("gone", {})
     assert board["total"] == len(board["rows"])

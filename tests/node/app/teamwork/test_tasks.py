@@ -155,7 +155,7 @@ def test_reply_in_other_words_is_said_to_report_the_task_as_done(town):
 @pytest.mark.ci
 def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(town, is_sealed):
     task = give()
-    town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
+    town.ok(f"reply {task} Lochin --sealed --yes --allow task-done", "Karimov")
     replies = [step for step in town.json(f"show {task}", "Karimov")["steps"] if step["type"] == "reply"]
     [named] = (step["id"] for step in replies if bool(step.get("sealed")) == is_sealed)
     town.ok(f"retract {named} Burgut", "Karimov")
@@ -175,7 +175,7 @@ def test_sender_is_told_if_the_addressees_node_shows_no_task_and_does_not_ring(t
 @pytest.mark.ci
 def test_later_time_replaces_a_sealed_answer_too(town):
     task = give()
-    town.ok(f"reply {task} Lochin --sealed --yes", "Karimov")
+    town.ok(f"reply {task} Lochin --sealed --yes --allow task-done", "Karimov")
     town.ok(f"rfi delay {task} --until '{SOON}' later", "Karimov")
     assert (state_of(town, task), town.page(task, "Karimov").count("[REPLACED")) == ("delayed", 2)
 

@@ -60,6 +60,8 @@ ONLY_FOR_CORRECTIONS = re.compile(
 )
 # Whether the comparison was complete. It is made for every new operation, but for a correction only if that moves it.
 OF_COMPARISON = re.compile("whether other operations overlap|operations overlap: talk|not heard from|no connection to")
+# These are refused for a new alert, but they end an old one.
+ENDINGS = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL")}
 FIELDS = [
     (type_name, name)
     for type_name in type_names()
@@ -118,6 +120,7 @@ def compare(town, type_name, *, is_person):
         for value in typed_values(type_name, name):
             text = value.replace("{other}", other[:9])
             word = shlex.quote(f"{name}:={text}" if text.startswith('{"') else f"{name}={text}")
+            word += "" if is_person else " --allow value --allow addressee"
             with prompting(Agreeing()) if is_person else nullcontext():
                 added = outcome(town, f"add {type_name} {example_words(type_name, name)} {word}")
             record = add_example(town, type_name)
@@ -137,7 +140,11 @@ def compare(town, type_name, *, is_person):
 def test_a_script_gets_the_same_state_warnings_and_refusals(town, type_name):
     differences = []
     for name, value, added, fixed, is_same in compare(town, type_name, is_person=False):
-        if is_same:
+        if (name, value) in (ENDINGS if type_name == "alert" else ()):
+            continue
+        if type_name == "seizure" and name in ("phones", "vehicles") and fixed[0]:
+            assert value in added[1]["narrative"]  # nothing that is doubted about them stops a new seizure
+        elif is_same:
             assert "already" in " ".join(fixed[2]), (name, value)
         elif added != fixed:
             differences.append((name, value, added, fixed))
@@ -153,9 +160,8 @@ def test_a_person_gets_the_same_state_and_refusals(town, type_name):
         for name, value, added, fixed, is_same in compare(town, type_name, is_person=True)
         if not is_same and added[:2] != fixed[:2]
     }
-    endings = {("valid_until", BY_KIND["time"][0]), ("kind", "CANCEL")}  # refused for a new alert; they end an old one
-    endings.add(("targets", BY_KIND["text"][0]))  # only a new alert is offered the plate in its text instead
-    assert differences == (endings if type_name == "alert" else set())
+    offered = ("targets", BY_KIND["text"][0])  # only a new alert is offered the plate in its text instead
+    assert differences == ({*ENDINGS, offered} if type_name == "alert" else set())
 
 
 @pytest.mark.parametrize(("name", "command"), [("tags=konvoy", "hamkor tag"), ("links=abcdef0", "hamkor link")])

@@ -99,7 +99,7 @@ def test_a_tie_brings_its_mark_which_outlasts_it_until_the_sources_agency_asks(t
     assert "Only mia" in town.refused(f"amend {exhibit} handling.tlp=GREEN", "Tosheva")
     town.ok(f"amend {exhibit} --unset handling", "Karimov")
     assert mark_of(exhibit) == "AMBER H2"
-    assert "This removes the mark" in town.ok(f"accept {exhibit}", "Tosheva")
+    assert "This removes the mark" in town.ok(f"accept {exhibit} --allow weaker-mark", "Tosheva")
     assert mark_of(exhibit) == ""
 
 
@@ -135,7 +135,7 @@ def test_a_sealed_record_is_tied_only_to_what_its_readers_may_be_shown(town):
 def test_after_concurrent_corrections_the_strictest_mark_holds_until_somebody_names_it(town):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
     town.carry("mia-hq", "scc-hq")
-    town.ok(f"amend {car} handling.tlp=GREEN", "Saidov", "scc-hq")
+    town.ok(f"amend {car} handling.tlp=GREEN --allow weaker-mark", "Saidov", "scc-hq")
     town.ok(f"amend {car} handling.review_at=2036-01-01", "Karimov")
     town.carry("scc-hq", "mia-hq")
     assert mark_of(car) == "AMBER H2"
