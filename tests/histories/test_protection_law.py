@@ -138,7 +138,7 @@ CASES = {
     "review keep": [Case("intel", "review keep {id} --reason {word}")],
     "alert send": [
         Case("alert", "alert send --update {id} {word}"),
-        Case("alert", "alert send --update {id} {word} handling.review_at=2036-01-01"),
+        Case("alert", "alert send --update {id} {word} handling.tlp=AMBER", is_refused=True),
         Case("alert", "alert send --update {id} --to scc-hq {word} --yes"),
         Case("alert", "fix {id} to=scc-hq; alert send --update {id} {word}"),
         Case("case", "alert send --to scc-hq Stop links[0].to={id}"),

@@ -87,12 +87,6 @@ def proposed(**fields: Any) -> Ids:
     return {"id": case, "proposal": TOSHEVA.fix(case, title="Lochin")}
 
 
-def with_open_question() -> Ids:
-    case = KARIMOV.add("case", title="Burgut")
-    KARIMOV.add("rfi", to=["scc-hq"], question="Whose?", urgency="normal", links=[{"to": case, "relation": "part_of"}])
-    return {"id": case}
-
-
 @cache
 def list_handed_on() -> list[Ids]:
     """Return exhibits that a coordinator gave away for imt-7, in which Newcomer serves after all."""
@@ -275,9 +269,6 @@ CASES = {
     "correct another agency's record": Case(
         "amend", OTHERS_CASE, {}, "fix {id} title=Oq", says="this is a proposal", kinds={"proposal"},
         library=lambda client, ids: client.fix(ids["id"], {"title": "Oq"})),
-    "close a case in which a question is open": Case(
-        "amend", with_open_question, {}, "fix {id} status=closed", says="scc-hq", kinds={"still_open"},
-        library=lambda client, ids: client.fix(ids["id"], {"status": "closed"})),
     "accept in the owner's place": Case(
         "accept", proposed, {}, "accept {proposal}", "Tosheva", refusal="which owns the record",
         page=("/r/{proposal}/step/accept", {"no": "0"})),

@@ -39,8 +39,8 @@ ENVIRONMENT: Final = {
     "HAMKOR_HOME": "The node's home, unless `--home` is given. The default is `~/.hamkor` if it exists, otherwise "
     "`/var/lib/hamkor` if that exists.",
     "HAMKOR_KEY": "Your key file, unless `--key` is given.",
-    "HAMKOR_WHY": "Your purpose for reading marked records, unless `--why` is given. Every agency can read it. "
-    "`hamkor page` ignores it.",
+    "HAMKOR_WHY": "Your purpose for reading marked records, unless `--why` is given. Every agency can read it, "
+    "so it is used only after a person has agreed to it once. `hamkor page` ignores it.",
     "HAMKOR_DEBUG": "If it is not empty, an error prints a Python traceback instead of one sentence.",
     "LC_ALL, LC_MESSAGES, LANG": "The first that is set chooses the language (`en`, `uz` or `ru`), unless `--lang` "
     "is given.",
@@ -57,14 +57,14 @@ ENVIRONMENT: Final = {
 EXIT_STATUSES: Final = {
     0: "Success.",
     1: "A search found nothing, or a check found a fault.",
-    2: "The command line is wrong, or `audit` could not read a source.",
+    2: "The command line is wrong, it would take a [risk](api.md#risks), or `audit` could not read a source.",
     3: "Another error on this machine, or the command would change nothing.",
     4: "A key file is damaged, exists already or is readable by others, or the passphrase is wrong.",
     5: "The folder is not a home, belongs to another network or is in use.",
     6: "The disk is full, or the store or the search index is damaged. Nothing was changed.",
     7: "A port or socket is taken, or the running node cannot be reached.",
     8: "The key may not sign here, usually because the home was copied or restored.",
-    9: "Not everything was searched. The answer is printed, but it may be incomplete.",
+    9: "The answer or the copy lacks something that this node holds for you. It is given all the same.",
     10: "A peer or a file did something wrong.",
     11: "The input has the wrong format or is too large.",
     12: "An entry, card or charter cannot be accepted.",

@@ -162,6 +162,7 @@ def add_text(
     """
     nargs = "*" if is_optional or current_prompter().is_present() else "+"
     list_of(parser, name, str, metavar, nargs=nargs, text=text or _("if omitted, you are asked for it"))
+    parser.set_defaults(is_text=True)
 
 
 def add_passphrase(parser: argparse.ArgumentParser, *, creates: bool = False) -> None:

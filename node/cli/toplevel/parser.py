@@ -1,11 +1,13 @@
 """Parses the words of a command line into arguments."""
 
 import argparse
+import re
 import sys
 from collections.abc import Iterator, Sequence
 from importlib import import_module
 from itertools import takewhile
 from pathlib import Path
+from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.quoting import quoted_line
@@ -19,6 +21,8 @@ from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words, glued_words
 from node.text.i18n import _
 from protocol.country import LANGUAGES
+
+_MARK: Final = re.compile(r"handling(\.\w+(\[\d*\])?)?:?=.*")
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
@@ -44,6 +48,9 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     if more is not None:
         name, kind = more
         setattr(args, name, [*getattr(args, name), *map(kind, rest)])
+        if getattr(args, "is_text", False) and (mark := next(filter(_MARK.fullmatch, getattr(args, name)), None)):
+            message = _("{word} would only become a part of the text, and protect nothing; hamkor add takes fields")
+            parser.error(message.format(word=quoted_line(mark)), args.typed)
     return args
 
 

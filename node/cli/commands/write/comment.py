@@ -3,7 +3,7 @@
 from node.app.core.plain_text_rules import refuse_editor
 from node.app.core.results import WriteResult
 from node.app.records import steps
-from node.cli.parsing.arguments import Parser, add_id, add_key, add_yes, list_of, runs
+from node.cli.parsing.arguments import Parser, add_id, add_key, add_text, add_yes, runs
 from node.cli.parsing.options import add_readers
 from node.cli.terminal.editor import edited_fields, typed
 from node.cli.terminal.session import TerminalSession
@@ -13,7 +13,7 @@ from node.text.i18n import _
 def declare(parser: Parser) -> None:
     runs(parser, comment, "hamkor comment 3fa9c1d 'Two more packages in the spare wheel'")
     add_id(parser)
-    list_of(parser, "text", str, "WORD", nargs="*")
+    add_text(parser, "text", is_optional=True)
     parser.add_argument("--edit", action="store_true", help=_("write the text in $EDITOR"))
     parser.add_argument("--urgent", action="store_true", help=_("on your agency's alert: ring its addressees"))
     add_readers(parser)

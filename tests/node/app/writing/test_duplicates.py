@@ -1,5 +1,7 @@
 """A new seizure is compared with other units' reports, and carries the officer's answer about each twin."""
 
+from unittest.mock import patch
+
 import pytest
 
 from node.app.writing import duplicates
@@ -91,3 +93,16 @@ def test_officer_is_told_once_when_the_reports_to_compare_are_too_many_and_no_da
 def test_report_is_named_by_its_unit_or_else_by_its_agency(unit, reporter):
     brief = {"short": "abcdef0", "author": {"unit": unit, "agency": "scc"}, "fields": {"place": "Boysun"}}
     assert report_text(brief) == f"abcdef0 {reporter}: Boysun"
+
+
+def test_one_answer_holds_only_for_the_pairs_that_were_shown_with_its_question():
+    pairs = [(f"ours {number}", f"theirs {number}") for number in range(9)]
+    shown_counts = []
+
+    def answer_for_all(_question, _options):
+        shown_counts.append(sum("ours" in text for text in seen.texts))
+        return 0
+
+    with as_person() as seen, patch.object(duplicates, "choose", answer_for_all):
+        assert len(duplicates.ask_same(pairs)) == 9
+    assert shown_counts == [4, 8, 9]

@@ -112,7 +112,7 @@ def test_a_fed_exhibit_takes_the_mark_of_its_new_seizure_and_no_row_takes_that_o
 
 def test_an_update_keeps_what_it_leaves_out_and_a_link_to_a_source_marks_too(shared_town):
     alert = add("alert", {**ALERT, "handling": AMBER_H2})
-    update = shared_town.json(f"alert send --update {alert} Wait handling.review_at=2036-01-01", "Karimov")["ids"][0]
+    update = shared_town.json(f"alert send --update {alert} Wait", "Karimov")["ids"][0]
     assert mark_of(update) == "AMBER H2"
     other = add("alert", ALERT, "Tosheva")
     shared_town.ok(f"link {other} {update} --relation updates", "Tosheva")

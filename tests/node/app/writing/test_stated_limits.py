@@ -1,0 +1,66 @@
+"""A limit that a writer states is obeyed or refused, and is never ignored."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+import hamkor
+from tests.support.photos import write_photo
+from tests.support.sealed_town import PASSPHRASE, REPORT, town  # noqa: F401
+
+# ruff: noqa: F811
+
+
+def client():
+    return hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+
+
+def test_record_with_recipients_is_sealed_for_them(town):
+    report = town.report("Qizil handling.recipients=Tosheva")
+    town.carry("mia-hq", "scc-hq")
+    assert ["Qizil" in town.run(f"show {report}", by, "scc-hq")[1] for by in ("Tosheva", "Aliyev")] == [True, False]
+
+
+@pytest.mark.parametrize("words", ["handling.recipients=Nobody", "handling.recipients:=[]", "--to ''", "--to ,"])
+def test_unknown_or_empty_readers_are_refused(town, words):
+    town.refused(f"{REPORT} narrative=Qizil {words} --yes", "Karimov")
+    assert town.json("find type:intel", "Karimov")["hits"] == []
+
+
+@pytest.mark.parametrize("readers", [[], "", ()])
+def test_program_with_an_empty_list_of_readers_publishes_nothing(town, readers):
+    with pytest.raises(hamkor.RefusedError, match="empty"):
+        client().add("case", {"title": "Burgut"}, to=readers)
+    with pytest.raises(hamkor.RefusedError, match="empty"):
+        client().feed("vehicle", {1: {"plate": "01A777BC"}}, source="cars", to=readers)
+
+
+@pytest.mark.parametrize(("days", "has_review"), [(30, False), (1500, True)])
+def test_alert_lasts_until_the_end_that_it_states(town, days, has_review):
+    end = (datetime.now(UTC) + timedelta(days)).date()
+    alert = town.json(f"alert send --to scc-hq --target 90G111GG --until {end} Detain --yes", "Karimov")["ids"][0]
+    [target] = next(client().wanted(why="test"))
+    shown = client().get(alert)
+    assert (shown["until_ms"], "handling" in shown["fields"]) == (target["until_ms"], has_review)
+
+
+def test_correction_that_moves_the_end_moves_the_review(town):
+    alert = town.json("alert send --to scc-hq --target 90G111GG Detain --yes", "Karimov")["ids"][0]
+    town.ok(f"fix {alert} valid_until={(datetime.now(UTC) + timedelta(1500)).date()}", "Karimov")
+    assert client().get(alert)["until_ms"] == next(client().wanted(why="test"))[0]["until_ms"]
+
+
+def test_photo_without_a_position_is_attached_unasked_and_a_damaged_one_is_not(town):
+    car = town.json("add vehicle plate=90G222GG", "Karimov")["ids"][0]
+    town.ok(f"attach {car} {write_photo('p.jpg', has_position=False)}", "Karimov")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("exifread.process_file", lambda *_arguments, **_options: 1 / 0)
+        assert "is damaged" in town.refused(f"attach {car} {write_photo('q.jpg', has_position=False)}", "Karimov")
+
+
+@pytest.mark.parametrize(
+    "line", ["alert send --to scc-hq Stop", "comment {} Seen", "retract {} Wrong", "rfi new --to scc-hq Who?"]
+)
+def test_mark_that_would_only_be_a_word_of_a_text_is_refused(town, line):
+    line = line.format(town.report("Oq"))
+    assert "protect nothing" in town.refused(f"{line} handling.tlp=AMBER --yes", "Karimov")
