@@ -99,6 +99,7 @@ PAGE_LARGEST = 5  # seizures of a period
 PAGE_PREVIEW_ROWS = 20  # of a report
 PAGE_ROWS_WITHOUT_DATA = 1000  # titles, totals and notes of a table that is imported
 PAGE_TABLE_QUESTIONS = 30  # without an answer, about an imported table; the next ones follow those answers
+PAGE_EDITIONS = 30  # the latest imports
 PAGE_REFUSED_ROWS = 30  # of an imported table
 PAGE_EXAMPLES = 3  # records of one tie, drafts of one form, units to ask about an overlap
 PAGE_UNREACHABLE = 6  # nodes that are named at the foot of each screen

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ledger.records.field_values import names
+from ledger.records.imported import given_name
 from protocol.codec import Value
 
 LIST_TAG: Final = "wanted-list"
@@ -14,4 +15,4 @@ def find_list_name(alert: Mapping[str, Value]) -> str:
     is_routine = alert.get("kind") == "alert" and alert.get("precedence", "routine") == "routine"
     if not is_routine or LIST_TAG not in names(alert.get("tags")):
         return ""
-    return str(alert.get("import_source") or alert.get("import_file") or "")
+    return given_name(alert) or str(alert.get("import_file") or "")

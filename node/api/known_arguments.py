@@ -23,7 +23,7 @@ from protocol.codec import Value
 
 _NEEDING: Final = "needing"
 _ADDED_BY_CLIENTS: Final = frozenset(
-    {"officer", "sign", "public_why", "signs_public_why", "follow", "user", "unread_for", "elsewhere"}
+    {"officer", "sign", "public_why", "signs_public_why", "is_private", "follow", "user", "unread_for", "elsewhere"}
 )
 _HINTS: Final = frozenset(
     {"updates_max", "groups_exports", "whole", "with_retracted", "with_arrivals"}

@@ -23,7 +23,7 @@ add_officer_commands = partial(
     _add,
     "officer unlock lock add step amend comment tag link same retract erase erased review accept attach fetch show "
     "history conflicts find searches watch stats types log consultations who rfi alert sop evidence op asset roster"
-    " sitrep import import-csv report",
+    " sitrep import report",
 )
 add_auditor_commands = partial(_add, "audit forks checkpoint receipts prove verify")
 add_everyday_commands = partial(_add, "seizure new fix news handover ask reply found setup completion")

@@ -55,7 +55,7 @@ LABELS: Final[Mapping[str, str]] = {
     "expires_at": noted("expires"), "form": noted("form"), "from": noted("from"), "handling": noted("handling"),
     "headline": noted("headline"), "holder": noted("holder"), "holder_unit": noted("held by"),
     "hs_code": noted("customs code"), "imei": noted("IMEI"), "import_file": noted("imported from"),
-    "import_key": noted("key in the source"), "import_source": noted("source database"),
+    "import_key": noted("key in the source"), "import_source": noted("register"), "import_edition": noted("edition"),
     "import_id": noted("imported row"), "imsi": noted("IMSI"), "in_force_from": noted("in force from"),
     "info_grade": noted("accuracy of the information"), "instruction": noted("instruction"),
     "issued": noted("issued"), "issuer": noted("issuer"), "issues": noted("issues"), "items": noted("seized"),
@@ -347,7 +347,7 @@ def _text_for_person(field: str, text: str) -> str:
 
 def is_bookkeeping(field: str) -> bool:
     """Return whether a field matters only to the program or to an auditor."""
-    return field.endswith("_as_written") or field in ("import_id", "import_file")
+    return field.endswith("_as_written") or field in ("import_id", "import_file", "import_edition")
 
 
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:

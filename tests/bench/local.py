@@ -97,7 +97,7 @@ def _peers_append(bench: Bench, folder: Path) -> dict[str, tuple[float, float]]:
 
 
 def _importer(node: Node, author: SigningKey, key_path: Path) -> Callable[[], float]:
-    """A function that writes records at a running node, as `hamkor import-csv` does, and returns entries per second.
+    """A function that writes records at a running node, as `hamkor import` does, and returns entries per second.
 
     The mark and the node's store are durable by then; the index follows on its own and has caught up before.
     """

@@ -59,7 +59,7 @@ def _spaced(key: str) -> str:
 
 
 def tables(bench: Bench) -> None:
-    """`import-csv` at a running node, until all is searchable; processor time, so that other work changes little."""
+    """`import` at a running node, until all is searchable; processor time, so that other work changes little."""
     size, at = min(bench.size, _ROWS_MAX), count()
     _write_table(bench.folder, size)
     seconds = rounds(bench.rounds, ours=lambda: _import_s(bench.folder, next(at)))["ours"]
@@ -125,7 +125,7 @@ def _import_arguments(cluster: Cluster, folder: Path) -> list[str]:
     (officer,), key_path = cluster.officers, cluster.folder / "officer.key"
     create_key_file(key_path, officer, b"words", KeyOwner(officer.public, "officer", "o", "mia", "unit-0"), cost=CHEAP)
     return [
-        "import-csv", str(folder / "table.csv"), "--type", "seizure", "--map", str(folder / "map.toml"),
+        "import", str(folder / "table.csv"), "--type", "seizure", "--map", str(folder / "map.toml"),
         "--key", str(key_path), "--passphrase-fd", "0",
     ]  # fmt: skip
 

@@ -47,7 +47,7 @@ if "write" in sys.argv:
             call(None, f"erase {wrong} --reason mistake --yes --key {key}", True)
 
 if "table" in sys.argv:
-    print(json.dumps(call(None, "import-csv t.csv --type case --map t.toml --key t.key", True)))
+    print(json.dumps(call(None, "import t.csv --type case --map t.toml --key t.key", True)))
     sys.exit()
 
 sealed = "sealed" in sys.argv

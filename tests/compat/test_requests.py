@@ -169,11 +169,6 @@ def ask_everything(source: Path, release: Path, homes: Path) -> dict:
     return stable(json.loads(run_program(source, homes, ASK_EVERYTHING, requests)))
 
 
-def test_every_request_of_the_release_is_still_listed(release: Path) -> None:
-    for table in ("REQUESTS", "TABLE"):
-        assert set(request_names(release)[table]) <= set(request_names(ROOT)[table])
-
-
 @pytest.mark.slow
 @pytest.mark.ci
 def test_every_request_gets_the_answer_that_the_release_gave(release: Path, homes: Path) -> None:

@@ -28,7 +28,7 @@ _REQUESTS: Final[tuple[dict[str, object], ...]] = (
     {"op": "find", "words": "plate:01A777BC near:38.4,67.9,5km since:2026-01-01 until:today", "after": 0},
     {"op": "find", "words": "phone:+998901234567 agency:scc unit:imt-4 by:zulfiya"}, {"op": "links", "up": True},
     {"op": "show", "prefix": "0a"}, {"op": "record", "prefix": ""}, {"op": "history", "prefix": "ff"},
-    {"op": "stats", "by": "type", "words": ""}, {"op": "imported", "ids": [ID, ID]}, {"op": "who", "name": "zul"},
+    {"op": "stats", "by": "type", "words": ""}, {"op": "registers", "type": "a"}, {"op": "who", "name": "zul"},
     {"op": "log", "cursor": 0, "limit": 10, "newest": True}, {"op": "log", "key": KEY.hex(), "follow": False},
     {"op": "prepare", "key": KEY, "kind": "record"}, {"op": "prepare", "key": KEY, "kind": "step", "record": ID},
     {"op": "forks"}, {"op": "fetch", "chunks": [ID]}, {"op": "import", "path": "/tmp/x"}, {"no": 1}, {"op": 1},

@@ -475,12 +475,11 @@ def contentless_requests(view):
         "transfers": {"agency": "mia"},  # no case is handed over here; `test_case_handover_laws.py` does that
         "cannot": {"can": "sealed", "keys": [key]},
         "prepare": None,  # every action sends it
-        "imported": {"ids": ["0" * 32]},
-        "imported_records": {"records": ids},
+        "imported_rows": {"records": ids},
+        "registers": {"agency": "mia", "type": "seizure"},
+        "editions": {"agency": "mia"},
     }
-    without_arguments = (
-        "desks consultations forks acts sealed checkpoints agencies teams units imported_by_0_1 status procedures"
-    )
+    without_arguments = "desks consultations forks acts sealed checkpoints agencies teams units status procedures"
     arguments |= {op: {} for op in without_arguments.split()}
     return {op: [] if fields is None else [fields] for op, fields in arguments.items()}
 

@@ -85,7 +85,6 @@ CASES = {
     "ask": [Case("case", "ask scc-hq 'Is {id:.7} yours?'"), Case("case", "ask scc-hq Who? --sealed --yes")],
     "rfi new": [Case("case", "rfi new --to scc-hq Who? links[0].to={id}")],
     "import": [Case("seizure", "import exhibits.csv --type evidence --map map.toml --yes")],
-    "import-csv": [Case("seizure", "import-csv exhibits.csv --type evidence --map map.toml --yes")],
     "fix": [
         Case("rfi", "fix {id} to=scc-hq question={word}"),
         Case("alert", "fix {id} to+=scc-hq"),

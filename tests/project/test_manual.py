@@ -162,7 +162,7 @@ def test_examples_cover_the_main_commands() -> None:
     administration = {"charter", "certify", "invite", "join", "setup", "run", "status", "stick", "copy"}
     keys = {"stolen", "revoke", "rekey", "council", "authority"}
     records = {"add", "find", "show", "fix", "history", "rfi", "alert", "stats", "hit", "tell"}
-    files = {"import-csv", "import", "export", "report", "audit", "prove", "verify"}
+    files = {"import", "export", "report", "audit", "prove", "verify"}
     assert administration | keys | records | files <= words
 
 

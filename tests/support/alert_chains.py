@@ -1,10 +1,7 @@
 """Signs alerts, updates and cancellations as earlier releases did, without a step `end` on the earlier alert."""
 
 from contextlib import contextmanager
-from unittest.mock import patch
 
-from node.app.core.session import Session
-from node.client.connection import borrow_node
 from tests.support.writing_officers import KARIMOV
 
 ALERT = {"kind": "alert", "status": "actual", "to": ["scc-hq"], "instruction": "Stop"}
@@ -14,7 +11,7 @@ READERS = ["mia-hq", "scc-hq"]
 @contextmanager
 def keeping_store_open():
     """Let all sessions share one open store, since opening it takes longer than most requests. No command can run."""
-    with KARIMOV.start_session().node(), patch.object(Session, "node", lambda session: borrow_node(session.home)):
+    with KARIMOV.start_session().node():
         yield
 
 

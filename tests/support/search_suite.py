@@ -136,19 +136,13 @@ class SearchSuite:
         assert {*index.steps_of(office.first)} - {*index.workflow_steps_of(office.first)} >= {comment}
         assert (index.count_came(came, office.scc.public), index.count_came(came, office.mia.public)) == (1, 0)
         assert [entry for _at, entry, _record in index.came_for(-1, office.scc.public, 9)] == [office.proposed]
-        assert index.imported_as(["row7", "row8"]).keys() == {"row7"}
-        assert index.imported_as([*(f"no{at}" for at in range(120)), "row7"]).keys() == {"row7"}
-        assert [one.record for one in index.naming("a.csv")] == [office.same]
+        with index.connection() as db:
+            assert db.execute("SELECT count(*) FROM imports").fetchone()[0] == 1
 
     def test_knows_when_a_record_arrived(self, index: IndexWriter, office: Office) -> None:
         assert index.arrival_of(office.ledger, office.case) is None
         office.follow(index)
         assert index.arrival_of(office.ledger, office.case) == office.ledger.find_arrivals([office.case])[office.case]
-
-    def test_knows_whether_version_0_1_imported_anything(self, index: IndexWriter, office: Office) -> None:
-        assert not index.has_imports_of_0_1()
-        office.follow(index)  # one record has an import id and names no file
-        assert index.has_imports_of_0_1()
 
     def test_holds_records_as_steps_left_them(self, index: IndexWriter, office: Office) -> None:
         office.follow(index)

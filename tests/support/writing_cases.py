@@ -53,7 +53,6 @@ CASES = {
     "ask": [Case("rfi", "ask scc-hq Who?")],
     "rfi new": [Case("rfi", "rfi new --to scc-hq Who?")],
     "import": [Case("vehicle", "import table.csv --type vehicle --yes")],
-    "import-csv": [Case("vehicle", "import-csv table.csv --type vehicle --map map.toml --yes")],
     "fix": [
         Case("alert", f"fix {{id}} targets+={PLATE}", is_wanted),
         Case("alert", "fix {id} instruction=Wait", has("instruction", "Wait")),

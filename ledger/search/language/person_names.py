@@ -36,6 +36,9 @@ _OTHER_SURNAME: Final = LazyPattern(  # alone in brackets, or after a word for a
     rf"|formerly|qizlik familiyasi|avvalgi familiyasi)[.:]?\s)((?:[^\W\d_]|{_APOSTROPHE})+)",
     re.IGNORECASE,
 )
+_BRACKETS_IN_NAME: Final = LazyPattern(
+    rf"(?<![^\s,])((?:[^\W\d_]|{_APOSTROPHE}){{1,40}}) ?\([^()\d]{{1,80}}\)(?= [^\W\d_])"
+)
 _LETTERS_MAX: Final = 40
 _UNMARKED_WORDS_MAX: Final = 4  # more words than this, without a surname among them, are a sentence
 
@@ -82,11 +85,16 @@ class PersonName(NamedTuple):
 
 def read_name(text: str) -> PersonName:
     """Read a text in which any word may belong to the name. For typed text, call `read_person`."""
-    tokens = _split_tokens(text)
+    tokens = _split_tokens(_BRACKETS_IN_NAME.sub(_skip_after_surname, text) if "(" in text else text)
     person = _read_tokens(text, tokens)
     if not person.has_own_surname and (position := _locate_hidden_name(text, tokens)) is not None:
         return _read_tokens(text, tokens, position)
     return person
+
+
+def _skip_after_surname(brackets: re.Match[str]) -> str:
+    """Leave out what stands in brackets between a surname and a given name: «Шукурова (Бердиева) Малика»."""
+    return brackets[1] if is_surname(fold(brackets[1])) else brackets[0]
 
 
 def _read_tokens(text: str, tokens: Sequence[str], name_position: int | None = None) -> PersonName:

@@ -7,7 +7,7 @@ New notes are appended to the table `recent`, which costs one page a commit. The
 """
 
 import sqlite3
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager
 from functools import cache
 from hashlib import blake2b
@@ -19,33 +19,23 @@ from keys.translatable import translatable
 
 NOTES_FILE: Final = "imports.db"  # in the home
 _WAIT_S: Final = 60  # for another process that is writing
-_ALIKE_MAX: Final = 1000  # records with one digest that are returned
+_RECORDS_MAX: Final = 1000  # that are returned for one digest or source
 _TABLES: Final = (
     "CREATE TABLE IF NOT EXISTS settings (key BLOB NOT NULL, has_sealed INTEGER NOT NULL)",
     "CREATE TABLE IF NOT EXISTS recent (id BLOB, record BLOB, digest BLOB, origin BLOB, source BLOB)",
     "CREATE TABLE IF NOT EXISTS notes (id BLOB UNIQUE, record BLOB NOT NULL, digest BLOB, origin BLOB, source BLOB)",
     "CREATE TABLE IF NOT EXISTS protections (origin BLOB PRIMARY KEY, is_sealed INTEGER NOT NULL, mark TEXT NOT NULL)",
     "CREATE INDEX IF NOT EXISTS notes_digest ON notes (digest)",
-    "CREATE INDEX IF NOT EXISTS notes_origin ON notes (origin)",
 )
 
 
 class RowNote(NamedTuple):
-    """What to note about a row. `digest` is of its content; None while a correction of its record is being signed."""
+    """What to note about a row. `digest` is of its content."""
 
     id: bytes
     record: bytes
-    digest: bytes | None
-    origin: bytes | None = None  # the source or the sheet that is expected to have the row again
+    digest: bytes
     source: bytes | None = None
-
-
-class StoredNote(NamedTuple):
-    """What is noted about a row, compared with the digest and the source that were asked about."""
-
-    record: bytes
-    is_same: bool | None  # None: no digest is noted
-    is_same_source: bool | None  # None: it came from no source
 
 
 @contextmanager
@@ -102,7 +92,7 @@ def _unusable(path: Path, error: sqlite3.Error) -> LocalError:
 
 
 class ImportNotes:
-    """The notes, within one transaction. A **handle** is the number by which a note is changed later."""
+    """The notes, within one transaction."""
 
     def __init__(self, db: sqlite3.Connection) -> None:
         self._db = db
@@ -113,11 +103,8 @@ class ImportNotes:
     def add(self, notes: Iterable[RowNote], *, are_sealed: bool = False) -> None:
         """Note rows. A later note about the same row replaces the earlier one."""
         keyed, keyed_name = self._keyed, cache(self._keyed)
-        rows = [
-            (keyed(row_id), record, keyed(digest), keyed_name(origin), keyed_name(source))
-            for row_id, record, digest, origin, source in notes
-        ]
-        self._db.executemany("INSERT INTO recent VALUES (?, ?, ?, ?, ?)", rows)
+        rows = [(keyed(row_id), record, keyed(digest), keyed_name(source)) for row_id, record, digest, source in notes]
+        self._db.executemany("INSERT INTO recent (id, record, digest, source) VALUES (?, ?, ?, ?)", rows)
         if are_sealed and not self.has_sealed:
             self._db.execute("UPDATE settings SET has_sealed = 1")
 
@@ -127,32 +114,24 @@ class ImportNotes:
             self._db.execute("INSERT OR REPLACE INTO notes SELECT * FROM recent ORDER BY rowid")
             self._db.execute("DELETE FROM recent")
 
-    def find(self, row_id: bytes, digest: bytes, source: bytes | None) -> StoredNote | None:
-        """Return the note about a row, if there is one."""
-        row = self._db.execute(
-            "SELECT record, digest, source FROM notes WHERE id = ?", (self._keyed(row_id),)
-        ).fetchone()
-        if row is None:
-            return None
-        return StoredNote(row[0], row[1] and row[1] == self._keyed(digest), row[2] and row[2] == self._keyed(source))
+    def find(self, row_id: bytes, source: bytes | None = None) -> bytes | None:
+        """Return the record that is noted for a row, unless that came from another source than the given one."""
+        sql = "SELECT record FROM notes WHERE id = ? AND coalesce(source = ?, 1)"
+        row = self._db.execute(sql, (self._keyed(row_id), self._keyed(source))).fetchone()
+        return None if row is None else row[0]
 
     def records_like(self, digest: bytes) -> list[bytes]:
         """Return the records whose rows had this content."""
         sql = "SELECT DISTINCT record FROM notes WHERE digest = ? LIMIT ?"
-        return [record for (record,) in self._db.execute(sql, (self._keyed(digest), _ALIKE_MAX))]
+        return [record for (record,) in self._db.execute(sql, (self._keyed(digest), _RECORDS_MAX))]
 
-    def of_origin(self, origin: bytes, after: int, count_max: int) -> list[tuple[int, bytes]]:
-        """Return (handle, record) for the rows that a source or a sheet had, from the handle after `after` on."""
-        sql = "SELECT rowid, record FROM notes WHERE origin = ? AND rowid > ? ORDER BY rowid LIMIT ?"
-        return self._db.execute(sql, (self._keyed(origin), after, count_max)).fetchall()
-
-    def detach(self, handles: Sequence[int], *, forget_content: bool = False) -> None:
-        """Note that these rows are no longer expected in their origin."""
-        sql = "UPDATE notes SET origin = NULL, digest = iif(?, NULL, digest) WHERE rowid = ?"
-        self._db.executemany(sql, [(forget_content, handle) for handle in handles])
+    def latest_of(self, source: bytes) -> list[bytes]:
+        """Return the records that were last noted for a source."""
+        sql = "SELECT DISTINCT record FROM notes WHERE source = ? ORDER BY rowid DESC LIMIT ?"
+        return [record for (record,) in self._db.execute(sql, (self._keyed(source), _RECORDS_MAX))]
 
     def protect(self, origin: bytes, mark: str, *, is_sealed: bool) -> None:
-        """Note how an import of a source or a sheet was protected as a whole."""
+        """Note how an import of a register or a header was protected as a whole."""
         self._db.execute("INSERT OR REPLACE INTO protections VALUES (?, ?, ?)", (self._keyed(origin), is_sealed, mark))
 
     def protection_of(self, origin: bytes) -> tuple[bool, str] | None:

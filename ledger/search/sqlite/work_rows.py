@@ -32,6 +32,7 @@ from ledger.search.alert_outline import AlertOutline
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.sqlite.additions import chain_prefix, with_additions
 from ledger.search.sqlite.chain_table import write_members
+from ledger.search.sqlite.imports import rewrite_import_row
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
@@ -213,6 +214,7 @@ def rewrite_work_rows(
     rows, fields = WorkRows(), document.fields()
     db.execute("DELETE FROM import_files WHERE doc = ?", (arrival,))
     rows.add_import_file(arrival, fields.get("import_file"))
+    rewrite_import_row(db, arrival, document.agency, type_name, fields)
     if type_name in WORK_TYPES:
         for table in ("work", "work_units", "successors"):
             db.execute(f"DELETE FROM {table} WHERE doc = ?", (arrival,))  # noqa: S608

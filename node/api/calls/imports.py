@@ -1,7 +1,7 @@
 """Requests that serve the import of bundles and tables, and the exchange by USB stick."""
 
 from collections.abc import Sequence
-from typing import Annotated, Literal, NotRequired, TypedDict
+from typing import Annotated, Literal, NotRequired, Required, TypedDict
 
 from keys.errors import LocalError
 from node.api.arguments import AnyText
@@ -33,60 +33,75 @@ class ImportRequest(NodeRequest[ImportAnswer]):
     path: Annotated[str, _read_path]
 
 
-class ImportedRequest(NodeRequest[list[str]]):
-    """Ask which rows of a table were imported already. Marked records count only if a purpose is given."""
-
-    op = "imported"
-    ids: Sequence[str] = ()  # import ids; one of 64 hexadecimal digits is a record's own id
-    file: str | None = None  # instead, list the ids of the records that were imported from this file
-    agency: AnyText | None = None  # only this agency's records
+# "absent": it is retracted because its row was gone. "undone": its edition was. "sealed": only its readers can tell.
+RecordStatus = Literal["stands", "retracted", "absent", "undone", "closed", "erased", "sealed"]
 
 
-RecordStatus = Literal["stands", "retracted", "undone", "closed", "erased", "sealed"]
+class ImportedRecordRow(TypedDict, total=False):
+    """A record that an import wrote. One whose text cannot be read has only the first two keys."""
+
+    record: Required[bytes]
+    status: Required[RecordStatus]
+    time_ms: int
+    is_marked: bool
+    is_touched: bool  # steps have changed it, so that a new step has something to replace
+    is_edited: bool  # an officer has corrected it, so its content is not what was imported
+    edition: str
+    register: str
+    has_source: bool  # otherwise that name is only the file's
+    is_named: bool  # somebody has given the register that name
+    key: str
+    digest: bytes  # the `row_digest` of its present content
+    handling: Value
+    tags: list[str]
+    fields: dict[str, Value]  # only on request
 
 
-class ImportedRecordRow(TypedDict):
-    """A record that an import wrote. "undone": an import retracted it. "sealed": only its readers can tell more."""
-
-    record: bytes
-    status: RecordStatus
-    import_id: NotRequired[str]  # if it was found by that
-    is_absent: NotRequired[bool]  # it is retracted only because its source had lost its row
-    is_untouched: NotRequired[bool]  # no step has changed it, so a step on it has nothing to replace
-    has_void_retraction: NotRequired[bool]  # for `voided_source`: the last step that retracted or restored it is void
-    copy_of: NotRequired[bytes]  # for `copies_of`: the void record
-
-
-class ImportedRecordsRequest(NodeRequest[list[ImportedRecordRow]]):
+class ImportedRowsRequest(NodeRequest[list[ImportedRecordRow]]):
     """Ask what has become of imported records. Those that are not here or do not count are left out.
 
-    Marked records are found by an import id only if a purpose is given.
+    So are marked records, unless a purpose is given.
     """
 
-    op = "imported_records"
+    op = "imported_rows"
     records: Sequence[bytes] = ()
-    ids: Sequence[str] = ()  # import ids
-    agency: AnyText | None = None  # whose records these ids may find
-    voided_source: AnyText | None = None  # also find this source's records that have a void correction or retraction
-    voided_type: AnyText | None = None  # only those of this type
-    copies_of: Sequence[bytes] = ()  # also find the records that have the import id of a void one among these
+    digests: Sequence[bytes] = ()  # also find the records that have, or were signed with, such a `row_digest`
+    with_fields: bool = False
 
 
-class RowNoteRow(TypedDict):
-    at: int  # the index of the row's id in the request
-    record: bytes
-    is_same: bool | None  # its content is as it was last imported; None if that is not known
-    is_same_source: bool | None  # None if it came from no source
-
-
-class AlikeRecords(TypedDict):
-    digest: bytes
+class RegisterRow(TypedDict):
+    key: int  # see `register_key`
+    size: int  # its unretracted records
     records: list[bytes]
 
 
-class OriginRow(TypedDict):
-    handle: int
-    record: bytes
+class RegistersRequest(NodeRequest[list[RegisterRow]]):
+    """List an agency's registers of one type, the latest first."""
+
+    op = "registers"
+    agency: AnyText
+    type: AnyText
+    whole: Sequence[int] = ()  # these come with all their records, the latest first; if none, the latest get a few
+
+
+class EditionRow(TypedDict):
+    """What one import has signed."""
+
+    edition: str
+    time_ms: int
+    author: str
+    file: str  # "" if all its records are marked, and no purpose is given
+    counts: dict[str, int]  # by "new", and by the actions of `EditionStep`
+    registers: list[int]  # that its records are in now
+    entries: list[list[bytes]]  # only for `entries_of`; each is a record, and its own id or that of a step on it
+
+
+class EditionsRequest(NodeRequest[list[EditionRow]]):
+    """List an agency's editions, the oldest first. The file of marked records is read only if a purpose is given."""
+
+    op = "editions"
+    agency: AnyText
+    entries_of: AnyText | None = None  # list only this edition, with its entries
 
 
 class ImportProtection(TypedDict):
@@ -96,46 +111,36 @@ class ImportProtection(TypedDict):
     mark: str
 
 
-class ImportNotesAnswer(TypedDict):
+class RowNotesAnswer(TypedDict):
     is_empty: bool  # nothing was ever noted at this node
     has_sealed: bool  # some notes are about sealed records
-    notes: list[RowNoteRow]
-    alike: list[AlikeRecords]  # for the digests of rows that are not noted with that digest
-    origin: list[OriginRow]  # a page; ask again until it is empty
+    by_id: list[list[bytes]]  # each is an id that was asked about, and its record
+    by_digest: list[list[bytes]]  # likewise; a digest may have several
+    of_source: list[bytes]
     protection: NotRequired[ImportProtection]  # of the last import of `protection_of`, if that is noted
 
 
-class ImportNotesRequest(NodeRequest[ImportNotesAnswer]):
-    """Look up what this node has noted about imported rows. All ids and digests are hashes of 16 bytes."""
+class RowNotesRequest(NodeRequest[RowNotesAnswer]):
+    """Look up which records this node has noted for imported rows. All ids and digests are hashes of 16 bytes."""
 
-    op = "import_notes"
+    op = "row_notes"
     ids: Sequence[bytes] = ()
-    digests: Sequence[bytes] = ()  # of the content of each of those rows
-    source: bytes | None = None
-    origin: bytes | None = None  # list the rows that this source or sheet had
-    after: int = 0  # the last handle of the page before
-    protection_of: bytes | None = None  # a source or a sheet
+    digests: Sequence[bytes] = ()
+    source: bytes | None = None  # leave out the ids that were noted for another one
+    records_of: bytes | None = None  # list the latest records of this source
+    protection_of: bytes | None = None  # a register or a header
 
 
 class NoteImportsRequest(NodeRequest[None]):
     """Note durably which rows become which records. A client does so before it submits those records."""
 
     op = "note_imports"
-    rows: Sequence[bytes] = ()  # each is the row's id, its record's id, and its digest unless that is unknown
-    origin: bytes | None = None
+    rows: Sequence[bytes] = ()  # each is the row's id, its record's id and its digest
     source: bytes | None = None
     are_sealed: bool = False
-    protection_of: bytes | None = None  # a source or a sheet that is now imported with `are_sealed` and `mark`
+    protection_of: bytes | None = None  # a register or a header that is now imported with `are_sealed` and `mark`
     mark: str = ""
-    detach: Sequence[int] = ()  # the handles of rows that their origin no longer has
-    supersede: Sequence[int] = ()  # likewise, and their records now say something else
     records: Sequence[bytes] = ()  # unsealed records that are about to be erased; they say which rows they came from
-
-
-class ImportedByOldVersionRequest(NodeRequest[bool]):
-    """Ask whether version 0.1 may have imported any record here."""
-
-    op = "imported_by_0_1"
 
 
 class StickRequest(NodeRequest[None]):

@@ -19,7 +19,7 @@ from node.api.calls.rows import Author
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.client import Node
-from node.client.connection import borrow_node
+from node.client.connection import open_node
 from node.client.sealed_access import fetch_people
 from node.home import Home
 from node.home.sureness import is_unsure, note_witnessed
@@ -150,7 +150,7 @@ def witnessing(home: Home, signer: PublicKey, acts: Sequence[Act]) -> Iterator[N
     """Make an unsure home sure of the keys that a block certifies for the first time, and of a root key that begins."""
     new_keys = []
     if is_unsure(home):
-        with borrow_node(home) as node:
+        with open_node(home) as node:
             people = fetch_people(home.charter(), node)
         subjects = (act.subject for act in acts if isinstance(act, Certify))
         new_keys = [key for key in subjects if key not in people.authority.standings]

@@ -1,7 +1,6 @@
 """Copies a home as it is now, without its key. Its node may be running."""
 
 import re
-from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,7 +26,6 @@ from node.home.copies import damaged_chunks, origin_of, read_origin, save_files,
 from node.home.layout import UNFINISHED
 from node.home.unfinished import filling, remove_partial_copy
 from protocol.body import parse_step
-from protocol.entry import Entry
 
 _BACKUP_NAME: Final = re.compile(r"hamkor-\d{4}-\d\d-\d\d-\d{6}(-\d+)?")
 
@@ -121,20 +119,15 @@ def inspect_home(home: Home, ledger: Ledger) -> tuple[CopyDamage, UnfetchedFiles
         elif not chunks and id_and_row is not None:
             unfetched_steps[stored_id(id_and_row)] = list_hash
     steps = [step for step in ledger.entries_of(unfetched_steps) if step.body and ledger.status(step) == "ok"]
+    withdrawn = _find_withdrawn_files(ledger) if steps else set()
+    steps = [step for step in steps if unfetched_steps[step.id].hex() not in withdrawn]
     unfetched.update(unfetched_steps[step.id] for step in steps)
-    lacking_records = _list_lacking_records(ledger, steps, unfetched_steps)
+    lacking_records = sorted({parse_step(step.body or b"").record.hex() for step in steps})
     has_damaged_notes = are_notes_damaged(home.path / NOTES_FILE)
     return (
         CopyDamage(bool(view.lost or ledger.damage), len(pieces), tuple(sorted(records)), has_damaged_notes),
         UnfetchedFiles(len(unfetched), tuple(lacking_records)),
     )
-
-
-def _list_lacking_records(ledger: Ledger, steps: Sequence[Entry], file_by_step: Mapping[bytes, bytes]) -> list[str]:
-    """Return the records to which these steps attach a file, unless that file was detached later."""
-    withdrawn = _find_withdrawn_files(ledger) if steps else set()
-    current_steps = (step for step in steps if file_by_step[step.id].hex() not in withdrawn)
-    return sorted({parse_step(step.body or b"").record.hex() for step in current_steps})
 
 
 def _find_withdrawn_files(ledger: Ledger) -> set[str]:

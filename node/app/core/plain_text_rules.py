@@ -39,6 +39,12 @@ def check_named_readers(readers: Sequence[str] | None) -> None:
         raise UsageError("the list of readers is empty; nothing was written")
 
 
+def check_stated_recipients(fields: Mapping[str, Value], readers: "Readers | Sequence[str]") -> None:
+    """Do `check_named_readers` for a new record's field "handling.recipients", unless its readers are named."""
+    if isinstance(handling := fields.get("handling"), dict) and "recipients" in handling and not readers:
+        check_named_readers(names(handling["recipients"]))
+
+
 def refuse_mark(before: Mapping[str, Value], changed: Mapping[str, Value]) -> None:
     """Raise UsageError if a change gives an unencrypted record recipients, or a TLP level that requires sealing."""
     if list_stated_recipients(changed) not in ([], list_stated_recipients(before)):

@@ -23,6 +23,7 @@ class PurposeUse:
 
     errand: Errand = Errand.ANSWER
     is_about_sealed: bool = False  # it has shown a sealed record, or writes one
+    writes_sealed: bool = False  # so even which records it checks is a secret from other agencies
     opened_id: bytes | None = None  # the first marked sealed record that it has opened by its id
 
 

@@ -13,7 +13,7 @@ WRITING_COMMANDS: Final = _CORRECTING_COMMANDS | {
     "add", "alert ack", "alert cancel", "alert send", "alert sighting", "ask", "asset add", "asset move",
     "asset service", "attach", "comment", "erase", "evidence decline", "evidence give", "evidence result",
     "evidence record",
-    "evidence take", "evidence withdraw", "import", "import-csv", "link", "new", "op add", "reply", "retract",
+    "evidence take", "evidence withdraw", "import", "link", "new", "op add", "reply", "retract",
     "review erase", "review keep", "review terms", "rfi ack", "rfi delay", "rfi done", "rfi new", "rfi refuse",
     "rfi reply", "rfi task", "roster add", "same", "seizure", "sitrep add", "sop ack", "sop publish", "step", "tag",
     "tell",

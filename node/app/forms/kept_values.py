@@ -45,6 +45,8 @@ def with_kept_values(
 
 def _take_unclear_values(fields: dict[str, Any], name: str, is_understood: Callable[[str, Any], bool]) -> list[str]:
     """Remove the values of a field that are not understood, and return a line for each."""
+    if name in _NUMBERS and isinstance(text := fields[name], str) and not is_understood(name, text):
+        fields[name] = [part.strip() for part in text.split(";") if part.strip()]  # so that the good ones stay
     is_list = isinstance(fields[name], list)
     values = fields.pop(name) if is_list else [fields.pop(name)]
     unclear = [value for value in values if not is_understood(name, [value] if is_list else value)]

@@ -85,6 +85,7 @@ from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.country import LANGUAGES
 from protocol.field_meanings import declared_kind
+from protocol.own_fields import OWN, OWN_PREFIX, spell_label, with_known_labels
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
 
@@ -232,6 +233,15 @@ def _list_old_texts(schema: Schema, fields: Mapping[str, Value], within: str) ->
             yield path, day_if_midnight(value) if name + AS_WRITTEN in schema.get("properties", {}) else value
 
 
+def _spell_labels(own: Mapping[str, Value], known: Sequence[str]) -> dict[str, Value]:
+    """Return own fields with each label as the record has it. Raises UsageError if two new ones are the same."""
+    new_labels = [label for label in own if label not in known]
+    for index, name in enumerate(new_labels):
+        if own[spell_label(name, new_labels[:index])] != own[name]:
+            raise UsageError("{name} is given twice", name=OWN_PREFIX + name)
+    return with_known_labels(own, known)
+
+
 class _Fitter:
     """Does `fit` for any number of objects of one schema."""
 
@@ -240,6 +250,9 @@ class _Fitter:
         self._fields_with_words = {
             name: resolve(field_schema) for name, field_schema in properties.items() if name + AS_WRITTEN in properties
         }
+        self._known_labels = [
+            path.removeprefix(OWN_PREFIX) for path in context.old_texts if path.startswith(OWN_PREFIX)
+        ]
         self._now_ms, self._choose = context.now_ms if context.typed else None, context.about("items")
         self._old_texts = context.old_texts
         self._plan = _FieldPlan(replace(context, kept_paths=frozenset(self._fields_with_words)), schema, within)
@@ -251,6 +264,8 @@ class _Fitter:
                 "items": _as_list("items", self._fields_with_words["items"], fields["items"], self._choose),
             }
         fitted = self._plan.object(fields)
+        if isinstance(own := fitted.get(OWN), dict):
+            fitted[OWN] = _spell_labels(own, self._known_labels)
         for name in filter(self._fields_with_words.__contains__, fields):
             words_field, value, schema = name + AS_WRITTEN, fitted[name], self._fields_with_words[name]
             if schema.get("format") == "date-time":

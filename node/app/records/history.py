@@ -92,7 +92,7 @@ def _describe_creation(row: HistoryRow) -> str:
             other_texts.append(describe_tag_or_link(kind, tie, gone=False))
         elif name in GIST:
             summary_fields[name] = value
-        elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id")):
+        elif name not in _ONLY_FOR_LISTS and not name.endswith(("_as_written", "import_id", "import_edition")):
             colon = "" if shows_codes() else ":"
             other_texts.append(f"{label_beside(name, value)}{colon} {code_label(name, value)}")
     content = "; ".join(filter(None, (gist(summary_fields), *other_texts)))

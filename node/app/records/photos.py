@@ -1,7 +1,9 @@
-"""Asks before a photo is attached that says where it was taken. The file is evidence, so it is never altered."""
+"""Asks before a file is attached that says where it was taken. The file is evidence, so it is never altered."""
 
 import logging
 import os
+import re
+from io import BytesIO
 from pathlib import Path
 from typing import Final
 
@@ -11,10 +13,17 @@ from node.app.core.interaction import QuestionKind, YesOrNo, insist
 from node.app.core.session import Session
 from node.text.i18n import _
 from node.text.notices import Notice
+from protocol.limits import FILE_BYTES_MAX
 
-_POSITION_TAGS: Final = ("GPS GPSLatitude", "GPS GPSLongitude")
+# JPEG, HEIC, AVIF, PNG and WebP all wrap the same block of Exif data, and a PDF may wrap those. A TIFF file is one.
+_EXIF_START: Final = re.compile(rb"II\*\0\x08\0\0\0|MM\0\*\0\0\0\x08|\AII\*\0|\AMM\0\*")
+_EXIF_BLOCKS_MAX: Final = 200
+_EXIF_BYTES_MAX: Final = 1 << 20
+_POSITION_AS_TEXT: Final = re.compile(
+    rb"GPSLatitude(?:=[\"']|>)[+-]?0*[1-9]|[+-]\d\d\.\d{3,}[+-]\d{3}\.\d{3,}"
+)  # XMP, videos
 
-logging.getLogger("exifread").disabled = True  # it would warn of every file that is no photo
+logging.getLogger("exifread").disabled = True  # it would warn of every odd tag
 
 
 def confirm_position(session: Session, path: Path, name: str) -> None:
@@ -26,13 +35,23 @@ def confirm_position(session: Session, path: Path, name: str) -> None:
 
 
 def _find_position(path: Path) -> str:
-    """Return a sentence if a JPEG, HEIC, PNG, WebP or TIFF file has coordinates in its Exif data, or may have."""
-    if not (path.is_file() and os.access(path, os.R_OK)):  # attaching it will say what is wrong
-        return ""
+    """Return a sentence if a file has coordinates among its metadata, or may have."""
+    if not (path.is_file() and os.access(path, os.R_OK)) or path.stat().st_size > FILE_BYTES_MAX:
+        return ""  # attaching it will say what is wrong
+    content = path.read_bytes()
+    starts = [block.start() for block in _EXIF_START.finditer(content)][:_EXIF_BLOCKS_MAX]
     try:
-        with path.open("rb") as file:
-            tags = exifread.process_file(file, details=False, extract_thumbnail=False)
-    except Exception:  # the library raises all kinds of error for a damaged file
+        has_position = any(
+            _has_coordinates(content[start : start + _EXIF_BYTES_MAX if start else None]) for start in starts
+        )
+    except Exception:  # the library raises all kinds of error for a damaged block
         return _("{name} is damaged, and may hold the position at which it was taken.")
-    has_position = any(tag in tags for tag in _POSITION_TAGS)
-    return _("{name} holds the position at which it was taken.") if has_position else ""
+    is_in_text = (b"GPSLatitude" in content or content[4:8] == b"ftyp") and _POSITION_AS_TEXT.search(content)
+    return _("{name} holds the position at which it was taken.") if has_position or is_in_text else ""
+
+
+def _has_coordinates(exif: bytes) -> bool:
+    """A camera without a signal writes zeros."""
+    tags = exifread.process_file(BytesIO(exif), details=False, extract_thumbnail=False)
+    coordinates = (tags[name].values for name in ("GPS GPSLatitude", "GPS GPSLongitude") if name in tags)
+    return any(part.numerator for parts in coordinates for part in parts)

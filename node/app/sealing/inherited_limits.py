@@ -13,7 +13,7 @@ from node.api.request import send
 from node.api.source_ids import list_linked_ids, list_source_ids, list_source_ids_ever
 from node.app.core.session import Session
 from node.app.reading.sealed import decrypt_thread
-from node.client.connection import borrow_node
+from node.client.connection import open_node
 from node.client.sealed_access import DecryptedView
 from node.text.consent import warn_of_limit
 from node.text.notices import Notice
@@ -100,7 +100,7 @@ def _load_source(session: Session, view: DecryptedView, made_id: EntryId, source
     """Return a source of the record `made_id`, or None if it is plain or not here."""
     if source in view.opened.records.items:  # as the earlier alerts of a chain are
         return _SealedSource(source, _find_agency(view, source), view.opened.mark(source), view, source)
-    with borrow_node(session.home) as node:
+    with open_node(session.home) as node:
         entry = send(node, ShowRequest(prefix=source.hex(), is_unshown=True))
         if entry is None or not (entry["kind"] == "sealed" or entry.get("sealed")):
             return None

@@ -18,7 +18,7 @@ from keys.translatable import translatable
 from node.app.core.session import Session
 from node.app.station.folder import changing_folder, last_served, log_event, station_folder
 from node.app.station.guests import refuse_guest
-from node.client.connection import borrow_node
+from node.client.connection import open_node
 from node.home import open_home
 from node.system.clock import machine_ms
 from node.text.i18n import language
@@ -60,7 +60,7 @@ def offer_pairing(session: Session, name: str, key_path: Path) -> PairingResult:
     owner = session.key_owner(key_path, "officer")
     require_passphrase(key_path)
     home, address = last_served(session)
-    with borrow_node(served := open_home(Path(home))) as node:
+    with open_node(served := open_home(Path(home))) as node:
         refuse_guest(served, node, owner.public)
     device = PairedDevice(name, owner.name, str(key_path.resolve()), home, language(), machine_ms())
     code = system_entropy(_CODE_BYTES)

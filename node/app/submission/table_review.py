@@ -19,7 +19,7 @@ from node.app.tables.importing.map_choice import remember_map
 from node.app.tables.importing.options import ImportOptions, ImportResult
 from node.app.tables.importing.preview import FieldPreview, ImportPreview
 from node.app.tables.importing.preview_text import guess_notice, list_table_risks, warning_notices
-from node.app.tables.importing.wanted_import import complete_address, list_missing_address
+from node.app.tables.importing.wanted_import import complete_address, read_address, without_address
 from node.app.tables.propose_map import Guess
 from node.app.tables.sheet import in_memory
 from node.text.notices import Notice
@@ -76,9 +76,9 @@ class TableReview:
         return [*dict.fromkeys([*type_fields, *filter(None, (column.field for column in self.columns))])]
 
     @property
-    def missing_address(self) -> list[str]:
-        """Which of "to" and "instruction" must be given to sign a wanted list."""
-        return list_missing_address(self.preview.map or Map(()))
+    def address(self) -> dict[str, str]:
+        """The addressees and the instruction of a wanted list. Until it has them, there is no plan to show."""
+        return {**self.preview.missing_address, **read_address(self.preview.map or Map(()))}
 
 
 def review_table(session: Session, table: DroppedTable, *, compares: bool = False) -> TableReview:
@@ -169,32 +169,35 @@ def with_hidden_rows(table: DroppedTable) -> DroppedTable:
     return replace(table, options=replace(table.options, map=column_map.with_options(hidden=True)))
 
 
-def sign_table(
-    session: Session,
-    table: DroppedTable,
-    review: TableReview,
-    confirmed: Collection[str],
-    readers: Sequence[str] | None,
-    *,
-    to: str = "",
-    instruction: str = "",
-) -> ImportResult:
-    """Import the table as `review` shows it. Raises UsageError unless all its doubts are among `confirmed`.
+def with_address(
+    session: Session, table: DroppedTable, review: TableReview, address: Mapping[str, str]
+) -> DroppedTable:
+    """Return a wanted list with these addressees and this instruction. Raises UsageError if a unit is unknown."""
+    preview = review.preview
+    if preview.map is None or not all(address.values()) or (address == review.address and not preview.missing_address):
+        return table
+    column_map = complete_address(session, without_address(preview.map), **address)
+    return replace(table, options=replace(table.options, type=preview.type, map=column_map), guesses=review.guesses)
 
-    `to` and `instruction` are for a wanted list.
+
+def sign_table(
+    session: Session, table: DroppedTable, review: TableReview, confirmed: Collection[str], shown_plan: str
+) -> ImportResult:
+    """Import the table if its plan is still the one that was shown. Raises PlanChangedError otherwise.
+
+    Raises UsageError unless all doubts of `review` are among `confirmed`.
     """
     if unconfirmed := [doubt for doubt in review.doubts if doubt not in confirmed]:
         raise UsageError("Confirm this first, or change the column: {doubt}", doubt=unconfirmed[0])
-    if review.has_open_questions:
+    if review.has_open_questions or review.preview.missing_address:
         raise UsageError("Answer the questions in the table first.")
-    session.accepted_warnings.update(_list_risks(review.preview))
-    options = replace(_settled_options(table, review), readers=readers, is_reviewed=True)
-    if isinstance(options.map, Map) and review.missing_address:
-        options = replace(options, map=complete_address(session, options.map, to=to, instruction=instruction))
-    with in_memory(table.content) as path:
-        result = import_records(session, path, table.name, options)
     preview = review.preview
-    if preview.map is not None and result.declined_map is None:
+    session.accepted_warnings.update(_list_risks(preview))
+    with in_memory(table.content) as path:
+        result = import_records(
+            session, path, table.name, replace(_settled_options(table, review), shown_plan=shown_plan)
+        )
+    if preview.map is not None:
         has_refused = bool(result.counts.refused)
         remember_map(session, preview.header, preview.type, preview.map, was_asked=True, has_refused_rows=has_refused)
     return result

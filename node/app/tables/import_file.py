@@ -1,4 +1,4 @@
-"""Previews and imports the records in a table (CSV, xlsx, xls, ods) or a JSON file, and undoes such an import.
+"""Previews and imports the records in a table (CSV, xlsx, xls, ods) or a JSON file.
 
 Unless the person gives a column map, one is proposed from the header. They see the preview, answer what it leaves open,
 and confirm or change the map, which is remembered for the next table with the same header.
@@ -13,40 +13,18 @@ from typing import Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from ledger.records.imported import undo_reason
-from node.api.calls.imports import ImportedRequest
-from node.api.request import send
-from node.app.core.interaction import (
-    QuestionKind,
-    Unranked,
-    YesOrNo,
-    accepts,
-    agreed,
-    can_ask,
-    choose,
-    count_on,
-    notify,
-    progress,
-)
+from node.app.core.interaction import Unranked, agreed, can_ask, choose, count_on, notify, progress
 from node.app.core.session import Session
+from node.app.forms.dotted_amounts import JsonNumber
 from node.app.forms.fields import read_json
-from node.app.reading.purpose import to_write
-from node.app.tables.column_maps import FieldSource, Map, no_fields_error, read_map
-from node.app.tables.import_rows import (
-    check_rows,
-    has_rows_of_0_1,
-    import_source,
-    plan_rows,
-    reason_notices,
-    show_preview,
-    sign_plan,
-)
+from node.app.tables.column_maps import FieldSource, Map, read_map
+from node.app.tables.import_rows import Planned, check_rows, import_source, reason_notices, show_preview, sign_plan
 from node.app.tables.importing.change_map import ask_for_change
 from node.app.tables.importing.complete_map import (
     ask_about_places,
     complete_map,
+    decide_statuses,
     decide_unclear_rows,
-    decide_unread_columns,
     describe_telling_columns,
     find_unitless_amounts,
     reconsider_ignored_columns,
@@ -63,31 +41,30 @@ from node.app.tables.importing.map_choice import (
     unknown_type_error,
 )
 from node.app.tables.importing.options import ImportOptions, ImportResult
-from node.app.tables.importing.plan import ImportPlan, RowSource
+from node.app.tables.importing.planned_rows import describe_row
 from node.app.tables.importing.preview import ImportPreview
-from node.app.tables.importing.preview_text import guess_notice, outcome_notices, set_aside_notice
-from node.app.tables.importing.record_facts import RecordReader
-from node.app.tables.importing.signing import carry_out, retract_records
+from node.app.tables.importing.preview_text import guess_notice
+from node.app.tables.importing.read_rows import RowSource
+from node.app.tables.importing.signing import carry_out
 from node.app.tables.importing.unknown_columns import ask_about_unknown_columns
-from node.app.tables.importing.updated_alerts import warn_before_undo
 from node.app.tables.importing.wanted_import import (
     complete_address,
     list_missing_address,
+    offer_last_address,
+    read_address,
     with_sample_address,
     without_address,
 )
 from node.app.tables.own_exports import exported_objects, exported_rows, is_export, with_records
 from node.app.tables.propose_map import Guess, likeliest
 from node.app.tables.read_workbook import SheetChoiceError, forget_workbook
-from node.app.tables.rows.header_columns import FROM
-from node.app.tables.sheet import Sheet, sheet_of
+from node.app.tables.sheet import Row, Sheet, sheet_of
 from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD
 from node.app.writing.protection import Protection, Protector
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import Unattended, prompting
-from protocol.entry import EntryId
 from protocol.schema import type_schema
 
 _SOURCE_CHARS_MAX: Final = 100
@@ -111,71 +88,37 @@ def preview_import(
     options = replace(options, dry_run=True, refused=None)
     with _opened(session, path, file_name, options, may_ask=False) as (source, choice):
         rows = source
-        if asks and source.table and (decided := decide_unclear_rows(source.table)) is not source.table:
+        if (
+            asks
+            and source.table
+            and (decided := decide_statuses(decide_unclear_rows(source.table))) is not source.table
+        ):
             rows = _rows_of(decided)
-        plan, preview = plan_rows(session, rows, options, may_ask=asks)
+        planned = Planned(session, rows, options, may_ask=asks)
+        preview = planned.preview
         if compares and preview.type != "alert":
             with prompting(unattended := Unattended()):
-                carry_out(session, plan)
+                carry_out(session, planned.plan)
             wanted = (alarm for alarm in unattended.alarms if "wanted" in alarm.kind)
             preview = replace(preview, wanted=tuple(wanted))
         telling_columns = describe_telling_columns(source.table) if source.table else ()
         unitless = find_unitless_amounts(source.table) if source.table else {}
     if choice is None:
         return preview
-    return replace(preview, map=choice.map, guesses=choice.guesses, telling_columns=telling_columns, unitless=unitless)
+    missing_address = {field: choice.last_address.get(field, "") for field in list_missing_address(choice.map)}
+    preview = replace(preview, map=choice.map, guesses=choice.guesses, missing_address=missing_address)
+    return replace(preview, telling_columns=telling_columns, unitless=unitless)
 
 
 def import_records(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
     """Import a table or a JSON file, and ask the person about whatever is unclear.
 
-    `path` is read several times. `file_name` is shown, and stored with each record so that the import can be undone.
+    `path` is read several times. `file_name` is shown, and stored with each record.
     """
     with _scripts_turn(session, options), _opened(session, path, file_name, options, may_ask=True) as (source, choice):
         if source.table is None or choice is None:
             return import_source(session, source, options)
         return _import_table(session, source.table, choice, options)
-
-
-def import_with_map(session: Session, path: Path, file_name: str, options: ImportOptions) -> ImportResult:
-    """Import a table by the type and the map in `options`. Nothing is proposed, confirmed or remembered."""
-    column_map = _checked_map(options)
-    assert options.type is not None
-    assert column_map is not None
-    if not column_map.sources:
-        raise no_fields_error(column_map.name)
-    try:
-        with _scripts_turn(session, options):
-            sheet = open_sheet(path, file_name, column_map, options.sheet, may_ask=False)
-            table = Table(sheet, complete_address(session, column_map), options.type, by_0_1=has_rows_of_0_1(session))
-            table = table.with_map(decide_unread_columns(table, is_users_map=True))
-            return import_source(session, _rows_of(table), options)
-    finally:
-        forget_workbook()
-
-
-def retract_import(session: Session, file_name: str, *, is_dry_run: bool) -> list[EntryId]:
-    """Retract the records that the officer's agency imported from a file, and return their ids.
-
-    The list is empty if there are no such records, or if the person declines.
-    """
-    request = ImportedRequest(file=file_name, agency=session.key[1].agency).with_purpose(to_write(session))
-    reader = RecordReader(session, includes_sealed=True)
-    with session.node() as node:
-        records = [bytes.fromhex(record) for record in send(node, request)] + reader.sealed_from_file(node, request)
-        for warning in warn_before_undo(session, node, reader, records):
-            notify(warning)
-    if not records:
-        text = _("your agency has no records to retract from a file named {file}; check the name")
-        notify(Notice(text.format(file=file_name)))
-    else:
-        question = _("Retract {count} records imported from {file}?").format(count=len(records), file=file_name)
-        if not accepts(session, QuestionKind.CONFIRMATION, YesOrNo(question, _("Retract them"))):
-            return []
-    if not is_dry_run:
-        with import_turn(session):
-            retract_records(session, reader, records, undo_reason(file_name))
-    return list(map(EntryId, records))
 
 
 def _scripts_turn(session: Session, options: ImportOptions) -> AbstractContextManager[None]:
@@ -194,15 +137,15 @@ def _opened(
     users_map = _checked_map(options)
     try:
         if is_json(path):
-            objects = list(read_json(str(path)))
+            objects = list(read_json(str(path), fraction=JsonNumber))
             if objects and (is_export(list(objects[0])) or objects[0].get("type") == "FeatureCollection"):
-                rows = list(exported_objects(iter(objects), file_name))
+                rows = list(exported_objects(read_json(str(path)), file_name))
                 yield RowSource(rows, len(rows), file_name), None
                 return
             if not objects or (users_map is None and (options.type or not likeliest(list(objects[0])))):
                 if options.type is None:
                     raise unknown_type_error()
-                yield RowSource(object_rows(objects, file_name), len(objects), file_name, _origin(file_name, "")), None
+                yield RowSource(object_rows(session, objects, file_name), len(objects), file_name), None
                 return
             del objects
             sheet = as_sheet(path, file_name)
@@ -210,15 +153,20 @@ def _opened(
             sheet = open_sheet(path, file_name, users_map, options.sheet, may_ask=may_ask)
         header = find_header(sheet, options.type or "")
         if is_export(header.cells) and not (users_map and (users_map.sources or users_map.option("key"))):
-            sources = [FieldSource(name, (name,)) for name in header.cells[len(HEAD) :]]
+            sources = [FieldSource(name, (name,)) for name in ("tags", *header.cells[len(HEAD) :])]
             row_count = sum(1 for _row in sheet.rows()) - 1
-            yield RowSource(_exported_rows(sheet, users_map), row_count, file_name, sources=sources), None
+            yield (
+                RowSource(
+                    _exported_rows(sheet, users_map), row_count, file_name, None, sources, sheet.find_open_end(header)
+                ),
+                None,
+            )
             return
         choice = choose_map(session, sheet, header, users_map, options.type, may_ask=may_ask)
         choice = _with_address(session, choice, options, may_ask=may_ask)
         column_map = with_sample_address(session, choice.map)
         known_header = None if column_map.wanted() else header  # otherwise the map's columns say where it is
-        table = Table(sheet, column_map, choice.type, by_0_1=has_rows_of_0_1(session), header=known_header)
+        table = Table(sheet, column_map, choice.type, header=known_header)
         if choice.is_remembered and not (users_map and users_map.options.get("ignore")):
             table = reconsider_ignored_columns(table)
             choice = replace(choice, map=replace(table.map, sources=choice.map.sources))
@@ -228,12 +176,13 @@ def _opened(
 
 
 def _with_address(session: Session, choice: MapChoice, options: ImportOptions, *, may_ask: bool) -> MapChoice:
-    """Give a wanted list its addressees and instruction. Only a register that is kept current has the last ones."""
-    column_map = without_address(choice.map) if choice.is_remembered and not options.source else choice.map
+    """Give a wanted list its addressees and instruction. Only a named register has the last ones without a question."""
+    last = read_address(choice.map) if choice.is_remembered and not options.source else {}
+    column_map = without_address(choice.map) if last else choice.map
     is_confirmed = choice.is_confirmed and not list_missing_address(column_map)
-    return replace(
-        choice, map=complete_address(session, column_map) if may_ask else column_map, is_confirmed=is_confirmed
-    )
+    if may_ask:
+        column_map = complete_address(session, offer_last_address(column_map, {} if session.yes else last))
+    return replace(choice, map=column_map, is_confirmed=is_confirmed, last_address=last)
 
 
 def _checked_map(options: ImportOptions) -> Map | None:
@@ -241,15 +190,8 @@ def _checked_map(options: ImportOptions) -> Map | None:
     if options.type is not None:
         type_schema(options.type)
     users_map, source = read_map(options.map) if isinstance(options.map, Path) else options.map, options.source
-    if options.expect is not None and source is None:
-        raise UsageError("the name of the source is missing", hint=translatable("--expect requires --source NAME"))
-    if options.whole and source is None:
-        raise UsageError("the name of the source is missing", hint=translatable("--whole requires --source NAME"))
     if source is not None and (not source.strip() or len(source) > _SOURCE_CHARS_MAX or not source.isprintable()):
         raise UsageError("a source name must have 1 to {count} characters", count=_SOURCE_CHARS_MAX)
-    if source and (users_map is None or not users_map.option("key")):
-        hint = translatable('use a column map with [options] key = "COLUMN"')
-        raise UsageError("to track changes in a source, each row needs a key", hint=hint)
     return users_map
 
 
@@ -279,14 +221,9 @@ def _exported_rows(sheet: Sheet, users_map: Map | None) -> Iterator[ImportedRow]
         yield row
 
 
-def _origin(file_name: str, sheet: str) -> str | None:
-    """Return `RowSource.sheet`. What comes on standard input is another table each time."""
-    return None if file_name == _("standard input") else sheet
-
-
 def _rows_of(table: Table) -> RowSource:
-    sheet = None if FROM in table.names else _origin(table.sheet.name, table.sheet.sheet)
-    return RowSource(with_records(table), table.rows, table.sheet.name, sheet, table, table.sources())
+    end = table.sheet.find_open_end(Row(table.header, table.names))
+    return RowSource(with_records(table), table.rows, table.sheet.name, table, table.sources(), end)
 
 
 # -- the dialogue about a table -----------------------------------------------------------------------
@@ -294,40 +231,40 @@ def _rows_of(table: Table) -> RowSource:
 
 def _show_plan(
     session: Session, table: Table, guesses: tuple[Guess, ...], options: ImportOptions, *, may_ask: bool
-) -> tuple[ImportPlan, ImportPreview]:
-    plan, preview = plan_rows(session, _rows_of(table), options, may_ask=may_ask)
-    preview = replace(preview, guesses=guesses)
-    if not options.is_reviewed:
-        show_preview(preview)
-    return plan, preview
+) -> Planned:
+    planned = Planned(session, _rows_of(table), options, may_ask=may_ask)
+    show_preview(replace(planned.preview, guesses=guesses))
+    return planned
 
 
 def _import_table(session: Session, table: Table, choice: MapChoice, options: ImportOptions) -> ImportResult:
-    if choice.is_users_map and not can_ask():
+    if options.shown_plan is not None or (choice.is_users_map and not can_ask()):
         refuse_guesses(session, choice.guesses)
-        return import_source(session, _rows_of(complete_map(session, table, is_users_map=True)), options)
+        table = complete_map(session, table, is_users_map=True, asks_unit=False)
+        return import_source(session, _rows_of(table), options)
     if choice.is_remembered:
         notify(Notice(_("read in the same way as the last table with these columns")))
     is_asking = can_ask() and not session.yes
     if not is_asking:
         refuse_guesses(session, choice.guesses)
-    table, plan, preview = _preview_and_ask(session, table, choice, options)
-    if not options.dry_run and (error := find_stopping_error(plan)):  # before a useless confirmation
+    table, planned = _preview_and_ask(session, table, choice, options)
+    guesses = () if is_asking else choice.guesses
+    if not options.dry_run and (error := find_stopping_error(planned.plan)):  # before a useless confirmation
         raise error
-    is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, preview))
-    while not (is_confirmed or options.dry_run or _confirm(session, preview, options)):
+    is_confirmed = choice.is_confirmed and not (is_asking and _needs_another_look(table, choice, planned.preview))
+    while not (is_confirmed or options.dry_run or _confirm(session, planned.preview, options)):
         if (changed := ask_for_change(table)) is None:
             return ImportResult(declined_map=table.map)
         if changed.type != table.type:
             changed = ask_about_unknown_columns(changed, _describe_readers(session, changed.type, options))
         table = complete_map(session, changed, is_users_map=choice.is_users_map)
-        plan, preview = _show_plan(session, table, (), options, may_ask=True)
+        planned = _show_plan(session, table, (), options, may_ask=True)
     are_reasons_shown = is_asking and not (is_confirmed or options.dry_run)
-    result = sign_plan(session, plan, preview, are_reasons_shown=are_reasons_shown)
+    result = sign_plan(session, planned, are_reasons_shown=are_reasons_shown)
     has_refused_rows = bool(result.counts.refused)
     if not options.dry_run and (has_refused_rows or not is_confirmed):
         _remember_proposed_map(session, table, choice, is_asking=is_asking, has_refused_rows=has_refused_rows)
-    return replace(result, warnings=(*map(guess_notice, preview.guesses), *result.warnings))
+    return replace(result, warnings=(*map(guess_notice, guesses), *result.warnings))
 
 
 def _needs_another_look(table: Table, choice: MapChoice, preview: ImportPreview) -> bool:
@@ -355,20 +292,20 @@ def _remember_proposed_map(
 
 def _preview_and_ask(
     session: Session, table: Table, choice: MapChoice, options: ImportOptions
-) -> tuple[Table, ImportPlan, ImportPreview]:
+) -> tuple[Table, Planned]:
     """Show the preview, ask about what it leaves open, and show it again if the answers change it."""
     if not can_ask():
         table = complete_map(session, table, is_users_map=False)
-    plan, preview = _show_plan(session, table, choice.guesses, options, may_ask=False)
+    planned = _show_plan(session, table, choice.guesses, options, may_ask=False)
     guesses = choice.guesses if session.yes or not can_ask() else ()
     for guess in guesses:
         notify(guess_notice(guess))
     if not can_ask():
-        return table, plan, preview
+        return table, planned
     answered = table if guesses else ask_about_guesses(table, choice.guesses)
     if not (choice.is_users_map or session.yes):
         answered = ask_about_unknown_columns(answered, _describe_readers(session, answered.type, options))
-    is_all_known = preview.counts.known > 0 and not plan.may_lack_unit
+    is_all_known = planned.preview.counts.known > 0 and not planned.plan.may_lack_unit
     answered = complete_map(
         session, answered, is_users_map=choice.is_users_map, asks_unit=not is_all_known, last_unit=choice.last_unit
     )
@@ -377,19 +314,16 @@ def _preview_and_ask(
             with progress(_("rows")) as bar, prompting(Unattended()):
                 deque(count_on(bar, answered, answered.rows), maxlen=0)  # converting the rows finds them
         answered = answered.with_map(ask_about_places(answered.map, answered.regions.unclear))
-    if answered is table and not preview.has_questions:
-        return table, plan, replace(preview, guesses=guesses)
-    return answered, *_show_plan(session, answered, guesses, options, may_ask=True)
+    if answered is table and not planned.preview.has_questions:
+        return table, planned
+    return answered, _show_plan(session, answered, guesses, options, may_ask=True)
 
 
 def _confirm(session: Session, preview: ImportPreview, options: ImportOptions) -> bool:
     """Ask whether the preview is right. The readers come last, so that they stay in sight."""
     if session.yes:
         return True
-    if options.is_reviewed:  # only the answers are new
-        for notice in outcome_notices(preview):
-            notify(notice)
-    set_aside = map(set_aside_notice, preview.set_aside[:_ROWS_BEFORE_CONFIRMING])
+    set_aside = map(describe_row, preview.set_aside[:_ROWS_BEFORE_CONFIRMING])
     for notice in (*reason_notices(preview.problems, preview.counts.refused), *set_aside):
         notify(notice)
     if not can_ask():

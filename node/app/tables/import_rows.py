@@ -1,43 +1,44 @@
 """Imports rows that have been read from a file: plans what becomes of each, shows that, and signs it."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import islice, starmap
+from shlex import quote
 from typing import Final
 
-from keys.errors import HamkorError, UsageError
-from node.api.calls.imports import ImportedByOldVersionRequest
+from keys.errors import UsageError
+from node.api.calls.status import StatusRequest
 from node.api.request import send
-from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose, insist, notify
+from node.app.core.interaction import DeclinedError, QuestionKind, accepts, can_ask, insist, notify
 from node.app.core.session import Session
 from node.app.tables.importing.complete_map import check_markings_read
+from node.app.tables.importing.decisions import ask_for_decisions
 from node.app.tables.importing.guards import check_changes, import_turn
-from node.app.tables.importing.last_protection import keep_source_protected
-from node.app.tables.importing.options import ImportOptions, ImportResult
-from node.app.tables.importing.plan import ImportPlan, RowSource
+from node.app.tables.importing.last_protection import keep_register_protected
+from node.app.tables.importing.options import ImportOptions, ImportResult, PlanChangedError
+from node.app.tables.importing.plan import ImportPlan
+from node.app.tables.importing.planned_rows import describe_row
 from node.app.tables.importing.preview import ImportPreview, PreviewBuilder
 from node.app.tables.importing.preview_text import (
+    describe_left_out_columns,
+    edition_notices,
     left_out_notices,
     list_table_risks,
+    outcome_notices,
     preview_notices,
     problem_notice,
-    set_aside_notice,
     total_notice,
     warning_notices,
     with_rest,
 )
+from node.app.tables.importing.read_rows import ReadRows, RowSource
 from node.app.tables.importing.refused_rows import save_refused_rows, was_to_be_sealed
 from node.app.tables.importing.signing import carry_out
-from node.app.tables.importing.updated_alerts import (
-    describe_extended_alerts,
-    describe_updated_alerts,
-    warn_of_ended_alerts,
-)
+from node.app.tables.importing.updated_alerts import describe_extended_alerts, describe_updated_alerts
 from node.app.tables.limits import ROWS_MAX
 from node.app.tables.sheet import Sheet
 from node.text.i18n import _
-from node.text.labels import label
 from node.text.notices import Notice
 
 _NOTICES_MAX: Final = 20  # about refused rows, and about those that are withheld or changed
@@ -47,109 +48,167 @@ _TITLE_ROWS_MAX: Final = 100  # rows that are not records, such as a title and t
 _SAMPLES: Final = 3  # records that are shown before anything is signed
 
 
+class Planned:
+    """A plan, and its description. See `ReadRows` and `PreviewBuilder` for the options."""
+
+    def __init__(
+        self,
+        session: Session,
+        source: RowSource,
+        options: ImportOptions,
+        *,
+        may_ask: bool = True,
+        with_values: bool = True,
+    ) -> None:
+        if source.row_count > ROWS_MAX:
+            raise _too_many_rows(source.file_name)
+        if options.whole and not source.row_count:
+            raise UsageError(
+                "nothing was written: {file} has no rows, so it is not the whole source", file=source.file_name
+            )
+        if source.table is not None:
+            check_markings_read(source.table)
+        self._session, self._builder = session, PreviewBuilder(session, source.table, with_values=with_values)
+        options = replace(options, type=source.table.type) if source.table else options
+        self._rows = ReadRows(session, source, options, self._builder.observe, may_ask=may_ask)
+        self.plan_again(options)
+
+    def plan_again(self, options: ImportOptions) -> None:
+        self._entry_count = self._count_entries()
+        self.plan = ImportPlan(self._session, self._rows, options)
+        self.preview = self._builder.build(self.plan)
+
+    def has_changed(self) -> bool:
+        """Plan again if the ledger has grown while a person was reading, and return whether that changes the plan."""
+        if self._count_entries() == self._entry_count:
+            return False
+        earlier, fingerprint = self.plan, self.preview.fingerprint
+        self.plan_again(earlier.options)
+        if self.preview.fingerprint == fingerprint:
+            self.plan = earlier  # with the answers
+        return self.plan is not earlier
+
+    def _count_entries(self) -> int:
+        """Return 0 for a script, which keeps other imports out from the start."""
+        return send(self._session, StatusRequest(brief=True))["entries"] if can_ask() else 0
+
+
 def import_source(session: Session, source: RowSource, options: ImportOptions) -> ImportResult:
-    """Import rows without asking for a confirmation. A dry run shows the preview; otherwise only warnings are shown."""
-    plan, preview = plan_rows(session, source, options, with_values=options.dry_run)
-    show_preview(preview, is_whole=options.dry_run)
-    return sign_plan(session, plan, preview)
-
-
-def plan_rows(
-    session: Session, source: RowSource, options: ImportOptions, *, may_ask: bool = True, with_values: bool = True
-) -> tuple[ImportPlan, ImportPreview]:
-    """Decide what becomes of each row, and describe that. See `ImportPlan` and `PreviewBuilder` for the options."""
-    if source.row_count > ROWS_MAX:
-        raise _too_many_rows(source.file_name)
-    if options.whole and not source.row_count:
-        raise UsageError(
-            "nothing was written: {file} has no rows, so it is not the whole source", file=source.file_name
-        )
-    if source.table is not None:
-        check_markings_read(source.table)
-    builder = PreviewBuilder(session, source.table, with_values=with_values)
-    options = replace(options, type=source.table.type) if source.table else options
-    plan = ImportPlan(session, source, options, builder.observe, may_ask=may_ask)
-    return plan, builder.build(plan)
+    """Import rows without asking whether they are read correctly. Only a dry run shows how they are."""
+    planned = Planned(session, source, options, with_values=options.dry_run)
+    if options.shown_plan is None:
+        show_preview(planned.preview, is_whole=options.dry_run)
+    return sign_plan(session, planned)
 
 
 def show_preview(preview: ImportPreview, *, is_whole: bool = True) -> None:
-    """Show the warnings of a preview, and with `is_whole` all the rest before them."""
+    """Show what a plan changes and its warnings; with `is_whole`, also how the table is read."""
     sample_count = 1 if can_ask() else _SAMPLES  # more would push the columns off the screen
     for notice in [
         *(preview_notices(preview, sample_count=sample_count) if is_whole else ()),
+        *describe_left_out_columns(preview),
+        *edition_notices(preview),
+        *(outcome_notices(preview) if is_whole else ()),
         *left_out_notices(preview, rows_max=_LEFT_OUT_SHOWN_MAX if can_ask() else _NOTICES_MAX),
         *warning_notices(preview),
     ]:
         notify(notice)
 
 
-def sign_plan(
-    session: Session, plan: ImportPlan, preview: ImportPreview, *, are_reasons_shown: bool = False
-) -> ImportResult:
-    """Carry out a plan whose preview has been shown. A person is first asked about changed rows and retractions.
+def sign_plan(session: Session, planned: Planned, *, are_reasons_shown: bool = False) -> ImportResult:
+    """Settle what a plan that has been shown leaves open, and carry it out. Raises PlanChangedError.
 
     With `are_reasons_shown`, the refused rows have just been listed, and are not named again.
     """
-    options = plan.options
-    for kind, warning in list_table_risks(preview):
+    options = planned.plan.options
+    while options.shown_plan in (None, planned.preview.fingerprint):
+        _settle(session, planned)
+        with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
+            if options.dry_run or not planned.has_changed():
+                _save_refused(session, planned.plan)
+                carry_out(session, planned.plan)
+                return _describe_result(planned.plan, planned.preview, are_reasons_shown=are_reasons_shown)
+        if options.shown_plan is None:
+            notify(Notice(_("The records have changed meanwhile. This is the plan now:"), is_alarm=True))
+            _show_again(session, planned.preview)
+    error = PlanChangedError("Nothing is signed yet, because the plan has changed. Check it again.")
+    error.map = planned.preview.map
+    raise error
+
+
+def _show_again(session: Session, preview: ImportPreview) -> None:
+    for notice in (*edition_notices(preview), *outcome_notices(preview)):
+        notify(notice)
+    if not accepts(session, QuestionKind.CONFIRMATION, _("Is this right?"), default=True):
+        raise DeclinedError("nothing was changed; nothing was written")
+
+
+def _settle(session: Session, planned: Planned) -> None:
+    """Put every question that is left. Raises UsageError if the import must stop."""
+    options = planned.plan.options
+    for kind, warning in list_table_risks(planned.preview):
         if options.dry_run:
             notify(warning)
         else:
             insist(session, kind, warning, _("Import it all the same?"))
+    is_asking = session.is_answering and not options.dry_run and options.shown_plan is None
+    while is_asking and (register := ask_for_decisions(planned.plan, planned.preview)) is not None:
+        planned.plan_again(replace(options, register=register))
+        _show_again(session, planned.preview)
     if not options.dry_run:
-        _ask_about_lookalikes(session, plan)
-        check_changes(plan)
-    keep_source_protected(session, plan)
-    if options.refused is not None:
-        is_secret = bool(
-            options.readers
-            or (plan.table and was_to_be_sealed(plan.table) and QuestionKind.PUBLISH not in session.allowed)
-        )
-        save_refused_rows(options.refused, plan.table, plan.refused_rows, is_secret=is_secret)
-    with import_turn(session, is_needed=can_ask() and not options.dry_run):  # a script has had it from the start
-        written, counts = carry_out(session, plan), plan.counts()
-    if not options.dry_run:  # another import may have written some rows meanwhile
-        counts = replace(counts, new=written, known=counts.known + counts.new - written)
-    reasons = [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
-    notices = [*_set_aside_notices(plan), *reasons, *_refused_file_notices(plan)]
+        check_changes(session, planned.plan)
+    keep_register_protected(session, planned.plan)
+
+
+def _save_refused(session: Session, plan: ImportPlan) -> None:
+    if plan.options.refused is not None:
+        is_remainder = plan.table and was_to_be_sealed(plan.table) and QuestionKind.PUBLISH not in session.allowed
+        is_secret = bool(plan.options.readers or is_remainder or plan.has_sealed_rows)
+        save_refused_rows(plan.options.refused, plan.table, plan.refused_rows, is_secret=is_secret)
+
+
+def _describe_result(plan: ImportPlan, preview: ImportPreview, *, are_reasons_shown: bool) -> ImportResult:
+    counts, is_dry_run = plan.counts(), plan.options.dry_run
+    notices = with_rest(map(describe_row, plan.set_aside[:_NOTICES_MAX]), len(plan.set_aside))
+    notices += _advise_on_undecided(plan)
+    notices += [] if are_reasons_shown else reason_notices(plan.problems, counts.refused)
+    notices += _refused_file_notices(plan)
     notices += describe_updated_alerts(plan.updates_of_gone, plan.updates_of_changed)
     notices += describe_extended_alerts(plan.extended_alerts)
-    if options.type in ("alert", None) and len(plan.restorations):
-        notices += warn_of_ended_alerts(session, [record for record, _draft in plan.restorations])
     notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]
+    signs = counts.new or counts.corrected or counts.gone or counts.restored or plan.bookkeeping
+    is_undecided = (counts.kept and not plan.keeps_on_purpose) or plan.missing_count
     return ImportResult(
-        written=written,
+        written=0 if is_dry_run else counts.new,
         problems=tuple((line, reason.with_advice()) for line, reason in plan.problems),
         notices=tuple(notices),
         counts=counts,
-        set_aside=plan.rows_set_aside(),
+        set_aside=(*plan.set_aside, *(() if plan.corrected else preview.changes)),
+        corrections=preview.changes if plan.corrected else (),
+        gone=preview.gone,
+        is_unsettled=bool(counts.refused or counts.changed or is_undecided),
+        register=plan.register.name,
+        edition=plan.rows.edition if signs and not is_dry_run else "",
+        left_out_columns=preview.left_out_columns,
         left_out=preview.left_out,
         left_out_counts=preview.left_out_counts,
         warnings=(*(warning for _kind, warning in list_table_risks(preview)), *warning_notices(preview)),
     )
 
 
-def _ask_about_lookalikes(session: Session, plan: ImportPlan) -> None:
-    """Ask whether rows without a key that look like changed ones correct their records."""
-    if not plan.lookalikes or not session.is_answering:
-        return
-    for row in map(plan.describe, plan.lookalikes):
-        notify(set_aside_notice(replace(row, changes=row.changes or (", ".join(map(label, row.fields)),))))
-    question = _("Rows that seem to have been changed: {count}.").format(count=len(plan.lookalikes))
-    options = [_("correct their records"), *[_("write them as new records")] * (not plan.has_edits)]
-    if (choice := choose(question, Unranked([*options, _("leave them out")]))) < len(options):
-        plan.decide_lookalikes(are_corrections=choice == 0)
-
-
-def _set_aside_notices(plan: ImportPlan) -> list[Notice]:
-    """Name the first rows that were withheld or have changed, and say what to do about changed ones."""
-    counts = plan.counts()
-    notices = with_rest(map(set_aside_notice, plan.rows_set_aside()[:_NOTICES_MAX]), counts.withheld + counts.changed)
-    if counts.changed > len(plan.lookalikes) and not plan.options.source:
-        notices.append(Notice("", _("to correct records from changed rows, give a key column and --source NAME")))
-    elif plan.lookalikes:
-        notices.append(Notice("", _("correct such a record with hamkor fix, or import the file at a terminal")))
-    return notices
+def _advise_on_undecided(plan: ImportPlan) -> Iterator[Notice]:
+    """Say that changed or gone rows were left as they are, and how a script decides on them."""
+    if plan.corrections and not (plan.corrects or can_ask()):
+        option = f"--source {quote(plan.register.name)}" if plan.register.members else "--source NAME"
+        yield Notice(
+            _("the changed rows correct nothing"), _("to correct their records, add {option}").format(option=option)
+        )
+    if plan.undecided_count and not plan.keeps_on_purpose:
+        text = (
+            _("the gone rows are still wanted") if plan.options.type == "alert" else _("the gone rows stay on record")
+        )
+        advice = _("to retract their records, add {option}").format(option="--whole")
+        yield Notice(text, advice, is_alarm=plan.options.type == "alert", kind="gone")
 
 
 def reason_notices(problems: Sequence[tuple[int, Notice]], refused_count: int) -> list[Notice]:
@@ -184,11 +243,3 @@ def check_rows(sheet: Sheet) -> None:
 
 def _too_many_rows(file_name: str) -> UsageError:
     return UsageError("{file} has over {count} rows; split it into smaller files", file=file_name, count=ROWS_MAX)
-
-
-def has_rows_of_0_1(session: Session) -> bool:
-    """Return whether rows must also be looked up by the import ids that version 0.1 gave them."""
-    try:
-        return send(session, ImportedByOldVersionRequest())
-    except HamkorError:  # an older node; any other error comes up again later, after the table's own errors
-        return True

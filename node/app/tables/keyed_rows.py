@@ -8,8 +8,8 @@ from node.app.core.session import Session
 from node.app.tables.import_rows import import_source
 from node.app.tables.importing.guards import import_turn
 from node.app.tables.importing.options import ImportOptions, ImportResult
-from node.app.tables.importing.plan import RowSource
-from node.app.tables.rows.row_ids import quoted
+from node.app.tables.importing.read_rows import RowSource
+from node.app.tables.rows.row_ids import identify_by_key
 from node.app.tables.table_rows import ImportedRow
 from node.text.notices import notice_of
 from protocol.codec import Value
@@ -29,11 +29,11 @@ def import_keyed_rows(
 
     def read_rows() -> Iterator[ImportedRow]:
         for line, (key, content) in enumerate(rows.items(), 1):
-            row = ImportedRow(line, [], known_as=f'["key", "", {quoted(key)}]', key=key)
+            row = ImportedRow(line, [], known_as=identify_by_key("", key), key=key)
             try:
                 row.fields = read_fields(content)
             except UsageError as error:
-                row.problem = notice_of(error).text
+                row.problem = notice_of(error).with_advice()
             yield row
 
     with import_turn(session):

@@ -1,5 +1,6 @@
 """Imports hamkor's own exports. Each row has the id of its record, so that no record is written twice."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
@@ -52,6 +53,7 @@ def exported_rows(sheet: Sheet) -> Iterator[ImportedRow]:
                     # as `write_excel` writes numbers
                     has_decimal_comma = sheet.separator == ";" and field_kind(name) == "number"
                     put_field(fields, name, cells[name].replace(",", ".") if has_decimal_comma else cells[name])
+            fields |= {"tags": [*tags]} if (tags := re.findall(r"[^\s,;]+", cells.get("tags", ""))) else {}
             yield _exported_row(row.line, row.cells, cells, fields, row.problem)
         except UsageError as error:
             yield ImportedRow(row.line, row.cells, problem=translate(error.told))
@@ -113,6 +115,7 @@ def _exported_row(
     """Return the row to import for an exported record. `head` has its metadata; its earlier import id is dropped."""
     is_masked = head.get("marked") and "handling" not in fields  # whatever was typed into its cells since
     problem = _refusal_reason(head, {} if is_masked else fields, problem)
+    fields = fields | {"tags": head["tags"]} if isinstance(head.get("tags"), list) else fields
     own_fields = {name: value for name, value in fields.items() if name not in IMPORT_FIELDS}
     record, type_name, objection = str(head.get("id") or ""), str(head.get("type") or ""), _state_objection(head)
     return ImportedRow(line, cells, own_fields, problem, record=record, type=type_name, unless_known=objection)

@@ -32,7 +32,13 @@ from node.app.tables.headers.header_names import (
     unused_in_group,
 )
 from node.app.tables.rows.row_fields import is_clock_time
-from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_DOCUMENT, WANTED_FIELDS, WANTED_PERSON
+from node.app.tables.wanted_columns import (
+    WANTED_DETAILS,
+    WANTED_DOCUMENT,
+    WANTED_FIELDS,
+    WANTED_PERSON,
+    field_of_column,
+)
 from protocol.schema import type_schema
 
 PLACE: Final = "place"
@@ -110,9 +116,11 @@ def proposed(
 def _propose_wanted_list(header: Sequence[str], samples: Samples | None, hidden: Collection[int]) -> Proposal:
     """Propose as targets the columns that a table of persons or of vehicles would have."""
     column = partial(name_in_map, header)
-    columns: dict[str, tuple[str, ...]] = {}
+    own = {field_of_column(name): index for index, name in reversed([*enumerate(header)]) if index not in hidden}
+    own.pop("", None)
+    columns: dict[str, tuple[str, ...]] = {field: (column(index),) for field, index in own.items()}
     guesses: dict[str, Guess] = {}
-    for proposal in (proposed(name, header, samples, hidden) for name in ("vehicle", "person")):
+    for proposal in (proposed(name, header, samples, {*hidden, *own.values()}) for name in ("vehicle", "person")):
         columns |= {_AS_WANTED[s.field]: s.columns for s in proposal.map.sources if s.field in _AS_WANTED}
         guesses |= {_AS_WANTED[guess.field]: guess for guess in proposal.guesses if guess.field in _AS_WANTED}
     visible = [index for index, name in enumerate(header) if name.strip() and index not in hidden]
@@ -122,7 +130,9 @@ def _propose_wanted_list(header: Sequence[str], samples: Samples | None, hidden:
     parts = {part_named(header[index]): column(index) for index in reversed(visible)}
     if "document" in parts:
         columns[WANTED_DOCUMENT] = tuple(parts[part] for part in ("series", "document") if part in parts)
-    sources = tuple(FieldSource(field, columns[field]) for field in (*WANTED_FIELDS, *_MARKINGS) if field in columns)
+    sources = tuple(
+        FieldSource(field, columns[field]) for field in (*WANTED_FIELDS, "valid_until", *_MARKINGS) if field in columns
+    )
     used = {name for source in sources for name in source.columns}
     unknown = tuple(header[index].strip() for index in visible if column(index) not in used)
     # «Телефон инициатора» must make nobody wanted, so a person decides even on a name that matches in part.

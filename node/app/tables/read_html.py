@@ -9,7 +9,10 @@ from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, HTML_CELLS_MAX
 from node.app.tables.read_workbook import NumberCell
 from node.app.tables.workbooks.layout import STRUCK_OR_RAISED, BeyondLimitError, SheetLayout, long_cell_message
 
-_HIDDEN: Final = re.compile(r"display\s*:\s*none", re.IGNORECASE)
+_HIDDEN: Final = re.compile(r"display\s*:\s*none|visibility\s*:\s*hidden|mso-hide\s*:\s*all", re.IGNORECASE)
+_BLOCKS: Final = re.compile("br|hr|p|div|li|[uod]l|d[td]|h[1-6]|pre|blockquote|address|section|center|option")
+_CLASS: Final = re.compile(r"(?:^|,)\s*\w*\.([\w-]+)\s*(?=,|$)")  # a selector that is only a class
+_VOID: Final = ("br", "hr", "img", "input", "wbr")  # these have no end tag
 _STORED_NUMBER: Final = re.compile(r"\d{1,15}(\.\d{1,15})?", re.ASCII)
 _SHOWN_NUMBER: Final = re.compile(r"[\d\s.,]+")
 _DOTTED_DATE: Final = re.compile(r"\d\d?\.\d\d?\.\d+")
@@ -30,6 +33,8 @@ class HtmlTables(HTMLParser):
         self._column = self._next_column = self._cell_count = 0
         self._covered_until: dict[int, int] = {}  # column -> the last line of a cell that spans rows
         self._is_code = self._is_row_struck = False
+        self._hidden_classes: set[str] = set()  # by the page's style sheets
+        self._hidden_tag, self._hidden_depth = "", 0  # the element in the open cell that hides its text
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         if tag in ("table", "tr", "td", "th"):  # end tags may be left out
@@ -39,11 +44,17 @@ class HtmlTables(HTMLParser):
         elif tag == "tr":
             self.rows.append([])
             self._next_column = 0
-            if _is_hidden(dict(attrs)):
+            if self._is_hidden(dict(attrs)):
                 self.layout.hidden_lines.add(len(self.rows))
         elif tag in ("td", "th") and self.rows:
             self._start_cell(dict(attrs))
-        elif tag in ("br", "p", "div", "li") and self._texts is not None:
+        elif self._hidden_depth:
+            self._hidden_depth += tag == self._hidden_tag
+            return
+        elif self._texts is not None and tag not in _VOID and self._is_hidden(dict(attrs)):
+            self._hidden_tag, self._hidden_depth = tag, 1
+            return
+        elif self._texts is not None and _BLOCKS.fullmatch(tag):
             self._texts.append("\n")
         is_struck = tag in ("s", "strike", "del", "sup") or "line-through" in (dict(attrs).get("style") or "")
         if tag == "tr":
@@ -56,11 +67,17 @@ class HtmlTables(HTMLParser):
         self._is_code = False
         if tag in ("table", "tr", "td", "th"):
             self._end_cell()
+        elif self._hidden_depth:
+            self._hidden_depth -= tag == self._hidden_tag
+        elif self._texts is not None and _BLOCKS.fullmatch(tag):
+            self._texts.append("\n")
 
     def handle_data(self, data: str) -> None:
         if self._is_code:
             self.layout.may_strike_out |= "line-through" in data.lower()
-        elif self._texts is not None:
+            rules = (rule.partition("{") for rule in data.split("}") if _HIDDEN.search(rule) and "@media" not in rule)
+            self._hidden_classes.update(name for selector, _brace, _body in rules for name in _CLASS.findall(selector))
+        elif self._texts is not None and not self._hidden_depth:
             self._texts.append(data.replace("\n", " "))
 
     def close(self) -> None:
@@ -81,10 +98,14 @@ class HtmlTables(HTMLParser):
         self.layout.add_merge(line, line + height - 1, column, column + width - 1)
         if height > 1:
             self._covered_until |= dict.fromkeys(range(column, column + width), line + height - 1)
-        if _is_hidden(attributes):
+        if self._is_hidden(attributes):
             self.layout.hide_columns(column, column + width - 1)
         self._texts, self._column, self._next_column = [], column, column + width
         self._stored_number = attributes.get("x:num") or ""
+
+    def _is_hidden(self, attributes: dict[str, str | None]) -> bool:
+        is_by_class = not self._hidden_classes.isdisjoint((attributes.get("class") or "").split())
+        return is_by_class or "hidden" in attributes or _HIDDEN.search(attributes.get("style") or "") is not None
 
     def _end_cell(self) -> None:
         if self._texts is None:
@@ -97,11 +118,7 @@ class HtmlTables(HTMLParser):
             text = NumberCell(self._stored_number)
         cells = self.rows[-1]
         cells += [*[""] * (self._column - len(cells)), text, *[""] * (self._next_column - self._column - 1)]
-        self._texts = None
-
-
-def _is_hidden(attributes: dict[str, str | None]) -> bool:
-    return "hidden" in attributes or _HIDDEN.search(attributes.get("style") or "") is not None
+        self._texts, self._hidden_depth = None, 0
 
 
 def _span(text: str | None) -> int:

@@ -8,7 +8,7 @@ import csv
 import io
 import os
 import re
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -47,6 +47,13 @@ class Row(NamedTuple):
     problem: str = ""
 
 
+class FileEnd(NamedTuple):
+    """A last row without a line end. If it also lacks cells, the file has broken off."""
+
+    line: int
+    lacks_cells: bool
+
+
 @dataclass(frozen=True, slots=True)
 class Sheet:
     """A table in a file. `name` is the file's name, as it is shown and stored with imported records."""
@@ -69,6 +76,17 @@ class Sheet:
             return rows
         upper, lower, joined = self.two_headers
         return (joined if row.line == upper.line else row for row in rows if row.line != lower.line)
+
+    def find_open_end(self, header: Row) -> FileEnd | None:
+        """Return the last row of a CSV file if it has no line end."""
+        if self.sheet or self.loaded:
+            return None
+        with self.path.open("rb") as file:
+            file.seek(max(0, file.seek(0, os.SEEK_END) - 4))
+            if file.read().rstrip(b"\0\x1a").endswith((b"\n", b"\r")):  # UTF-16 has zeros, and DOS a mark of the end
+                return None
+        last = deque(self.rows(), 1)
+        return FileEnd(last[0].line, len(last[0].cells) < len(header.cells)) if last else None
 
     @property
     def is_json(self) -> bool:

@@ -20,7 +20,7 @@ from node.app.tables.rows.header_columns import HeaderColumns, add_own_text, mis
 from node.app.tables.rows.header_finder import matching_columns
 from node.app.tables.rows.misleading_cells import find_misleading_cells
 from node.app.tables.rows.row_fields import TO_BE_FIXED, FieldPlan, cell_at, read_fields, see_time, see_weight
-from node.app.tables.rows.row_ids import COUNTED_ROWS_MAX, FirstVersionIds, RowIds
+from node.app.tables.rows.row_ids import identify_by_cells, identify_by_key
 from node.app.tables.rows.row_regions import RegionFinder
 from node.app.tables.rows.row_sorter import RowSorter, TotalDifference
 from node.app.tables.rows.row_units import UnitChecker, doubt_pieces, with_format_words
@@ -50,28 +50,24 @@ class ImportedRow:
     fields: dict[str, Value] = field(default_factory=dict)
     problem: str = ""
     known_as: str = ""  # what identifies the row: its key, or its file and cells
-    before: str = ""  # the import id that hamkor 0.1 gave it
     record: str = ""  # for a row of an export: the id of its record
     type: str = ""  # and that record's type
     key: str = ""  # the text in the map's key column
     is_hidden: bool = False  # the sheet hides it, so it is left out
+    has_ended: bool = False  # it is of a wanted list, and says that the search is over
     unless_known: str = ""  # why it is refused if it was not imported before
     is_unclear: bool = False  # it may be no record at all, and is refused for that
     header: Sequence[str] = ()  # that it stands under
     was_refused: bool = False  # so it keeps its id although its cells change
+    register: str = ""  # of the table from which it was refused
     later_rows: list[list[str]] | None = None  # the cells of its record's other rows
 
 
 class Table:
     """A sheet with its column map. `rows` is the number of its rows that are data, or may be."""
 
-    def __init__(
-        self, sheet: Sheet, found: Map, type_name: str, *, by_0_1: bool = False, header: Row | None = None
-    ) -> None:
-        """Scan the whole table. With `by_0_1`, each row also gets the import id that version 0.1 would have given it.
-
-        Raises UsageError if a column is missing or ambiguous, or if rows run into each other.
-        """
+    def __init__(self, sheet: Sheet, found: Map, type_name: str, *, header: Row | None = None) -> None:
+        """Scan the whole table. Raises UsageError if a column is missing or ambiguous, or rows run into each other."""
         self.sheet, self.map, self.type = sheet, found, type_name
         self.layout = sheet.layout()
         self._is_wanted_list = type_name == "alert" and is_wanted_list(found.sources)
@@ -79,9 +75,7 @@ class Table:
         self.columns = HeaderColumns(sheet.name, self.names, found, type_name)
         self.plans = self.columns.plans
         self._columns_by_names = {tuple(map(same_name, self.names)): self.columns}
-        key_name = "" if self.columns.key is None else same_name(cell_at(self.names, self.columns.key))
-        self._ids = RowIds(sheet.name, key_name)
-        self._ids_0_1 = FirstVersionIds(type_name, self.plans) if by_0_1 else None
+        self._key_name = "" if self.columns.key is None else same_name(cell_at(self.names, self.columns.key))
         self.regions = RegionFinder(found) if type_name == "seizure" else None
         self.hidden_lines = set() if found.options.get("hidden") else self.layout.hidden_lines
         self.sorter = RowSorter(sheet, self.header, self.columns, self.columns_for)
@@ -111,15 +105,11 @@ class Table:
         return self.sorter.differences
 
     def _scan(self) -> None:
-        """Read all rows once, to sort and count them, and to find repeated rows and each column's format."""
+        """Read all rows once, to sort and count them, and to find each column's format."""
         kept_rows, room = [], _KEPT_CELLS_MAX if self.sheet.path.stat().st_size <= _KEPT_FILE_BYTES_MAX else -1
         for shown_row, columns in self.sorter.sort(self._shown_rows()):
             row = shown_row.row
             self.rows += 1
-            if self.rows > COUNTED_ROWS_MAX:
-                self._ids.note(row.cells, columns.key_of(row.cells))
-                if self._ids_0_1 is not None:
-                    self._ids_0_1.note(row.cells)
             room -= len(row.cells)
             if room >= 0:
                 kept_rows.append((shown_row, columns))
@@ -169,7 +159,7 @@ class Table:
 
     def with_map(self, other: Map) -> "Table":
         """Return this table with another map. Cost: scans the table again, unless the map is equal."""
-        return self if other == self.map else Table(self.sheet, other, self.type, by_0_1=self._ids_0_1 is not None)
+        return self if other == self.map else Table(self.sheet, other, self.type)
 
     def place_of(self, field_name: str) -> int | None:
         """Return the index of the column from which a field is read, or None."""
@@ -267,9 +257,7 @@ class Table:
 
     def __iter__(self) -> Iterator[ImportedRow]:
         """Yield each record of the table. Rows that form one record are joined, and yielded when the next begins."""
-        self._ids.begin()
-        if self._ids_0_1 is not None:
-            self._ids_0_1.begin()
+        keys: set[str] = set()
         pending: ImportedRow | None = None
         group, pending_columns = "", self.columns
         for shown_row, columns in self.data_rows():
@@ -284,15 +272,19 @@ class Table:
                 continue
             if pending is not None:
                 yield self._completed(pending, pending_columns)
-            pending, group, pending_columns = self._first_row(shown_row, columns), name, columns
+            pending, group, pending_columns = self._first_row(shown_row, columns, keys), name, columns
         if pending is not None:
             yield self._completed(pending, pending_columns)
 
-    def _first_row(self, shown: ShownRow, columns: HeaderColumns) -> ImportedRow:
-        """Convert the first row of a record."""
+    def _first_row(self, shown: ShownRow, columns: HeaderColumns, keys: set[str]) -> ImportedRow:
+        """Convert the first row of a record, and add its key to those of the earlier ones."""
         row, key = shown.row, columns.key_of(shown.row.cells)
         earlier_id = "" if columns.row_id is None else cell_at(row.cells, columns.row_id)  # it was refused
-        known_as = self._ids.reuse_id(earlier_id) if earlier_id and not key else self._ids.next_id(row.cells, key)
+        register, start, rest = earlier_id.partition('["')
+        earlier_id = start + rest or register
+        known_as = (
+            identify_by_key(self._key_name, key) if key else earlier_id or identify_by_cells(self.sheet.name, row.cells)
+        )
         if row.line in self.sorter.kinds:
             problem = _("it is not clear whether this row is a record, or a heading, a total or a signature")
             imported = ImportedRow(row.line, shown.cells, problem=problem, is_unclear=True)
@@ -300,11 +292,11 @@ class Table:
             imported = self._converted(shown, columns, columns.plans)
         imported.known_as, imported.key, imported.is_hidden = known_as, key, row.line in self.hidden_lines
         imported.header, imported.was_refused = columns.names, bool(earlier_id)
-        if not known_as:
+        imported.register = register.strip() * bool(start)
+        if key in keys:
             text = _("{key} is already the key of an earlier row; each record needs its own key")
             imported.problem = text.format(key=key)
-        if self._ids_0_1 is not None and not imported.problem:
-            imported.before = self._ids_0_1.next_id(row.cells)
+        keys.update([key] * bool(key))
         return imported
 
     def _converted(self, shown: ShownRow, columns: HeaderColumns, plans: Sequence[FieldPlan]) -> ImportedRow:
@@ -333,6 +325,8 @@ class Table:
                     self._units.check(fields, cells, row.line, columns)
                 if "items" in fields and columns.items_in_pieces:
                     doubt_pieces(fields, columns)
+                if fields and (own := columns.read_own(cells, row.line)):
+                    fields[OWN] = own
             except UsageError as error:
                 imported.problem = translate(error.told)
                 return imported
@@ -340,8 +334,6 @@ class Table:
                 fields["items"] = [
                     drug for drug in items if isinstance(drug, dict) and decimal(drug.get("amount", 0)) != 0
                 ]
-            if fields and (own := columns.read_own(cells)):
-                fields[OWN] = own
             imported.fields = fields
         return imported
 
@@ -351,7 +343,7 @@ class Table:
             imported.fields["handling"] = with_mark(imported.fields.get("handling"), self.stamped_mark)
         if self._is_wanted_list and not imported.problem:
             try:
-                imported.fields = as_alert(imported.fields)
+                imported.fields, imported.has_ended = as_alert(imported.fields)
             except UsageError as error:
                 imported.problem = translate(error.told)
         if self.regions is not None and not imported.problem and not imported.is_hidden:

@@ -107,6 +107,10 @@ def describe_update(session: Session, alerts: Sequence[Target], update: Mapping[
         before = list_kept_fields([alert])
         changed = [name for name in {**before, **update} if before.get(name) != update.get(name)]
         changed = [name for name in changed if name not in ("kind", "links") and not is_bookkeeping(name)]
+        if "valid_until" in changed and handling_level(before.get("handling")) == handling_level(
+            update.get("handling")
+        ):
+            changed = [name for name in changed if name != "handling"]  # the day of its review follows its end
         if is_masked:
             yield from (f"  {label(name)}" for name in changed)
             if "targets" in changed:

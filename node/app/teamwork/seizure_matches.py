@@ -11,7 +11,6 @@ from hashlib import sha256
 from typing import Final, TypeAlias
 
 from ledger.records.field_values import time_ms
-from ledger.records.imported import IMPORT_FIELDS
 from ledger.search.wanted_list import WantedList, list_all_sought
 from node.api.calls.records import ShowRequest
 from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
@@ -190,7 +189,7 @@ def _list_chain_ids(listener: Listener, alert_id: str) -> list[str]:
 
 def _is_new(seizure: StateRow) -> bool:
     """Return whether a seizure stands, and is not an old one that an import has brought in."""
-    if seizure["state"] != "stands" or IMPORT_FIELDS.isdisjoint(seizure["fields"]):
+    if seizure["state"] != "stands" or "import_id" not in seizure["fields"]:
         return seizure["state"] == "stands"
     return seizure["time_ms"] - (time_ms(happened(seizure["fields"])) or 0) < _IMPORT_LAG_MS
 

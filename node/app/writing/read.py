@@ -13,13 +13,12 @@ from keys.errors import FormatError, UsageError
 from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD, RETRACTED, REVIEWED, Operation, changes
-from ledger.records.field_values import names
 from ledger.records.handling import handling_level
 from ledger.records.qualifiers import AS_WRITTEN
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
 from node.app.core.named_marks import list_assigned_parts
-from node.app.core.plain_text_rules import Readers, check_named_readers
+from node.app.core.plain_text_rules import Readers, check_stated_recipients
 from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
@@ -75,9 +74,7 @@ def read_records(
 
     for position, typed_fields in records:
         try:
-            handling = typed_fields.get("handling")
-            if isinstance(handling, dict) and "recipients" in handling and not readers:
-                check_named_readers(names(handling["recipients"]))
+            check_stated_recipients(typed_fields, readers)
             filled = _read_fields(session, type_name, typed_fields, read)
         except UsageError:
             if position:

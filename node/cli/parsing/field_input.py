@@ -1,20 +1,15 @@
 """Reads the fields that a command is given: on its command line, in a file or on standard input."""
 
 import sys
-from collections.abc import Iterator
-from functools import partial
-from typing import Final
+from collections.abc import Callable, Iterator
 
 from keys.errors import UsageError
-from keys.patterns import LazyPattern
-from node.app.core.interaction import QuestionKind, choose_reading
 from node.app.core.session import Session
-from node.app.forms.amounts import number_written
+from node.app.forms.dotted_amounts import JsonNumber, settle_amount, settle_fields
 from node.app.forms.fields import parse_fields, read_json
 from node.text.i18n import _
 from protocol.codec import Value
-
-_DOTTED_AMOUNT: Final = LazyPattern(r"(?P<name>[^=]*(?:_g|\.amount))=(?P<number>\d+\.\d{3})")
+from protocol.own_fields import is_own
 
 
 def settle_amounts(session: Session, words: list[str]) -> list[str]:
@@ -23,13 +18,10 @@ def settle_amounts(session: Session, words: list[str]) -> list[str]:
 
 
 def _settle_amount(session: Session, word: str, words: list[str]) -> str:
-    match = _DOTTED_AMOUNT.fullmatch(word)
-    if match is None:
-        return word
-    unit = "g" if match["name"].endswith("_g") else ""
-    is_large_unit = any(f"{match['name'].removesuffix('amount')}unit={large}" in words for large in ("kg", "l"))
-    ask = partial(choose_reading, session, QuestionKind.READING if is_large_unit else QuestionKind.AMOUNT)
-    return f"{match['name']}={number_written(match['number'], unit, ask)}"
+    name, _equals, text = word.partition("=")
+    unit_word = f"{name.removesuffix('amount')}unit="
+    unit = next((other.removeprefix(unit_word) for other in words if other.startswith(unit_word)), "")
+    return f"{name}={settle_amount(session, name, text, unit)}" if text and not is_own(name) else word
 
 
 def given_fields(
@@ -48,14 +40,14 @@ def given_fields(
         raise UsageError("give fields on the command line or in a file, not both")
     position = _("{source}, entry {number}")
     entries = [
-        (position.format(source=source, number=number), values)
-        for number, values in enumerate(read_json_input(source), 1)
+        (position.format(source=source, number=number), settle_fields(session, values))
+        for number, values in enumerate(read_json_input(source, JsonNumber), 1)
     ]
     if not entries:
         raise UsageError("{source} contains no fields", source=source)
     return entries
 
 
-def read_json_input(source: str) -> Iterator[dict[str, Value]]:
+def read_json_input(source: str, fraction: Callable[[str], str] = str) -> Iterator[dict[str, Value]]:
     """Yield the JSON objects in a file, or on standard input if `source` is "-"."""
-    return read_json(source, sys.stdin.buffer if source == "-" else None)
+    return read_json(source, sys.stdin.buffer if source == "-" else None, fraction=fraction)

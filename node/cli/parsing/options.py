@@ -47,7 +47,7 @@ def add_hit(parser: ArgumentParser) -> None:
 
 
 def add_import_options(parser: argparse.ArgumentParser) -> None:
-    """Add the options that `import` and `import-csv` share."""
+    """Add the options from which `ImportOptions` is made."""
     parser.add_argument("--dry-run", action="store_true", help=_("check every row, write nothing"))
     parser.add_argument(
         "--refused",
@@ -60,18 +60,18 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--sheet", metavar="NAME", help=_("which sheet of a workbook to read"))
     parser.add_argument(
-        "--source", metavar="NAME", help=_("the name of the source database; a changed row then corrects its record")
+        "--source", metavar="NAME", help=_("the register's name; a changed row then corrects its record")
     )
     parser.add_argument(
         "--whole",
         action="store_true",
-        help=_("with --source: the file has all rows of the source, so retract records whose rows are gone"),
+        help=_("the file has all rows of its register, so retract records whose rows are gone"),
     )
     parser.add_argument(
         "--expect",
         type=int,
         metavar="N",
-        help=_("with --source: allow up to N records to be retracted or rewritten, even if that is much of the source"),
+        help=_("allow up to N records to be retracted or corrected, even if that is much of the register"),
     )
     add_readers(parser)
     parser.add_argument(

@@ -253,12 +253,6 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "commands.trust.rekey",
         noted("replace the node's key, or with --key an officer's or agency's; the old one stops signing"),
     ),
-    "import-csv": CommandRow(
-        "more",
-        "commands.import_export.import_csv",
-        noted("write a record for each row of a table; safe to repeat"),
-        main_way="import",
-    ),
     "exercise": CommandRow("more", "", noted("run a training exercise on a separate network, with a debrief")),
     "step": CommandRow("more", "commands.write.step", noted("add any step that a record's type allows")),
     "amend": CommandRow(

@@ -20,7 +20,7 @@ from node.app.admin.scratch_network import ScratchNetwork
 from node.app.network.local_nodes import START_WAIT_S, NodeProcess, end, serves, start, until
 from node.client import running_node, status
 from node.home import open_home
-from node.home.settings import Settings
+from node.home.settings import FETCH_ALL_KIB, Settings
 from node.system.clock import wall_ms
 
 __all__ = ["Network", "network"]
@@ -103,7 +103,9 @@ class Network:
         founding.sign_acts(lambda agency: self.folder / "roots" / f"{agency}.key")
         addresses = founding.choose_addresses()
         for agency in self._agencies:
-            settings = Settings(listen=(addresses[f"{agency}-hq"],), sync_interval_s=_SYNC_S)
+            settings = Settings(
+                listen=(addresses[f"{agency}-hq"],), sync_interval_s=_SYNC_S, fetch_kib_max=FETCH_ALL_KIB
+            )
             founding.make_home(self.home(agency), f"{agency}-hq", addresses, settings)
 
 

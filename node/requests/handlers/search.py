@@ -7,7 +7,6 @@ from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
-from keys.patterns import WHOLE_ID
 from ledger.records.causes import alert_is_in_force
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import AlertChains
@@ -42,7 +41,6 @@ if TYPE_CHECKING:
     from ledger.search.index import Hit
     from ledger.search.language.person_comparison import PersonDescription
     from ledger.search.query import Query
-    from node.api.calls.imports import ImportedByOldVersionRequest, ImportedRequest
     from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
     from node.api.calls.seizures import StatsAnswer, StatsRequest
     from node.api.calls.upkeep import ConflictRow, ConflictsRequest
@@ -412,42 +410,7 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
     return rows
 
 
-def imported(sources: Sources, request: ImportedRequest) -> list[str]:
-    """Return those of the import ids that records here have already; for a file, the records that came from it.
-
-    Marked records count only if a purpose is given, and their reading is then logged.
-    """
-    record_ids = [import_id for import_id in request.ids if WHOLE_ID.fullmatch(import_id)]
-    if request.file is None:
-        rows_by_id = sources.index.imported_as(set(request.ids) - set(record_ids))
-    else:
-        candidates = sources.index.naming(request.file)
-        rows_by_id = {row.record.hex(): [row] for row in candidates if _is_from_file(sources, row.record, request.file)}
-    if request.agency:
-        rows_by_id = {
-            import_id: [row for row in rows if agency_of(sources, row.record) == request.agency]
-            for import_id, rows in rows_by_id.items()
-        }
-    hidden_ids = [row.record for rows in rows_by_id.values() for row in rows if row.marked]
-    if hidden_ids and request.why:
-        raw_request = request.as_map()
-        notes = sources.disclosure.notes(raw_request, hidden_ids)
-        sources.disclosure.note({**raw_request, "sign": False}, None, notes)
-        hidden_ids = []
-    present = [import_id for import_id, rows in rows_by_id.items() if any(row.record not in hidden_ids for row in rows)]
-    return present + [digits for digits in record_ids if sources.ledger.entry(bytes.fromhex(digits)) is not None]
-
-
-def imported_by_0_1(sources: Sources, _request: ImportedByOldVersionRequest) -> bool:
-    return sources.index.has_imports_of_0_1()
-
-
 def agency_of(sources: Sources, record: bytes) -> str:
     """Return the agency of a record's author, or "" if the record is not here or its author is not certified."""
     entry = sources.ledger.entry(record)
     return "" if entry is None else author_row(sources.ledger.authority, entry.key)["agency"]
-
-
-def _is_from_file(sources: Sources, record: EntryId, file_name: str) -> bool:
-    stored = sources.index.document(sources.ledger, record)
-    return stored is not None and stored[1].fields().get("import_file") == file_name

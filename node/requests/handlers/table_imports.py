@@ -1,7 +1,9 @@
 """Answers the requests about imported rows: what the home has noted about them, and what became of their records."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
+from operator import attrgetter, itemgetter
 from pathlib import Path
 from threading import Lock
 from typing import Final
@@ -10,70 +12,175 @@ from keys.entropy import system_entropy
 from keys.errors import FormatError, LocalError
 from keys.files import replace_file
 from ledger.entries.ledger import Ledger
-from ledger.records.document import RETRACTED
-from ledger.records.handling import strictest
-from ledger.records.imported import DIGEST_BYTES, absence_reason, content_digest, is_retracted_by_import
+from ledger.records.document import RETRACTED, TAG, Document
+from ledger.records.field_values import names
+from ledger.records.handling import document_mark, handling_level, strictest
+from ledger.records.imported import (
+    DIGEST_BYTES,
+    content_digest,
+    edition_of_record,
+    edition_of_step,
+    given_name,
+    is_absence,
+    is_retracted_by_import,
+    register_name,
+    row_digest,
+)
+from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, ImportNotes, RowNote, open_import_notes
+from ledger.search.sqlite.imports import (
+    EditionPart,
+    count_registers,
+    list_corrections,
+    list_edition_entries,
+    list_edition_parts,
+    records_of_register,
+    records_with_digests,
+)
 from node.api.calls.imports import (
+    EditionRow,
+    EditionsRequest,
     ImportedRecordRow,
-    ImportedRecordsRequest,
-    ImportNotesAnswer,
-    ImportNotesRequest,
+    ImportedRowsRequest,
     NoteImportsRequest,
     RecordStatus,
+    RegisterRow,
+    RegistersRequest,
+    RowNotesAnswer,
+    RowNotesRequest,
 )
 from node.home import Home
-from node.requests.handlers.search import agency_of
 from node.requests.views.rows import author_row
 from node.requests.views.sources import Sources
-from protocol.body import parse_record
-from protocol.entry import Entry
+from protocol.body import Record, parse_record, parse_step
+from protocol.entry import Entry, EntryId
 
 _RECORD_END: Final = DIGEST_BYTES + 32  # in a row of `NoteImportsRequest`
-_PAGE_ROWS: Final = 20_000
-_HANDLES: Final = range(1 << 62)
+_SAMPLED_REGISTERS_MAX: Final = 200
+_SAMPLE_SIZE: Final = 6
 _creation_lock: Final = Lock()
 
 
-def imported_records(sources: Sources, request: ImportedRecordsRequest) -> list[ImportedRecordRow]:
-    """Return the status of these records, and of those that have these import ids."""
-    rows_by_id, voided = {}, sources.index.with_void_changes() if request.voided_source else {}
-    void_records = dict(_list_void_records(sources.ledger, request.copies_of))
-    import_ids = [*request.ids, *_list_import_ids(sources, voided, request), *void_records]
-    for import_id, rows in sources.index.imported_as(import_ids, with_retracted=True).items():
-        agency_rows = [row for row in rows if not request.agency or agency_of(sources, row.record) == request.agency]
-        rows_by_id[import_id] = [row for row in agency_rows if request.why or not row.marked]
-    readable_rows = [row for rows in rows_by_id.values() for row in rows]
-    if marked := [row.record for row in readable_rows if row.marked]:
+def imported_rows(sources: Sources, request: ImportedRowsRequest) -> list[ImportedRecordRow]:
+    with sources.index.connection() as db:
+        records = dict.fromkeys([*request.records, *records_with_digests(db, request.digests)])
+    rows = [row for row in _describe(sources, [*records]) if request.why or not row.get("is_marked")]
+    _log_reading(sources, request, [row["record"] for row in rows if row.get("is_marked")])
+    for row in rows if not request.with_fields else ():
+        row.pop("fields", None)
+    return rows
+
+
+def _log_reading(sources: Sources, request: ImportedRowsRequest | EditionsRequest, marked: Sequence[bytes]) -> None:
+    if marked:
         raw_request = request.as_map()
-        sources.disclosure.note({**raw_request, "sign": False}, None, sources.disclosure.notes(raw_request, marked))
-    described = _describe(sources, [*request.records, *(row.record for row in readable_rows)])
-    for record in described.keys() & voided.keys():
-        described[record]["has_void_retraction"] = voided[record]
-    for import_id in void_records.keys() & rows_by_id.keys():
-        for record in described.keys() & {row.record for row in rows_by_id[import_id]}:
-            described[record]["copy_of"] = void_records[import_id]
-    answer = [described[record] for record in request.records if record in described]
-    for import_id, rows in rows_by_id.items():
-        answer += [{**described[row.record], "import_id": import_id} for row in rows if row.record in described]
-    return answer
+        notes = sources.disclosure.notes(raw_request, [*map(EntryId, marked)])
+        sources.disclosure.note({**raw_request, "sign": False}, None, notes)
 
 
-def _list_import_ids(sources: Sources, records: Iterable[bytes], request: ImportedRecordsRequest) -> Iterator[str]:
-    """Yield the import ids of those records that are of the request's `voided_source` and `voided_type`."""
-    for type_name, _entry, document in sources.index.documents(sources.ledger, records):
-        fields = document.fields()
-        if fields.get("import_source") == request.voided_source and request.voided_type in (None, type_name):
-            yield str(fields.get("import_id", ""))
-
-
-def _list_void_records(ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[str, bytes]]:
-    """Yield the import id and the id of each void record among these."""
-    for entry, body in _list_record_entries(ledger, records):
-        if ledger.status(entry) != "ok":
+def _describe(sources: Sources, records: Sequence[bytes]) -> Iterator[ImportedRecordRow]:
+    ledger, changed = sources.ledger, dict(sources.index.changed(records))
+    for record in records:
+        if len(record) != 32 or (entry := ledger.entry(record)) is None:
+            continue
+        if entry.body is None and (text_state := ledger.text_state(entry)) != "kept":
+            yield {"record": record, "status": "erased" if text_state == "erased" else "closed"}
+        elif ledger.status(entry) == "ok" and entry.kind == "sealed":
+            yield {"record": record, "status": "sealed"}
+        elif ledger.status(entry) == "ok" and entry.kind == "record" and entry.body is not None:
             with suppress(FormatError):  # no import wrote such a record
-                if import_id := parse_record(body).fields.get("import_id"):
-                    yield str(import_id), entry.id
+                yield _describe_readable(sources, entry, parse_record(entry.body), changed.get(record))
+
+
+def _describe_readable(sources: Sources, entry: Entry, first: Record, document: Document | None) -> ImportedRecordRow:
+    """Describe a record. `document` is None unless steps have changed it."""
+    fields = dict(first.fields) if document is None else document.fields()
+    agency = author_row(sources.ledger.authority, entry.key)["agency"]
+    return {
+        "record": entry.id,
+        "status": "stands" if document is None else _status_of(document),
+        "time_ms": entry.time_ms,
+        "is_marked": bool(handling_level(fields.get("handling")) if document is None else document_mark(document)),
+        "is_touched": document is not None,
+        "is_edited": document is not None and _is_edited(sources, entry.id),
+        "edition": edition_of_record(first.fields, entry.key, entry.time_ms),
+        "register": register_name(fields),
+        "has_source": "import_source" in fields,
+        "is_named": bool(given_name(fields)),
+        "key": str(fields.get("import_key", "")),
+        "digest": row_digest(agency, first.type, fields),
+        "handling": fields.get("handling"),
+        "tags": [*(names(fields.get("tags")) if document is None else document.members(TAG))],
+        "fields": fields,
+    }
+
+
+def _status_of(document: Document) -> RecordStatus:
+    if document.retracted is None:
+        return "stands"
+    # An import and an officer may have retracted it at the same time.
+    reasons = [str(value.value) for _slot, values in document.standing(RETRACTED) for value in values if value.value]
+    if not all(map(is_retracted_by_import, reasons)):
+        return "retracted"
+    return "absent" if all(map(is_absence, reasons)) else "undone"
+
+
+def _is_edited(sources: Sources, record: EntryId) -> bool:
+    """Return whether a record has a correction that no import has signed. Those of imports set `import_id`."""
+    with sources.index.connection() as db:
+        step_ids = list_corrections(db, record)
+    corrections = (step.fields.get("set") for step in step_operations(sources.ledger, step_ids))
+    return not all(isinstance(values, dict) and "import_id" in values for values in corrections)
+
+
+def registers(sources: Sources, request: RegistersRequest) -> list[RegisterRow]:
+    with sources.index.connection() as db:
+        sizes = count_registers(db, request.agency, request.type)
+        if request.whole:
+            records = {key: records_of_register(db, key) for key in sizes if key in request.whole}
+        else:
+            records = {key: records_of_register(db, key, _SAMPLE_SIZE) for key in [*sizes][:_SAMPLED_REGISTERS_MAX]}
+    return [{"key": key, "size": size, "records": [*records.get(key, ())]} for key, size in sizes.items()]
+
+
+def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
+    parts_by_edition: dict[str, list[EditionPart]] = {}
+    with sources.index.connection() as db:
+        for part in list_edition_parts(db, request.agency):
+            if request.entries_of in (None, part.edition):
+                parts_by_edition.setdefault(part.edition, []).append(part)
+        entries = list_edition_entries(db, request.agency, request.entries_of) if request.entries_of else []
+    rows, marked = list[EditionRow](), list[bytes]()
+    for parts in parts_by_edition.values():
+        naming = min(parts, key=attrgetter("is_marked"))  # all of its entries name the same file
+        if (entry := sources.ledger.entry(naming.first)) is None or entry.body is None:
+            continue
+        is_masked = naming.is_marked and not request.why
+        marked += [naming.record] * (naming.is_marked and not is_masked)
+        counts = Counter[str]()
+        for part in parts:
+            counts[part.action] += part.size
+        rows.append(
+            {
+                "edition": naming.edition,
+                "time_ms": (sources.ledger.entry(parts[0].first) or entry).time_ms,
+                "author": author_row(sources.ledger.authority, entry.key)["name"],
+                "file": "" if is_masked else _file_of(entry.kind, entry.body),
+                "counts": dict(counts),
+                "registers": [*{part.register for part in parts if part.register is not None}],
+                "entries": [[*pair] for pair in entries],
+            }
+        )
+    _log_reading(sources, request, marked)
+    return sorted(rows, key=itemgetter("time_ms"))
+
+
+def _file_of(kind: str, body: bytes) -> str:
+    if kind == "record":
+        return str(parse_record(body).fields.get("import_file", ""))
+    step = parse_step(body)
+    found = edition_of_step(step.step, step.fields)
+    return found.file if found else ""
 
 
 def _list_record_entries(ledger: Ledger, records: Iterable[bytes]) -> Iterator[tuple[Entry, bytes]]:
@@ -84,54 +191,20 @@ def _list_record_entries(ledger: Ledger, records: Iterable[bytes]) -> Iterator[t
             yield entry, entry.body
 
 
-def _describe(sources: Sources, records: Sequence[bytes]) -> dict[bytes, ImportedRecordRow]:
-    ledger = sources.ledger
-    statuses: dict[bytes, RecordStatus] = {}
-    for record in records:
-        if len(record) != 32 or (entry := ledger.entry(record)) is None:
-            continue
-        if entry.body is None and (text_state := ledger.text_state(entry)) != "kept":
-            statuses[record] = "erased" if text_state == "erased" else "closed"
-        elif ledger.status(entry) == "ok":
-            statuses[record] = "sealed" if entry.kind == "sealed" else "stands"
-    rows: dict[bytes, ImportedRecordRow] = {
-        record: {"record": record, "status": status, "is_untouched": status == "stands"}
-        for record, status in statuses.items()
-    }
-    for record, document in sources.index.changed([record for record in rows if rows[record]["is_untouched"]]):
-        rows[record]["is_untouched"] = False
-        if document.retracted is not None:  # an import and an officer may have retracted it at the same time
-            reasons = [
-                str(value.value) for _slot, values in document.standing(RETRACTED) for value in values if value.value
-            ]
-            rows[record]["status"] = "undone" if all(map(is_retracted_by_import, reasons)) else "retracted"
-            rows[record]["is_absent"] = all(reason.startswith(absence_reason("")) for reason in reasons)
-    return rows
-
-
-def look_up_notes(home: Home, request: ImportNotesRequest) -> ImportNotesAnswer:
+def look_up_notes(home: Home, request: RowNotesRequest) -> RowNotesAnswer:
     """Answer from the home's notes, without creating them. Raises LocalError."""
     path = home.own_path / NOTES_FILE
-    answer: ImportNotesAnswer = {"is_empty": True, "has_sealed": False, "notes": [], "alike": [], "origin": []}
     if not path.exists():
-        return answer
+        return {"is_empty": True, "has_sealed": False, "by_id": [], "by_digest": [], "of_source": []}
     with _open(path) as notes:
         notes.sort_in()
-        answer |= {"is_empty": False, "has_sealed": notes.has_sealed}
-        unnoted_digests: dict[bytes, bool] = {}
-        for at, (row_id, digest) in enumerate(zip(request.ids, request.digests, strict=False)):
-            if (note := notes.find(row_id, digest, request.source)) is not None:
-                record, is_same, is_same_source = note
-                answer["notes"].append(
-                    {"at": at, "record": record, "is_same": is_same, "is_same_source": is_same_source}
-                )
-            unnoted_digests[digest] = unnoted_digests.get(digest, False) or note is None or not note.is_same
-        for digest in [digest for digest, is_unnoted in unnoted_digests.items() if is_unnoted]:
-            if records := notes.records_like(digest):
-                answer["alike"].append({"digest": digest, "records": records})
-        if request.origin is not None and request.after in _HANDLES:
-            page = notes.of_origin(request.origin, request.after, _PAGE_ROWS)
-            answer["origin"] = [{"handle": handle, "record": record} for handle, record in page]
+        answer: RowNotesAnswer = {
+            "is_empty": False,
+            "has_sealed": notes.has_sealed,
+            "by_id": [[row_id, record] for row_id in request.ids if (record := notes.find(row_id, request.source))],
+            "by_digest": [[digest, record] for digest in request.digests for record in notes.records_like(digest)],
+            "of_source": notes.latest_of(request.records_of) if request.records_of else [],
+        }
         if request.protection_of is not None and (protection := notes.protection_of(request.protection_of)):
             answer["protection"] = {"is_sealed": protection[0], "mark": protection[1]}
     return answer
@@ -140,14 +213,12 @@ def look_up_notes(home: Home, request: ImportNotesRequest) -> ImportNotesAnswer:
 def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> None:
     """Add to the home's notes. Raises LocalError."""
     rows = [
-        RowNote(
-            row[:DIGEST_BYTES], row[DIGEST_BYTES:_RECORD_END], row[_RECORD_END:] or None, request.origin, request.source
-        )
+        RowNote(row[:DIGEST_BYTES], row[DIGEST_BYTES:_RECORD_END], row[_RECORD_END:], request.source)
         for row in request.rows
-        if len(row) in (_RECORD_END, _RECORD_END + DIGEST_BYTES)
+        if len(row) == _RECORD_END + DIGEST_BYTES
     ]
     from_records = list(_notes_from_records(ledger, request.records))
-    if not any((rows, from_records, request.detach, request.supersede, request.protection_of)):
+    if not (rows or from_records or request.protection_of):
         return
     path = home.own_path / NOTES_FILE
     with _creation_lock:
@@ -157,19 +228,12 @@ def note_imports(home: Home, ledger: Ledger, request: NoteImportsRequest) -> Non
         except OSError as error:
             raise LocalError("{path} cannot be written: {strerror}", path=path, strerror=error) from None
     with _open(path) as notes:
-        notes.detach([handle for handle in request.detach if handle in _HANDLES])
-        notes.detach([handle for handle in request.supersede if handle in _HANDLES], forget_content=True)
         notes.add(rows, are_sealed=request.are_sealed)
         if request.protection_of is not None:
             notes.protect(request.protection_of, strictest(request.mark), is_sealed=request.are_sealed)
         if from_records:
             notes.sort_in()
-            existing_notes = [notes.find(note.id, b"", None) for note in from_records]
-            notes.add(
-                note
-                for note, old in zip(from_records, existing_notes, strict=True)
-                if not old or old.record != note.record
-            )
+            notes.add([note for note in from_records if notes.find(note.id) != note.record])
 
 
 def _notes_from_records(ledger: Ledger, records: Sequence[bytes]) -> Iterator[RowNote]:

@@ -217,7 +217,7 @@ class PageCall:
             missing_marked=coverage.missing_marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
             key_warnings=[*self._warn_of_key(), *self.workplace.warnings(), *self._warn_of_older_node()],
-            renews=renews and not purpose,
+            renews=renews and not (purpose or shown_mark),  # each renewal would log another reading
             purpose=purpose,
             doubt=summarize_doubts(coverage, _NAMED_REASONS, _DOUBT_CHARS_MAX),
             doubt_details=self.doubts(),

@@ -13,7 +13,7 @@ from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.records.drafts import drop, is_gone
 from node.client import Node
-from node.client.connection import borrow_node
+from node.client.connection import open_node
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
@@ -70,7 +70,7 @@ def list_gone(call: PageCall) -> Response:
         return call.not_found()
     if call.workplace.is_revoked():
         return JSONResponse({"is_revoked": True, "erased": []})
-    with borrow_node(call.workplace.home) as node:
+    with open_node(call.workplace.home) as node:
         return JSONResponse({"is_revoked": False, "erased": [id_ for id_ in ids if _is_erased(node, id_)]})
 
 

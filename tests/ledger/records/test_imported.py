@@ -1,6 +1,12 @@
 """A row is recognised by what it says, whichever file it came from."""
 
-from ledger.records.imported import absence_reason, content_digest, is_retracted_by_import, row_content, undo_reason
+from ledger.records.imported import (
+    absence_reason,
+    content_digest,
+    describe_edition,
+    is_retracted_by_import,
+    row_content,
+)
 
 HEROIN, OPIUM = {"substance": "heroin", "amount": "2"}, {"substance": "opium", "amount": "1"}
 CONTENT = {"place": "Denov", "items": [HEROIN, OPIUM]}
@@ -32,6 +38,7 @@ def test_row_with_another_agency_type_or_value_is_not_taken_for_a_repeat():
 
 
 def test_only_a_retraction_by_an_import_lets_the_row_come_again():
-    automatic = [undo_reason("march\n.csv"), absence_reason("registry")]
+    automatic = [describe_edition("march\n.csv", "0a1b2c3", is_undone=True), absence_reason("registry", "import")]
+    automatic += ["import of march.csv undone", "no longer in the source registry"]  # as 0.9.0 wrote them
     by_officers = ["entered twice", "import of march.csv undone by mistake", "it is no longer in the source registry"]
     assert list(filter(is_retracted_by_import, automatic + by_officers)) == automatic

@@ -213,7 +213,7 @@ async def test_erasure_waits_for_all_sealed_steps_that_must_go_with_a_record(aut
 
 async def test_nothing_is_imported_twice_or_returns_unnoticed_because_the_index_is_behind(autojump_clock):
     requests = SlowIndexer().requests
-    for op in ("imported", "imported_records", "imported_by_0_1", "returning"):
+    for op in ("imported_rows", "registers", "editions", "returning"):
         with pytest.raises(BusyError, match="far behind"):
             await requests.catch_up(spec_of(op))
 

@@ -33,7 +33,7 @@ def test_issue_commands_are_all_there() -> None:
         |same|rfi new|rfi ack|rfi reply|rfi refuse|rfi delay|rfi list|rfi due|alert send|alert ack|alert list
         |evidence give|evidence take|evidence withdraw|evidence decline|evidence list|op add|op list
         |sop publish|sop ack|sop list|asset add|asset list
-        |asset move|asset service|roster add|roster list|sitrep add|sitrep list|stats|types|searches|watch|import-csv
+        |asset move|asset service|roster add|roster list|sitrep add|sitrep list|stats|types|searches|watch
         |report|council propose admit|council propose remove|council propose rekey|council propose threshold
         |council approve|council list|council show|revoke|authority|stolen|rekey|checkpoint show|checkpoint export
         |receipts|consultations|as-of|prove|verify|unlock|lock|erase|erased
@@ -136,7 +136,7 @@ def test_group_fits_a_terminal_and_lists_no_second_way(
     assert len(text.splitlines()) < 24
     assert max(map(len, text.splitlines())) <= 80
     assert listed_commands(text)
-    assert set(listed_commands(text)) <= set(table.COMMANDS) - {"import-csv", "amend", "init", "join", "heads"}
+    assert set(listed_commands(text)) <= set(table.COMMANDS) - {"amend", "init", "join", "heads"}
 
 
 @pytest.mark.parametrize(

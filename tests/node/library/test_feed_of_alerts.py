@@ -4,7 +4,7 @@ from tests.support.library_network import ALERT
 from tests.support.library_network import net as net
 
 
-def test_row_that_is_back_is_said_not_to_be_wanted_if_an_officer_has_cancelled_its_alert(net):
+def test_row_that_is_back_is_a_new_alert_if_an_officer_has_cancelled_the_old_one(net):
     client = net.client("mia")
 
     def feed(**plates):
@@ -17,6 +17,7 @@ def test_row_that_is_back_is_said_not_to_be_wanted_if_an_officer_has_cancelled_i
         "alert", {**ALERT, "kind": "cancel", "targets": None, "links": [{"to": found["id"], "relation": "cancels"}]}
     )
     feed(kept="90A001AA")
-    notices = feed(kept="90A001AA", found="90A002AA", changed="90A004AA").notices
-    assert [notice.records for notice in notices if notice.kind == "not_in_force"] == [(found["id"],)]
-    assert not [notice for notice in notices if "correction" in notice]
+    fed = feed(kept="90A001AA", found="90A002AA", changed="90A004AA")
+    assert (fed.written, fed.corrected) == (2, 0)
+    assert sorted(row["value"] for row in next(client.wanted(why="test"))) == ["90A001AA", "90A002AA", "90A004AA"]
+    assert not [notice for notice in fed.notices if "correction" in notice]

@@ -1,12 +1,11 @@
-"""Compares a row with the record that it became, and recognises a changed row that has no key."""
+"""Compares a row with the record that it became."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final, NamedTuple, cast
 
-from ledger.records.document import FIELD
 from ledger.records.field_values import time_ms
-from ledger.records.handling import handling_level, keep_mark, list_stated_parts
 from ledger.records.imported import row_content
 from ledger.records.merged_field import ITEM_WORDS, ITEMS
 from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, store_qualifiers, with_qualifiers
@@ -15,51 +14,83 @@ from node.app.forms.kept_values import is_kept_line
 from node.app.forms.substances import known_substance, own_code
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource
-from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.checked_rows import CheckedRow, RowIdentity
 from node.app.tables.importing.record_facts import RecordFacts
 from node.app.tables.wanted_columns import is_wanted_list
-from node.app.writing.read import step_draft
-from node.app.writing.target import Target
 from node.text.field_lines import lines_of
 from protocol.codec import Value
-from protocol.frame import Draft
-from protocol.own_fields import OWN, OWN_PREFIX
+from protocol.own_fields import OWN, OWN_PREFIX, fold_label, with_known_labels
 
-_EQUAL_VALUES_MIN: Final = 3  # that a changed row without a key must share with its record
 _FRACTION: Final = re.compile(r"-?\d+\.\d+")
 _TIME: Final = re.compile(r"\d{4}-\d\d-\d\d[Tt][\d:.]+(?:[Zz]|[+-]\d\d:\d\d)")
-_Values = frozenset[tuple[str, str]]
 
 
 class Correction(NamedTuple):
-    """A step that makes a record say what its row now says."""
+    """What makes a record say what its row now says."""
 
     row: CheckedRow
-    record: bytes
-    fields: tuple[str, ...]  # that changed
-    draft: Draft
-    before: tuple[Mapping[str, Value], str, str]  # the record's fields, its mark, and why it has ended
-    is_sealed: bool
-    notes_second_id: bool = False  # see `RowFindings.is_second_id_free`
+    ids: RowIdentity
+    facts: RecordFacts
+    values: dict[str, Value]  # to set; the record may have some of them already, by an officer's correction
+    tags: set[str]  # that it will have
     disputed: tuple[str, ...] = ()  # the fields in which an officer's change stays instead of the row's
-    handling_steps: Sequence[str] = ()  # that it must name if it gives the record the mark of a new source
+    is_outdated: bool = False  # the row is of an export, and has an earlier value of the record
+
+    @property
+    def record(self) -> bytes:
+        return self.facts.record
+
+    @property
+    def changed(self) -> dict[str, Value]:
+        """The new values that a reader will notice."""
+        values = {
+            name: value for name, value in row_content(self.values).items() if value != self.facts.values.get(name)
+        }
+        return values if self.tags == {*self.facts.target.tags} else values | {"tags": [*sorted(self.tags)]}
+
+    @property
+    def fields(self) -> tuple[str, ...]:
+        return tuple(self.changed)
 
 
-def changed_names(row: CheckedRow, facts: RecordFacts) -> list[str]:
-    """Return the fields in which a row differs from what was last imported. An officer's corrections do not count."""
-    content = row_content(row.fields)
-    return [name for name in {**content, **facts.imported} if content.get(name) != facts.imported.get(name)]
+def has_same_mark(row: Mapping[str, Value], handling: Value) -> bool:
+    """Return whether a record's `handling` has all that its row states."""
+    return _with_stated_handling(handling, row.get("handling")) == handling
 
 
-def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False) -> Correction:
-    """Return the correction of what changed in the row. Raises UsageError if it is too large.
+def _with_stated_handling(handling: Value, stated: Value) -> Value:
+    """No row lowers a mark by leaving it out, nor by an empty cell."""
+    return handling | stated if isinstance(handling, dict) and isinstance(stated, dict) else stated or handling
 
-    Officers' changes stay, except where a row that `is_edit` of an export changes the same value.
+
+def compare_row(
+    row: CheckedRow, ids: RowIdentity, facts: RecordFacts, sources: Sequence[FieldSource], tags: Sequence[str] | None
+) -> Correction:
+    """Return what has changed in a row since it was last imported. Officers' changes stay.
+
+    `sources` are those of the table's map, and `tags` is None unless the table has a column of them.
     """
-    changes: dict[str, Value] = {}
-    disputed = []
-    for name in changed_names(row, facts):
-        merge, stated_value, current = ThreeWayMerge(overrides=is_edit), row.fields.get(name), facts.values.get(name)
+    row = _with_unread_values(row, facts, sources)
+    values, disputed = _merge(row, facts, is_edit=False)
+    values |= {"import_id": ids.import_id} if values else {}  # that field tells an import's step from an officer's
+    return Correction(row, ids, facts, values, _merge_tags(facts, tags), disputed)
+
+
+def compare_exported(
+    row: CheckedRow, ids: RowIdentity, facts: RecordFacts, sources: Sequence[FieldSource], tags: Sequence[str] | None
+) -> Correction:
+    """Do `compare_row` for a row of an export. Only a value that its record never had is an edit."""
+    row = _with_unread_values(row, replace(facts, imported=row_content(facts.values)), sources)
+    values, disputed = _merge(row, replace(facts, imported=_as_exported(row, facts)), is_edit=True)
+    is_outdated = not values and _is_outdated(row, facts)
+    return Correction(row, ids, facts, values, _merge_tags(facts, tags), disputed, is_outdated)
+
+
+def _merge(row: CheckedRow, facts: RecordFacts, *, is_edit: bool) -> tuple[dict[str, Value], tuple[str, ...]]:
+    """Return the values to set, and the disputed fields. An edit overrides an officer's change of the same value."""
+    content, values, disputed = row_content(row.fields), dict[str, Value](), list[str]()
+    for name in [name for name in {**content, **facts.imported} if content.get(name) != facts.imported.get(name)]:
+        merge, stated_value, current = ThreeWayMerge(overrides=is_edit), content.get(name), facts.values.get(name)
         value = merge.apply(name, facts.imported.get(name), stated_value, current)
         would_remove_all_items = name == ITEMS and not value
         if name in facts.target.conflicting or would_remove_all_items:
@@ -67,29 +98,22 @@ def correction_for(row: CheckedRow, facts: RecordFacts, *, is_edit: bool = False
             continue
         if merge.has_clash and not is_edit:
             disputed.append(name)
-        if value == stated_value or value != current:
-            changes[name] = value
-    names = tuple(changes)
-    others = {name + AS_WRITTEN: _words_for(name, changes[name], facts.values, row.fields) for name in names}
-    others |= {} if is_edit else {name: row.fields.get(name) for name in ("import_key", "import_source")}
-    changes |= {name: value for name, value in others.items() if value != facts.values.get(name)}
-    changes |= {} if is_edit else {"import_id": row.ids.import_id}  # tells this step from an officer's own
-    draft = operation_draft(facts.target, "amend", {"set": changes}, [FIELD + name for name in changes])
-    noted_row = row._replace(digest=b"") if disputed else row  # so that it is compared, and named, each time
-    before = facts.values, facts.target.marked, facts.target.cause
-    return Correction(
-        noted_row,
-        facts.record,
-        names,
-        draft,
-        before,
-        facts.is_sealed,
-        disputed=tuple(disputed),
-        handling_steps=[*facts.target.live.get(FIELD + "handling", ())],
-    )
+        if value != current or (value == stated_value and not is_edit):
+            values[name] = value
+    words = {name + AS_WRITTEN: _words_for(name, value, facts.values, row.fields) for name, value in values.items()}
+    return values | {name: text for name, text in words.items() if text != facts.values.get(name)}, tuple(disputed)
 
 
-def as_exported(row: CheckedRow, facts: RecordFacts) -> dict[str, Value]:
+def _merge_tags(facts: RecordFacts, stated: Sequence[str] | None) -> set[str]:
+    """Return a record's tags with the change from the closest set that it has had to that of its row."""
+    current = {*facts.target.tags}
+    if stated is None:
+        return current
+    closest = min(reversed(facts.list_tag_sets()), key=lambda tags: len(tags ^ {*stated}))
+    return current - (closest - {*stated}) | ({*stated} - closest)
+
+
+def _as_exported(row: CheckedRow, facts: RecordFacts) -> dict[str, Value]:
     """Return what an export's row most likely said before anybody edited it: the closest value that each field had."""
     content, exported = row_content(row.fields), dict[str, Value]()
     for name in content | row_content(facts.values):
@@ -104,7 +128,7 @@ def as_exported(row: CheckedRow, facts: RecordFacts) -> dict[str, Value]:
     return exported
 
 
-def is_outdated(row: CheckedRow, facts: RecordFacts) -> bool:
+def _is_outdated(row: CheckedRow, facts: RecordFacts) -> bool:
     """Return whether a row says something else than its record does now."""
     names = row_content({**row.fields, **facts.values})
     return any(_cells_of(row.fields.get(name)) != _cells_of(facts.values.get(name)) for name in names)
@@ -150,21 +174,16 @@ def _has_part_of(item: Mapping[str, Value], old: Mapping[str, Value], part: str)
     return old == item or (part in old and all(old[key] == item.get(key) for key in ("substance", part)))
 
 
-def operation_draft(target: Target, step: str, fields: Mapping[str, Value], slots: Sequence[str]) -> Draft:
-    """Return a step that replaces what these slots of a record hold now. Raises UsageError if it is too large."""
-    return step_draft(target, step, fields, target.refs(slots))
-
-
-def with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
+def _with_unread_values(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
     """Return a row with its record's imported values for whatever the table has no column for any longer.
 
-    `sources` are those of the table's map. A row that has none, as in JSON, says everything itself. But no row lowers a
-    mark by leaving it out, nor by an empty cell.
+    A row that has no `sources`, as in JSON, says everything itself, apart from its mark.
     """
+    if isinstance(own := row.fields.get(OWN), dict) and isinstance(known := facts.values.get(OWN), dict):
+        row = row._replace(fields=row.fields | {OWN: with_known_labels(own, known)})
     row = _with_unread_columns(row, facts, sources) if sources else row
-    stated = row.fields.get("handling")
-    handling = keep_mark(stated, handling_level(facts.imported.get("handling")), list_stated_parts(stated))
-    return row if handling is stated else row._replace(fields=row.fields | {"handling": handling})
+    handling = _with_stated_handling(facts.imported.get("handling"), row.fields.get("handling"))
+    return row._replace(fields=row.fields | {"handling": handling}) if handling else row
 
 
 def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[FieldSource]) -> CheckedRow:
@@ -178,7 +197,10 @@ def _with_unread_columns(row: CheckedRow, facts: RecordFacts, sources: Sequence[
     for name in facts.imported.keys() - heads:
         fields[name] = facts.imported[name]
     if OWN in heads and isinstance(imported_own := facts.imported.get(OWN), dict):
-        unread_own = {label: text for label, text in imported_own.items() if OWN_PREFIX + label not in given_fields}
+        read_labels = {*map(fold_label, given_fields)}
+        unread_own = {
+            label: text for label, text in imported_own.items() if fold_label(OWN_PREFIX + label) not in read_labels
+        }
         fields |= {OWN: unread_own | cast("dict[str, Value]", fields.get(OWN, {}))} if unread_own else {}
     if "narrative" not in heads:
         _renew_kept_lines(fields, str(row.fields.get("narrative", "")))
@@ -225,57 +247,3 @@ def _drugs_with_own_columns(sources: Sequence[FieldSource]) -> set[str | None]:
     """Return the codes of the drugs after which a table names columns, as in «Героин, г»."""
     names = (source.value for source in sources if source.field.endswith(".substance") and source.value)
     return {known_substance(name) or own_code(name) for name in names}
-
-
-def may_adopt(row: CheckedRow, facts: RecordFacts) -> bool:
-    """Return whether a source may take over a record that was imported under the same key, but without a source.
-
-    Unrelated tables have equal keys too, such as 1, 2 and 3. So the record must be from this file, or mostly equal.
-    """
-    if facts.values.get("import_source") not in (None, row.fields.get("import_source")):
-        return False
-    new_values, old_values = _values_of(row_content(row.fields)), _values_of(facts.imported)
-    is_mostly_equal = 2 * len(new_values & old_values) > max(len(new_values), len(old_values))
-    return is_mostly_equal or facts.values.get("import_file") == row.fields.get("import_file")
-
-
-class Lookalikes:
-    """The records whose rows have vanished from a file. A new row may differ from one in just one value."""
-
-    def __init__(self, records: Iterable[RecordFacts]) -> None:
-        self._taken: set[bytes] = set()
-        self._by_values: dict[int, list[RecordFacts]] = {}
-        for facts in records:
-            for signature in _signatures(facts.imported):
-                self._by_values.setdefault(signature, []).append(facts)
-
-    def take(self, row: CheckedRow) -> RecordFacts | None:
-        """Return the record that a new row looks like, if any. No record is returned twice."""
-        for signature in _signatures(row_content(row.fields)):
-            candidates = self._by_values.get(signature, [])
-            while candidates:
-                if (facts := candidates.pop()).record not in self._taken:
-                    self._taken.add(facts.record)
-                    return facts
-        return None
-
-
-def _signatures(content: Mapping[str, Value]) -> Iterator[int]:
-    """Yield a hash of all values, and then one without each value in turn."""
-    hashes = [hash(value) for value in _values_of(content)]
-    total = sum(hashes)
-    if len(hashes) >= _EQUAL_VALUES_MIN:
-        yield total
-    if len(hashes) > _EQUAL_VALUES_MIN:
-        yield from (total - field_hash for field_hash in hashes)
-
-
-def _values_of(content: Mapping[str, Value]) -> _Values:
-    """Return about one value for each cell of the row. What all rows have by default is left out."""
-    values = {(name, repr(value)) for name, value in content.items() if name not in ("items", "counting_agency")}
-    drugs = content.get("items")
-    for index, drug in enumerate(drugs if isinstance(drugs, list) else ()):
-        if isinstance(drug, dict):
-            values.add((f"substance {index}", str(drug.get("substance"))))
-            values.add((f"amount {index}", f"{drug.get('amount')} {drug.get('unit')}"))
-    return frozenset(values)

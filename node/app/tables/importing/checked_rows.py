@@ -3,7 +3,6 @@
 The ids include the agency, so two agencies that import the same table each get their own records.
 """
 
-import json
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
@@ -12,12 +11,12 @@ from hashlib import sha256
 from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError, UsageError
-from ledger.records.imported import content_digest
+from ledger.records.imported import IMPORT_FIELDS, content_digest, row_digest
 from ledger.search.language.phone_numbers import is_possible_phone
 from node.api.calls.records import ShowRequest
 from node.api.request import send
 from node.app.core.interaction import can_ask, choose, notify
-from node.app.core.plain_text_rules import list_stated_recipients, never_plain
+from node.app.core.plain_text_rules import check_stated_recipients, list_stated_recipients, never_plain
 from node.app.core.session import Session
 from node.app.forms.kept_values import with_kept_values
 from node.app.forms.ledger_names import LedgerNames
@@ -26,20 +25,20 @@ from node.app.forms.phones import impossible_phone_error, list_stored_phones
 from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.field_names import FieldNames
 from node.app.tables.importing.options import ImportOptions
-from node.app.tables.rows.row_ids import quoted
+from node.app.tables.rows.row_ids import find_cells_hash, quoted
 from node.app.tables.table_rows import ImportedRow
 from node.app.writing.addressees import expand_every_unit
 from node.system.clock import wall_ms
 from node.text.field_problems import problem_message
 from node.text.i18n import _, translate
 from node.text.notices import Notice, notice_of
-from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.schema import Problem, record_problems, type_names
 
 _ROW_CHARS_MAX: Final = 200  # of the row that is shown with a question about it
 _KEPT_LISTED_MAX: Final = 10
 _ITEM_UNIT: Final = re.compile(r"items\[(\d+)\]\.unit")
+_RECORD_ID: Final = re.compile("[0-9a-fA-F]{64}")
 _DAY_AND_MONTH: Final = re.compile(r"(0?[1-9]|[12]\d|3[01])[./](0?[1-9]|1[0-2])\.?")
 
 
@@ -47,37 +46,36 @@ class RowIdentity(NamedTuple):
     """The ids under which a row may have been imported before."""
 
     import_id: str  # the one that its record gets
-    before: str = ""  # the one that version 0.1 gave it
-    without_source: str = ""  # for a row of a source: the one that it gets in an import without that
-    record: str = ""  # for a row of an export: its record's id
+    noted: tuple[bytes, ...]  # under which the node may have noted it
+    to_note: tuple[bytes, ...]
+    record: bytes = b""  # for a row of an export
 
 
 class CheckedRow(NamedTuple):
-    """A row whose record is ready to be signed."""
+    """A valid row. Its fields do not say yet where it comes from."""
 
     line: int
     key: str
-    ids: RowIdentity
-    digest: bytes  # of its content
     type: str
     fields: dict[str, Value]
+    digest: bytes  # see `row_digest`
+    noted_digest: bytes  # with its mark
+
+
+class NewRow(NamedTuple):
+    """A row whose record is ready to be signed."""
+
+    row: CheckedRow
+    ids: RowIdentity
     body: bytes
-
-
-def restore_row(plain: tuple[Any, ...]) -> CheckedRow:
-    """Return the row that a `Spool` has kept as a plain tuple."""
-    line, key, ids, *rest = plain
-    return CheckedRow(line, key, RowIdentity(*ids), *rest)
 
 
 class RowChecker:
     """Checks the rows of one file. `columns` is as for `FieldNames`."""
 
-    def __init__(
-        self, session: Session, file_name: str, options: ImportOptions, columns: Mapping[str, Sequence[str]]
-    ) -> None:
+    def __init__(self, session: Session, options: ImportOptions, columns: Mapping[str, Sequence[str]]) -> None:
         self._names = FieldNames(columns, is_for_person=can_ask() and not session.is_scripted)
-        self._session, self._file_name, self._options = session, file_name, options
+        self._session, self._options = session, options
         self._agency = session.key[1].agency
         self._quoted_agency = quoted(self._agency)
         self._row = ImportedRow(0, [])  # that is being checked
@@ -93,7 +91,6 @@ class RowChecker:
         self._filler_of_type = cache(filler)
         self._ledger_names = LedgerNames(session, self._choose_once)
         self.kept_count, self.kept = 0, list[str]()  # the values that are kept as written, and the first of them
-        self._row_id_prefix = f'["row", {quoted(file_name)},'
 
     def check(self, row: ImportedRow) -> CheckedRow | Notice:
         """Return the record for a row, or the reason why the row is refused."""
@@ -119,20 +116,16 @@ class RowChecker:
             return Notice(row.problem, advice.format(line=row.line))
         if row.problem:
             return Notice(row.problem)
-        source, type_name, ids = self._options.source, row.type or self._options.type or "", self.identity(row)
-        if source and not row.key:
-            return Notice(_("the row's key is empty"))
+        type_name = row.type or self._options.type or ""
         try:
             written: Mapping[str, Value] = row.fields
+            check_stated_recipients(written, self._options.readers)
             if not row.record:
                 written = self._ledger_names.read(type_name, expand_every_unit(self._session, type_name, written))
             fields = self._filler_of_type(type_name, is_export=bool(row.record))(written)
             if row.record:
                 self._check_exported_phones(row.record, fields)
-            fields.pop("import_source", None)  # of an exported record
-            fields |= {"import_id": ids.import_id, "import_file": self._source_file(row)}
-            if row.key:
-                fields |= {"import_key": row.key, "import_source": source} if source else {"import_key": row.key}
+            fields = {name: value for name, value in fields.items() if name not in IMPORT_FIELDS}
             if (tlp := never_plain(fields)) and not self._options.readers:
                 text = _("TLP {tlp} cannot be written unencrypted:").format(tlp=tlp)
                 return Notice(text, _("name its readers with --to"))
@@ -142,11 +135,11 @@ class RowChecker:
                 )
             if problems := record_problems(type_name, fields):
                 return Notice("; ".join(_describe_problem(problem, fields, self._names) for problem in problems))
-            body = encode_record(type_name, fields)
         except (UsageError, FormatError) as error:
             return notice_of(error)
-        digest = content_digest(self._agency, type_name, fields)
-        return CheckedRow(row.line, row.key, ids, digest, type_name, fields, body)
+        digest = row_digest(self._agency, type_name, fields)
+        noted_digest = content_digest(self._agency, type_name, fields) if "handling" in fields else digest
+        return CheckedRow(row.line, row.key, type_name, fields, digest, noted_digest)
 
     def _check_exported_phones(self, record_id: str, fields: Mapping[str, Value]) -> None:
         """Raise UsageError for a phone that no country has, unless the exported record has it or is not readable."""
@@ -161,25 +154,21 @@ class RowChecker:
     def identity(self, row: ImportedRow) -> RowIdentity:
         """Return the ids of a row, which need not be valid."""
         type_name = row.type or self._options.type or ""
-        usual_id = self._import_id(type_name, row.record or row.known_as)
-        if not self._options.source:
-            return RowIdentity(usual_id, row.before, "", row.record)
-        in_source = f'["source", {quoted(self._options.source)}, {quoted(row.key)}]'
-        return RowIdentity(self._import_id(type_name, in_source), row.before, usual_id, row.record)
+        import_id = self._import_id(type_name, row.record or row.known_as)
+        noted: tuple[bytes, ...] = (bytes.fromhex(import_id),)
+        to_note = noted
+        if row.key and self._options.source:
+            import_id = self._import_id(type_name, f'["source", {quoted(self._options.source)}, {quoted(row.key)}]')
+            noted = to_note = (bytes.fromhex(import_id), *noted)
+        elif cells_hash := find_cells_hash(row.known_as):
+            to_note = (bytes.fromhex(self._import_id(type_name, cells_hash)),)
+            noted = (*to_note, *noted)
+        record = bytes.fromhex(row.record) if _RECORD_ID.fullmatch(row.record) else b""  # it may have been edited
+        return RowIdentity(import_id, noted, to_note, record)
 
     def _import_id(self, type_name: str, known_as: str) -> str:
         identity = f"[{self._quoted_agency}, {quoted(type_name)}, {quoted(known_as)}]"
         return sha256(identity.encode("utf-8", "replace")).hexdigest()[:32]
-
-    def _source_file(self, row: ImportedRow) -> str:
-        """Return this file's name; for a row that was refused earlier and then fixed, the name of its first file."""
-        if row.known_as.startswith((self._row_id_prefix, '["key"')):
-            return self._file_name
-        try:
-            row_id = json.JSONDecoder().raw_decode(row.known_as or "0")[0]  # a number may follow
-        except (ValueError, RecursionError):  # somebody edited the cell
-            return self._file_name
-        return (str(row_id[1]) if isinstance(row_id, list) and len(row_id) == 4 else "") or self._file_name
 
     def _choose_once(self, question: str, options: Sequence[str]) -> int:
         """Ask the person, and reuse the answer whenever the same question comes again."""

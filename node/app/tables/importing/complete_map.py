@@ -27,6 +27,7 @@ from node.app.tables.read_workbook import FormattedNumber
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.rows.row_sorter import SortedRow
 from node.app.tables.table_rows import Table
+from node.app.tables.wanted_columns import WANTED_STATUS, read_status
 from node.text.i18n import _, translate
 from node.text.notices import Notice
 
@@ -47,7 +48,7 @@ def complete_map(
 
     `last_unit` is the one that was given for the last table with this header. It is only mentioned.
     """
-    table = decide_unclear_rows(table)
+    table = decide_statuses(decide_unclear_rows(table))
     table = table.with_map(decide_unread_columns(table, is_users_map=is_users_map))
     table = table.with_map(_add_unit(table, last_unit)) if asks_unit else table
     return table if is_users_map else table.with_map(_add_agencies(session, table))
@@ -58,6 +59,26 @@ def decide_unclear_rows(table: Table) -> Table:
     while can_ask() and (unclear_rows := table.sorter.listed(are_unclear=True)):  # an answer changes the sums
         table = table.with_map(_ask_about_rows(table.map, unclear_rows))
     return table
+
+
+def decide_statuses(table: Table) -> Table:
+    """Return a wanted list with a meaning for each status. Raises UsageError if nobody can be asked about one."""
+    if (index := table.place_of(WANTED_STATUS)) is None:
+        return table
+    source = next(source for source in table.map.sources if source.field == WANTED_STATUS)
+    cells = (cell for cell in dict.fromkeys(table.column(index)) if not is_empty(cell))
+    values = dict(source.values)
+    for status in [cell for cell in cells if not read_status(source.of([cell]))][:_PLACES_ASKED_MAX]:
+        if not can_ask():
+            example = f'"{WANTED_STATUS}" = {{ column = "{table.names[index]}", values = {{ "{status}" = "ended" }} }}'
+            hint = translatable('say "wanted" or "ended" in a column map: [fields] {example}', example=example)
+            raise UsageError("the status «{status}» is not known", hint=hint, status=status[:60])
+        question = CellQuestion(
+            _("What does «{status}» mean?").format(status=status[:60]), column=table.names[index].strip()
+        )
+        values[status] = ("wanted", "ended")[choose(question, Unranked([_("still wanted"), _("the search has ended")]))]
+    sources = (replace(one, values=values) if one is source else one for one in table.map.sources)
+    return table.with_map(replace(table.map, sources=tuple(sources)))
 
 
 def _ask_about_rows(column_map: Map, rows: Sequence[SortedRow]) -> Map:

@@ -51,13 +51,13 @@ def import_turn(session: Session, *, is_needed: bool = True) -> Iterator[None]:
 
 
 def find_stopping_error(plan: ImportPlan) -> UsageError | None:
-    """Return the error that stops a plan whatever a person answers; None if it may go on."""
-    return _unreadable_source_error(plan) or _wide_change_error(plan)
+    """Return the error that stops a plan which nobody is asked about; None if it may go on."""
+    return _unreadable_source_error(plan) or (None if can_ask() else _wide_change_error(plan))
 
 
 def _unreadable_source_error(plan: ImportPlan) -> UsageError | None:
     """A key cannot match rows with records that it does not decrypt, so it would take them for new and for gone."""
-    if not plan.unreadable_count or not (plan.options.whole or (plan.options.readers and plan.counts().new)):
+    if not plan.unreadable_count or not (plan.options.whole or (plan.options.readers and len(plan.new_rows))):
         return None
     return UsageError(
         "the import stops: your key cannot decrypt {count} of the source's records, so their rows would be doubled",
@@ -70,7 +70,7 @@ def _unreadable_source_error(plan: ImportPlan) -> UsageError | None:
 
 
 def _wide_change_error(plan: ImportPlan) -> UsageError | None:
-    count, total = len(plan.retracted) + plan.rewritten, plan.source_size
+    count, total = _count_ended(plan) + len(plan.corrected), plan.register_size
     if count <= max(_FEW_RECORDS, total // _ROWS_PER_CHANGED, plan.options.expect or 0):
         return None
     return UsageError(
@@ -78,27 +78,38 @@ def _wide_change_error(plan: ImportPlan) -> UsageError | None:
         "(missing: {gone})",
         hint=translatable("check the file; if that is intended, add --expect {count}", count=count),
         file=plan.file_name,
-        gone=len(plan.retracted),
+        gone=_count_ended(plan),
         count=count,
         total=total,
     )
 
 
-def check_changes(plan: ImportPlan) -> None:
-    """Raise UsageError if a plan must stop, or would retract much of its source and nobody has agreed to that."""
-    if error := find_stopping_error(plan):
+def _count_ended(plan: ImportPlan) -> int:
+    """Count the records in force that are retracted because their rows are missing."""
+    return len({*plan.retracted} - plan.reader.ended - {*plan.ended_searches})
+
+
+def check_changes(session: Session, plan: ImportPlan) -> None:
+    """Raise UsageError if a plan must stop, or would change much of its register and nobody has agreed to that."""
+    if error := _unreadable_source_error(plan):
         raise error
-    count = len(plan.retracted)
-    if plan.options.confirms_retractions:
+    count, total = _count_ended(plan), plan.register_size
+    if error := _wide_change_error(plan):
+        text = _("Records that this corrects or retracts: {count} of {total}. Is the file right?")
+        question = YesOrNo(text.format(count=count + len(plan.corrected), total=total), _("Yes, it is right"))
+        if session.is_answering and agreed(question, default=False):
+            return
+        raise error
+    if plan.options.confirms_retractions or count <= max(_RETRACTED_SHARE_MAX * total, plan.options.expect or 0):
         return
-    if count <= max(_RETRACTED_SHARE_MAX * plan.origin_size, plan.options.expect or 0):
-        return
-    question = _("Retract {count} of the {total} records of this source?").format(count=count, total=plan.origin_size)
-    if not can_ask() or not agreed(YesOrNo(question, _("Retract them")), default=False):
+    question = YesOrNo(
+        _("Retract {count} of the {total} records of this source?").format(count=count, total=total), _("Retract them")
+    )
+    if not session.is_answering or not agreed(question, default=False):
         raise UsageError(
             "nothing was written: {count} of the {total} rows of the source are missing from {file}",
             hint=translatable("if that is correct, add --yes"),
             count=count,
-            total=plan.origin_size,
+            total=total,
             file=plan.file_name,
         )

@@ -1,18 +1,20 @@
 """Reads the objects of a JSON file as rows to import."""
 
 import json
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
 from pathlib import Path
 
 from keys.errors import UsageError
+from node.app.core.session import Session
+from node.app.forms.dotted_amounts import settle_fields
 from node.app.forms.fields import read_json, without_nothing
 from node.app.tables.limits import CELLS_PER_VALUE_MAX, COLUMNS_MAX, SPARE_CELLS_MAX
 from node.app.tables.read_workbook import NumberCell
 from node.app.tables.sheet import Sheet, is_workbook
 from node.app.tables.table_rows import ImportedRow
 from node.system.encodings import encoding_of
+from node.text.notices import notice_of
 from protocol.codec import Value
 
 
@@ -28,14 +30,15 @@ def is_json(path: Path) -> bool:
     return start.decode(encoding, "replace").lstrip()[:1] in ("{", "[")
 
 
-def object_rows(objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:
-    """Yield a row for each object. It is identified by its file, its hash, and how often that hash has occurred."""
-    occurrences: Counter[str] = Counter()
+def object_rows(session: Session, objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:
+    """Yield a row for each object. It is identified by its file and its hash."""
     for line, fields in enumerate(objects, 1):
         digest = sha256(json.dumps(fields, ensure_ascii=True, sort_keys=True).encode()).hexdigest()[:32]
-        occurrences[digest] += 1
-        row_id = json.dumps(["row", file_name, digest, occurrences[digest]], ensure_ascii=False)
-        yield ImportedRow(line, [], without_nothing(fields), known_as=row_id)
+        row_id = json.dumps(["row", file_name, digest, 1], ensure_ascii=False)
+        try:
+            yield ImportedRow(line, [], without_nothing(settle_fields(session, fields)), known_as=row_id)
+        except UsageError as error:
+            yield ImportedRow(line, [], problem=notice_of(error).with_advice(), known_as=row_id)
 
 
 def as_sheet(path: Path, file_name: str) -> Sheet:

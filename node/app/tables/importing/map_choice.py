@@ -1,7 +1,7 @@
 """Finds the column map for a table: the person's own, the one remembered for its header, or a proposed one."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Final
 
@@ -23,13 +23,14 @@ from node.app.tables.rows.header_columns import FROM
 from node.app.tables.rows.row_fields import cell_at
 from node.app.tables.sheet import Row, Sheet
 from node.app.tables.table_rows import Table
-from node.app.tables.wanted_columns import is_wanted_list
+from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_STATUS, is_wanted_list
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
 
 _REMEMBERED_MAPS_MAX: Final = 100
 _ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden", "data_lines", "skip_lines")  # not remembered
+_BESIDE_TARGETS: Final = (WANTED_DETAILS, WANTED_STATUS, "valid_until")  # the other columns are still detected
 
 
 class TypeChoiceError(UsageError):
@@ -49,6 +50,7 @@ class MapChoice:
     is_remembered: bool = False
     is_confirmed: bool = False  # a person wrote the map, or agreed to it for an earlier table
     last_unit: str = ""  # that a person gave for that table
+    last_address: Mapping[str, str] = field(default_factory=dict)  # likewise, of a wanted list
     header: Sequence[str] = ()  # under which the map is remembered
 
 
@@ -63,12 +65,16 @@ def choose_map(
 
     If several types fit, the person is asked which; without `may_ask`, TypeChoiceError is raised.
     """
-    gives_only_address = type_name == "alert" and not any(s.columns for s in (users_map.sources if users_map else ()))
+    given_sources = users_map.sources if users_map else ()
+    names_no_target = all(source.field in _BESIDE_TARGETS or not source.columns for source in given_sources)
+    gives_only_address = type_name == "alert" and names_no_target
     if users_map is not None and users_map.sources and type_name and not gives_only_address:
         return MapChoice(type_name, users_map, is_users_map=True, is_confirmed=True)
     samples, options = sample_columns(sheet.rows(), header), users_map.options if users_map else {}
     given = Map((), options)
     hidden = sheet.layout().hidden_columns | given.ignored(header.cells) | given.own_labels(header.cells).keys()
+    named = {same_name(name) for source in given_sources for name in source.columns} if gives_only_address else ()
+    hidden |= {index for index, name in enumerate(header.cells) if same_name(name) in named}
     if not (users_map and users_map.sources) and (choice := _remembered(session, header, samples, hidden, type_name)):
         return replace(choice, map=choice.map.with_options(**options))
     proposal = _pick_type(likeliest(header.cells, type_name or "", samples, hidden), may_ask=may_ask)
@@ -76,7 +82,7 @@ def choose_map(
         if proposal is None:
             raise unknown_type_error()
         if gives_only_address and is_wanted_list(proposal.map.sources):
-            sources = (*proposal.map.sources, *users_map.sources)
+            sources = tuple({source.field: source for source in (*proposal.map.sources, *given_sources)}.values())
             return MapChoice(proposal.type, replace(users_map, sources=sources), proposal.guesses, is_users_map=True)
         return MapChoice(proposal.type, users_map, is_users_map=True, is_confirmed=True)
     if proposal is None and samples and may_ask and can_ask() and not session.yes:  # each column will be asked about

@@ -1,557 +1,360 @@
-"""Decides what becomes of each row of a file, and signs nothing.
+"""Decides what becomes of each row of a table, by comparing it with the ledger. It signs nothing.
 
 | the row   | its record                   | result                                                   |
 |-----------|------------------------------|----------------------------------------------------------|
 | new       |                              | written                                                  |
-| unchanged | stands                       | known; an officer's own correction stays                 |
-| changed   | stands                       | with a source, corrected; otherwise reported             |
-| any       | erased, closed or retracted  | withheld, unless an import retracted it                  |
+| the same  | stands                       | nothing; an officer's own correction stays               |
+| changed   | stands                       | corrected if `corrects`, and otherwise named             |
+| gone      | stands                       | retracted if `ends`, and otherwise named                 |
 | is back   | retracted as gone            | restored, and then compared like one that stands         |
-| gone      | stands                       | with the whole source, retracted; otherwise it stays     |
+| any       | erased, closed or retracted  | withheld                                                 |
 | any       | an alert that was updated    | left to the officer who updated it, with a notice        |
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import nullcontext
-from dataclasses import replace
-from itertools import islice
+from collections.abc import Iterable, Iterator, Sequence
+from hashlib import blake2b
 from operator import itemgetter
-from typing import Final, NamedTuple, cast
+from typing import Final, cast
 
-from keys.errors import BusyError, UsageError
-from ledger.records.document import RETRACTED
-from ledger.records.imported import row_content
-from node.app.core.interaction import can_ask, progress
+from keys.errors import FormatError
+from ledger.records.field_values import names
+from ledger.records.imported import describe_edition
+from node.api.calls.imports import ImportedRecordRow
 from node.app.core.session import Session
-from node.app.records.selection import fetch_states
-from node.app.tables.column_maps import FieldSource
-from node.app.tables.importing.changed_rows import (
-    Correction,
-    Lookalikes,
-    as_exported,
-    changed_names,
-    correction_for,
-    is_outdated,
-    may_adopt,
-    operation_draft,
-    with_unread_values,
-)
-from node.app.tables.importing.checked_rows import CheckedRow, RowChecker, restore_row
-from node.app.tables.importing.earlier_rows import BLOCKING, STANDING, EarlierRecord, RowFindings, find_earlier
+from node.app.tables.importing.changed_rows import Correction, compare_exported, compare_row, has_same_mark
+from node.app.tables.importing.checked_rows import CheckedRow, NewRow, RowIdentity
 from node.app.tables.importing.known_seizures import KnownSeizures, count_known_seizures, is_unodc_table
 from node.app.tables.importing.node_notes import NewNote, NodeNotes
-from node.app.tables.importing.options import ImportOptions, RowCounts, RowReason, RowWithRecord
-from node.app.tables.importing.record_facts import RecordFacts, RecordReader
-from node.app.tables.importing.refused_rows import RefusedRow, list_refused_rows
+from node.app.tables.importing.options import ImportOptions, PlannedRow, RowCounts, RowReason
+from node.app.tables.importing.pairing import Pairing
+from node.app.tables.importing.read_rows import BATCH_ROWS, ReadRow, ReadRows
+from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.refused_rows import RefusedRow, with_reason
+from node.app.tables.importing.registers import recognise_register
 from node.app.tables.importing.row_guard import RowGuard
 from node.app.tables.importing.spool import Spool
 from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target, has_removed_target
-from node.app.tables.table_rows import ImportedRow, Table
-from node.client import Node
+from node.app.tables.limits import batches
 from node.client.writing import resubmit
-from node.text.changes import change_lines
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
-from node.text.prompter import Unattended, prompting
-from protocol.body import parse_step
+from protocol.body import encode_record
 from protocol.codec import Value
-from protocol.frame import Draft
 
-_BATCH_ROWS: Final = 2000  # that are compared with the ledger at once
-LISTED_MAX: Final = 1000  # refused, withheld or changed rows that a result lists
-_FEW_CHANGED_ROWS: Final = 3
-_UNCHANGED_ROWS_PER_CHANGED: Final = 4
-_LOOKALIKES_MAX: Final = 5000  # vanished rows whose records are fetched, at about 1 ms each
-_Observer = Callable[[CheckedRow], None]
-
-
-class RowSource(NamedTuple):
-    """The rows of a file. `sheet` is None if the same rows are not expected in this file again, as on a pipe."""
-
-    rows: Iterable[ImportedRow]
-    row_count: int
-    file_name: str
-    sheet: str | None = None
-    table: Table | None = None  # if they are read by a column map
-    sources: Sequence[FieldSource] = ()  # of the fields that the file has columns for; empty for JSON
-
-
-class NewRow(NamedTuple):
-    row: CheckedRow
-    notes_second_id: bool = False
-
-
-class _QuestionCounter(Unattended):
-    """Stands in for a person who is to see the preview first. It counts the questions that they would be asked."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.question_count = 0
-
-    def choose(self, question: str, options: Sequence[str]) -> int:
-        self.question_count += 1
-        raise UsageError("{question} Possible answers: {options}", question=question, options=" / ".join(options))
+LISTED_MAX: Final = 1000  # refused, withheld or disputed rows that a result lists
+_WITHHOLDING: Final = ("erased", "closed", "retracted")
 
 
 class ImportPlan:
-    """What an import would write. It reads all rows when it is made.
+    """What an import would sign. `corrects` and `ends` begin as a script's answers, and a person may change them."""
 
-    With `may_ask`, a person who is present is asked about ambiguous values. Otherwise those rows are refused for now,
-    and `has_questions` is set. `observe` is called with each valid row.
-    """
+    def __init__(self, session: Session, rows: ReadRows, options: ImportOptions) -> None:
+        self._session, self.rows, self.options = session, rows, options
+        self.file_name, self.table = rows.source.file_name, rows.source.table
+        self.edition_sentence = describe_edition(self.file_name, rows.edition)
+        self.corrects = bool(options.source) if options.corrects is None else options.corrects
+        self.ends = options.whole if options.ends is None else options.ends
+        self.keeps_on_purpose = options.ends is False
+        self.notes, self.reader = NodeNotes(session, options), RecordReader(session)
+        self.guard = RowGuard(session, self.table, self.reader, options.readers or (), may_ask=rows.may_ask)
 
-    compared_refusals = 0  # the refused rows that are valid, and so are compared with the wanted list
-
-    def __init__(
-        self, session: Session, source: RowSource, options: ImportOptions, observe: _Observer, *, may_ask: bool
-    ) -> None:
-        self._session, self.options, self.file_name = session, options, source.file_name
-        self.sheet_origin = sheet = ["file", source.file_name, source.sheet] if source.sheet is not None else []
-        self.table = table = source.table
-        has_key = bool(table and table.map.option("key"))
-        origin = ["source", options.source] if options.source else [] if has_key else sheet
-        self._origin, self._sources, self._agency = origin, source.sources, session.key[1].agency
-        self.notes = NodeNotes(session, options, origin)
-        self.reader = RecordReader(session, includes_sealed=bool(options.readers))
-        self.checker = RowChecker(session, source.file_name, options, table.columns_by_field() if table else {})
-        self.guard = RowGuard(session, table, self.reader, options.readers or (), may_ask=may_ask)
-        # The new and changed rows of one batch, until the guard has seen them.
-        self._unguarded: list[tuple[ImportedRow, NewRow | Correction]] = []
-        self._new = Spool(lambda plain: NewRow(restore_row(plain[0]), plain[1]))
-        self._not_new: set[int] = set()  # the lines among those that turned out to have a record
-        self.corrections = Spool(lambda plain: Correction(restore_row(plain[0]), *plain[1:]))
-        self.old_values = Spool[tuple[str, dict[str, Value]]](tuple)  # the type and unchanged fields of known rows
-        self.rewritten = 0  # the corrections that change what a record says, and do not only give it its key
-        self.restorations = Spool[tuple[bytes, Draft]](tuple)  # undo the retractions of records whose rows are back
-        self.lookalikes: list[Correction] = []  # for changed rows without a key; a person may approve them
-        self.has_edits = False  # those are edited rows of an export, so they cannot be new records
-        self.new_notes = Spool(NewNote._make)  # about known rows
+        self.new_rows = Spool(lambda plain: NewRow(CheckedRow(*plain[0]), RowIdentity(*plain[1]), plain[2]))
+        self.corrections: list[Correction] = []  # of changed rows
+        self.bookkeeping: dict[bytes, dict[str, Value]] = {}  # values that are set although no row has changed
+        self.restorations: list[bytes] = []
+        self.gone: list[bytes] = []  # standing records whose rows the table no longer has
+        self.old_values = Spool[tuple[str, dict[str, Value]]](tuple)  # the type and fields of what is not signed
+        self.new_notes = Spool(NewNote._make)  # about rows that have their records already
         self.refused_rows = Spool(RefusedRow._make)  # only if they are to be saved
         self.problems: list[tuple[int, Notice]] = []
-        self.set_aside: list[RowWithRecord] = []
-        self.disputes: list[RowWithRecord] = []  # the first rows that change what an officer has changed too
-        self.gone: list[bytes] = []  # standing records whose rows the origin no longer has
+        self.set_aside: list[PlannedRow] = []  # the first rows that are withheld, or cannot correct their records
+        self.disputes: list[PlannedRow] = []  # the first rows that change what an officer has changed too
         # The alerts that an officer has updated, each with its update, whose rows are gone or have changed.
         self.updates_of_gone: dict[bytes, str] = {}
         self.updates_of_changed: dict[bytes, str] = {}
         self.extended_alerts: list[bytes] = []  # their rows are gone, but an officer has added a target
-        self.unreadable_count = 0  # standing records of the source that the officer's key does not decrypt
-        self.repeated = 0  # new rows that say the same as a record from another file
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
-        self.has_unidentified_rows = False  # so it is not known which rows are gone
-        self._counts = Counter[str]()  # by the fields of RowCounts
-        self._unattended = _QuestionCounter() if can_ask() and not may_ask else None
-        self._contents: dict[bytes, dict[str, Value]] = {}  # of the records that a batch of an export's rows names
-        self._alike: dict[bytes, list[bytes]] = {}  # the standing records with the content of new rows, by digest
+        self.compared_refusals = 0  # the refused rows that are valid, and so are compared with the wanted list
+        self.breaks_off = bool(rows.source.end and rows.source.end.lacks_cells)
+        self.has_unidentified_rows = self.breaks_off  # so it is not known which rows are gone
+        self._counts = Counter(rows=len(rows))  # by the fields of RowCounts
+        self.ended_searches: list[bytes] = []  # standing alerts whose rows say that the search is over
+        self._unguarded: list[tuple[ReadRow, NewRow | Correction]] = []  # of one batch
+
         with session.node() as node:
             if not options.dry_run:  # rows that were signed before a crash count as imported
                 resubmit(node, session.key[1].public, session.key[0], "record")
-            # The notes on the rows that the origin had. Those that it still has are removed as they are met.
-            self.handles = self.notes.handles_in(node, origin)
-            self._handles_before_key = self.notes.handles_in(node, sheet if has_key else [])
-        self.origin_size, self._handles_digest = len(self.handles), _digest_of(self.handles)
-        self._voided = self._find_voided_records()
-        self._read(source, observe)
-        if self.handles or self._handles_before_key:
-            with session.node() as node:
-                self._keep_keys(node, table.sorter.left_out_keys if table and options.source else ())
-                self._look_for_vanished_rows(node)
-        self._count_duplicates()
+            self.register = recognise_register(self.reader, rows, options, self._find_returning())
+            self._pairs = Pairing(self.reader, self.notes, rows, self.register, options.type).records
+        self._members, missing = {*self.register.members}, self.register.expected - {*self._pairs.values()}
+        kept_keys = {*self.table.sorter.left_out_keys} if self.table else set()  # whatever their rows were taken for
+        standing = (record for record in self.register.members if record in missing and self.reader.stands(record))
+        self._missing = [record for record in standing if self.reader.rows[record]["key"] not in kept_keys]
+        for batch in batches(rows, BATCH_ROWS):
+            with session.node():  # a stopped node is then opened once, and not for each changed row
+                for row in batch:
+                    self._place(row)
+            self._guard_batch()
+        self._settle_gone_rows()
+        self._move_other_members()
+        table = self.table
+        with session.node() as node:
+            unreadable = self.reader.load(self.notes.list_records_of_source(node))
+            self.unreadable_count = sum(row["status"] == "sealed" for row in unreadable)  # of the named source
+            if table and table.type == "seizure" and len(self.new_rows) and is_unodc_table(table.names):
+                self.on_record = count_known_seizures(node, table.names, (new.row for new in self.new_rows))
 
     @property
     def has_questions(self) -> bool:
-        return self.guard.has_questions or (self._unattended is not None and self._unattended.question_count > 0)
+        return self.guard.has_questions or self.rows.has_questions
+
+    @property
+    def corrected(self) -> Sequence[Correction]:
+        return self.corrections if self.corrects and not self.breaks_off else ()
 
     @property
     def retracted(self) -> Sequence[bytes]:
-        """The records to retract."""
-        return self.gone if self.options.whole and not self.has_unidentified_rows else ()
+        return self.gone if self.ends else ()
 
     @property
-    def source_size(self) -> int:
-        """The number of records that came from the source, including those that it is about to take over."""
-        return max(self.origin_size, self._counts["known"] + len(self.corrections) + len(self.gone))
+    def undecided_count(self) -> int:
+        """How many rows in force the table lacks, and yet stay."""
+        return 0 if self.ends else sum(record not in self.reader.ended for record in self.gone)
 
-    def check_current(self, node: Node) -> None:
-        """Raise BusyError if the plan changes records, and another import has fed their source since it was made."""
-        changes_records = self.corrections or self.restorations or self.retracted
-        if changes_records and _digest_of(self.notes.handles_in(node, self._origin)) != self._handles_digest:
-            raise BusyError("nothing was written, because another import has changed these records; try again")
+    @property
+    def missing_count(self) -> int:
+        """How many rows seem to be gone, but do not count as such while a refused row is unidentified."""
+        return len(self._missing) * self.has_unidentified_rows
+
+    @property
+    def has_sealed_rows(self) -> bool:
+        """Whether a row is that of a sealed record, and so must stay secret from the node."""
+        return not self.reader.sealed.isdisjoint([*self._pairs.values(), *self._list_noted(self.notes.records)])
+
+    @property
+    def register_size(self) -> int:
+        return sum(map(self.reader.stands, self.register.members))
 
     def counts(self) -> RowCounts:
-        counts = self._counts + Counter(new=len(self._new) - len(self._not_new), changed=len(self.lookalikes))
+        changed = Counter(changed=len(self.corrections) - len(self.corrected))
         return RowCounts(
-            **counts, corrected=len(self.corrections), gone=len(self.retracted), restored=len(self.restorations)
+            **self._counts + changed,
+            new=len(self.new_rows),
+            corrected=len(self.corrected),
+            gone=len(self.retracted),
+            kept=self.undecided_count,
+            restored=len(self.restorations),
         )
 
-    def new_rows(self) -> Iterator[NewRow]:
-        return (new for new in self._new if new.row.line not in self._not_new)
+    def fingerprint(self) -> str:
+        """Return a text that differs between two plans for the same rows if they would sign something else."""
+        corrections = [(change.record, change.values, change.tags) for change in self.corrections]
+        new_rows = sum(int.from_bytes(new.row.noted_digest) for new in self.new_rows)
+        signed = [new_rows, corrections, sorted(self.gone), self.restorations, sorted(self._members)]
+        return blake2b(repr(signed).encode(errors="replace"), digest_size=8).hexdigest()
 
-    def list_doubts(self) -> tuple[tuple[int, str], ...]:
-        """Return, by line, the doubts about the rows that are signed all the same."""
-        return tuple(doubt for doubt in self.guard.doubts if doubt[0] not in self._not_new)
+    def _find_returning(self) -> set[bytes]:
+        """Load the records that any row may stand for, and return those with a row's very content or cells."""
+        reader, returning = self.reader, set[bytes]()
+        for batch in batches(self.rows, BATCH_ROWS):
+            valid = [row.checked for row in batch if row.checked]
+            digests = {row.digest for row in valid}
+            with self._session.node() as node:
+                row_ids = [row_id for row in batch for row_id in row.ids.noted]
+                noted = self.notes.look_up(node, row_ids, [*digests.union(row.noted_digest for row in valid)])
+            reader.load([row.ids.record for row in batch if row.checked and row.ids.record], with_fields=True)
+            found = [row["record"] for row in reader.load(noted, digests) if "register" in row]
+            returning.update(record for record in found if not digests.isdisjoint(reader.list_digests(record)))
+            cell_ids = (row_id for row in batch if not row.key for row_id in row.ids.noted)
+            returning.update(filter(reader.stands, self._list_noted(cell_ids)))
+        return returning
 
-    def rows_set_aside(self) -> tuple[RowWithRecord, ...]:
-        """Return the first withheld and changed rows."""
-        return (*self.set_aside, *map(self.describe, self.lookalikes[:LISTED_MAX]))
-
-    def describe(self, correction: Correction) -> RowWithRecord:
-        """Return a changed row; for an edited export, with each value before and after."""
-        after = cast("dict[str, Value]", parse_step(correction.draft[1]).fields["set"])
-        lines = change_lines(correction.before[0], {name: after[name] for name in correction.fields * self.has_edits})
-        row = correction.row
-        return RowWithRecord(row.line, row.key, correction.record, "changed", correction.fields, tuple(lines))
-
-    def decide_lookalikes(self, *, are_corrections: bool) -> None:
-        """Take the changed rows without a key as corrections of their records, or else as new records."""
-        for correction in self.lookalikes:
-            if are_corrections:
-                self.corrections.append(correction)
-            else:
-                self._not_new.remove(correction.row.line)
-        self.lookalikes = []
-
-    def _find_voided_records(self) -> set[bytes]:
-        """Return the source's records on which a revocation has undone a step. The notes on them may be untrue."""
-        if not self.options.source:
-            return set()
-        with self._session.node() as node:
-            rows = self.reader.with_void_steps(node, self.options.source, self.options.type)
-            for copy in self.reader.copies_of(node, [*self.handles]):  # it stands for the void record's row
-                self.handles.setdefault(copy["record"], []).extend(self.handles.pop(copy["copy_of"], ()))
-        for row in rows:
-            if row.get("has_void_retraction") and row["status"] in STANDING:  # unless its row is met, it is gone again
-                self.handles.setdefault(row["record"], [])
-        return {row["record"] for row in rows}
+    def _list_noted(self, hashes: Iterable[bytes]) -> Iterator[bytes]:
+        return (record for one in hashes for record in self.notes.records.get(one, ()) if record in self.reader.rows)
 
     # -- each row ---------------------------------------------------------------------------------
 
-    def _read(self, source: RowSource, observe: _Observer) -> None:
-        with progress(_("rows")) as bar:
-            checked_rows = ((row, None if row.is_hidden else self.checker.check(row)) for row in source.rows)
-            while True:
-                with prompting(self._unattended) if self._unattended else nullcontext():
-                    batch = list(islice(checked_rows, _BATCH_ROWS))
-                bar.clear()
-                if not batch:
-                    return
-                self._counts["rows"] += len(batch)
-                for _row, checked in batch:
-                    if isinstance(checked, CheckedRow):
-                        observe(checked)
-                with self._session.node() as node:
-                    self._place_batch(node, batch)
-                self._guard_batch()
-                bar.count(self._counts["rows"], max(self._counts["rows"], source.row_count))
+    def _place(self, row: ReadRow) -> None:
+        record, checked = self.reader.rows.get(self._pairs.get(row.index_, b"")), row.checked
+        if row.is_hidden:
+            self._counts["hidden"] += 1
+        elif checked is None:
+            self._place_invalid(row, record)
+        elif row.has_ended:
+            self._counts["ended"] += 1
+            if record and record["record"] in self._members and record["status"] == "stands":
+                self.ended_searches.append(record["record"])
+            else:  # so that an alert of another register is named
+                self.old_values.append((checked.type, checked.fields))
+        elif record is None:
+            self._place_unpaired(row, checked)
+        elif record["status"] in _WITHHOLDING:
+            self._withhold(row, checked, record)
+        elif "register" not in record or (record["status"] != "stands" and row.ids.record):
+            self._keep(row, checked, record["record"])  # an export's record is sealed for others, or was taken back
+        elif record["status"] == "absent" and self._would_publish(record["record"]):
+            self._add_new(row, checked)
+        else:
+            self.restorations += [record["record"]] * (record["status"] == "absent")
+            self._compare(row, checked, record)
 
-    def _place_batch(self, node: Node, batch: Sequence[tuple[ImportedRow, CheckedRow | Notice | None]]) -> None:
-        """Decide on a batch of rows. Hidden and refused rows are looked up too, since they are not gone."""
-        identities = [
-            (checked.ids, checked.digest) if isinstance(checked, CheckedRow) else (self.checker.identity(row), b"")
-            for row, checked in batch
-        ]
-        all_findings = find_earlier(self._session, node, self.notes, self.reader, identities)
-        placed = list(zip(batch, all_findings, strict=True))
-        exported = [findings.own[-1].record for (row, _checked), findings in placed if row.record and findings.own]
-        states = fetch_states(node, list(filter(None, exported)), {})  # many times faster than their facts
-        self._contents = {bytes.fromhex(state["id"]): row_content(state["fields"]) for state in states}
-        for (row, checked), findings in placed:
-            if type(checked) is CheckedRow and not (findings.own or findings.alike or row.unless_known):
-                self._unguarded.append(
-                    (row, NewRow(checked, findings.is_second_id_free))
-                )  # as nearly all of a new table
-                continue
-            own_handles = [self.handles.pop(own.record) for own in findings.own if own.record in self.handles]
-            is_back = self.notes.has_origin and not own_handles
-            if checked is None:
-                self._counts["hidden"] += 1
-            elif isinstance(checked, Notice):
-                self._place_invalid(row, checked, findings)
-            elif not self._place_by_record(node, row, checked, findings, is_back=is_back):
-                self._place_as_new(node, row, checked, findings)
+    def _would_publish(self, record: bytes) -> bool:
+        return bool(self.options.readers) and record not in self.reader.sealed
 
-    def _guard_batch(self) -> None:
-        rows, self._unguarded = self._unguarded, []
-        refusals = self.guard.find_refusals(
-            [(source, planned.row if isinstance(planned, NewRow) else planned) for source, planned in rows]
-        )
-        for source, planned in rows:
-            if source.line in refusals:
-                self._refuse(source, refusals[source.line])
-                self.old_values.append((planned.row.type, dict(planned.row.fields)))  # its target may be wanted
-                self.compared_refusals += 1
-            elif isinstance(planned, NewRow):
-                self._new.append(planned)
-            else:
-                self.corrections.append(planned)
-                self.rewritten += bool(planned.fields)
-        self.problems.sort(key=itemgetter(0))
-
-    def _place_invalid(self, row: ImportedRow, reason: Notice, findings: RowFindings) -> None:
+    def _place_invalid(self, row: ReadRow, record: ImportedRecordRow | None) -> None:
         """Refuse a row that gives no record, unless these very cells were imported after a question or a fix."""
-        is_identified_by_cells = not (row.key or row.record or row.was_refused)
-        if is_identified_by_cells and any(earlier.status in STANDING for earlier in findings.own):
+        if record is not None and self._has_same_cells(row, record["record"]):
             self._counts["known"] += 1
         else:
-            self.has_unidentified_rows |= not row.key
-            self._refuse(row, reason)
+            self.has_unidentified_rows |= not row.key and record is None
+            self._refuse(row, Notice(*row.problem))
 
-    def _refuse(self, row: ImportedRow, reason: Notice) -> None:
-        self._counts["refused"] += 1
-        self.may_lack_unit = self.may_lack_unit or bool(row.problem) or _has_bare_amount(row.fields.get("items"))
-        if len(self.problems) < LISTED_MAX:
-            self.problems.append((row.line, reason))
-        if self.options.refused is not None:
-            for refused_row in list_refused_rows(row, reason.with_advice(), self.table):
-                self.refused_rows.append(refused_row)
+    def _has_same_cells(self, row: ReadRow, record: bytes) -> bool:
+        return not (row.key or row.was_refused) and record in self._list_noted(row.ids.noted)
 
-    def _place_as_new(self, node: Node, row: ImportedRow, checked: CheckedRow, findings: RowFindings) -> None:
-        """Decide on a row that has no standing record of its own."""
-        # Under another key, equal content is another row. But what was erased must not come back under any key.
-        blockers = [earlier for earlier in findings.own if earlier.status in BLOCKING]
-        for earlier in findings.alike:
-            is_same_row = not checked.key or earlier.record in self._handles_before_key
-            blockers += [earlier] if earlier.status in (BLOCKING if is_same_row else ("erased", "closed")) else []
-        if blockers:
-            self._withhold(checked, blockers[0])
+    def _place_unpaired(self, row: ReadRow, checked: CheckedRow) -> None:
+        """Only the notes know a row whose record has no text here. What was erased must not come back under any key."""
+        hashes = [*row.ids.noted, checked.digest, checked.noted_digest]
+        noted = {self.reader.rows[record]["status"]: record for record in self._list_noted(hashes)}
+        if record := noted.get("erased") or noted.get("closed"):
+            self._withhold(row, checked, self.reader.rows[record])
+        elif "sealed" in noted:
+            self._keep(row, checked, noted["sealed"])
         elif row.unless_known:
             self._refuse(row, Notice(row.unless_known))
-        elif not self._restore(node, row, checked, findings):
-            self._unguarded.append((row, NewRow(checked, findings.is_second_id_free)))
-            if standing := [earlier.record for earlier in findings.alike if earlier.status in STANDING]:
-                self._alike.setdefault(checked.digest, standing)
+        else:
+            self._add_new(row, checked)
 
-    def _restore(self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings) -> bool:
-        """Give a row the record that was retracted when its source lost it; return False if there is none."""
-        for earlier in findings.own if self.options.source else ():
-            facts = self.reader.facts(node, earlier.record) if earlier.record in self.reader.absent else None
-            if facts is None or facts.values.get("import_source") != self.options.source:
-                continue
-            if self.options.readers and not facts.is_sealed:  # it must not come back in the open
-                return False
-            if self._compare(imported, row, facts, second_id=findings.is_second_id_free):
-                draft = operation_draft(facts.target, "retract", {"undo": True}, [RETRACTED])
-                self.restorations.append((facts.record, draft))
-            return True
-        return False
+    def _add_new(self, row: ReadRow, checked: CheckedRow) -> None:
+        origin = {"import_id": row.ids.import_id, "import_file": self.file_name, "import_edition": self.rows.edition}
+        fields = checked.fields | origin | self._place_in_register(checked.key)
+        try:
+            new = NewRow(checked._replace(fields=fields), row.ids, encode_record(checked.type, fields))
+        except FormatError as error:
+            self._refuse(row, notice_of(error))
+        else:
+            self._unguarded.append((row, new))
 
-    def _withhold(self, row: CheckedRow, earlier: EarlierRecord) -> None:
-        self._set_aside(row, earlier.record, cast("RowReason", earlier.status))
-        if not earlier.is_noted:  # so that it stays withheld if its text is erased later
-            self._note(row, earlier.record, is_sealed=bool(self.options.readers))
+    def _place_in_register(self, key: str) -> dict[str, Value]:
+        return {"import_source": self.register.name, **({"import_key": key} if key else {})}
 
-    def _place_by_record(
-        self, node: Node, imported: ImportedRow, row: CheckedRow, findings: RowFindings, *, is_back: bool
-    ) -> bool:
-        """Decide on a row by its standing record; return False if it has none. `is_back`: its origin had lost it."""
-        earlier = next((candidate for candidate in findings.own if candidate.status in STANDING), None)
-        if earlier is None:
-            return False
-        if earlier.record in self._voided:
-            earlier = earlier._replace(is_same=None)
-        second_id = findings.is_second_id_free
-        is_exported = bool(imported.record) and (not self.options.source or imported.record == earlier.record.hex())
-        if is_exported and not earlier.is_same:
-            self._compare_exported(node, row, earlier)
-        # Without a key, a row is identified by its cells, so it is unchanged unless its record was corrected since.
-        elif earlier.is_same or (
-            not (row.key or imported.was_refused) and (earlier.is_same is False or not earlier.is_noted)
+    def _compare(self, row: ReadRow, checked: CheckedRow, record: ImportedRecordRow) -> None:
+        id_, sources = record["record"], self.rows.source.sources
+        if id_ in self._members and (
+            record["register"] != self.register.name or checked.key not in ("", record["key"])
         ):
-            self._add_known(row, earlier.record, is_noted=earlier.is_noted and not is_back, second_id=second_id)
-        elif (facts := self.reader.facts(node, earlier.record)) is None:
-            self._set_aside(row, earlier.record, "changed")
-        elif earlier.is_adopted and not may_adopt(row, facts):
-            self._unguarded.append((imported, NewRow(row)))
-        else:
-            self._compare(imported, row, facts, second_id=second_id)
-        return True
-
-    def _compare(self, imported: ImportedRow, row: CheckedRow, facts: RecordFacts, *, second_id: bool) -> bool:
-        """Decide on a row that may differ from its record. Return False if the row is refused."""
-        row = with_unread_values(row, facts, self._sources)
-        names = changed_names(row, facts)
-        is_known = self._agrees(row, facts) if not self.options.source else not names and "import_key" in facts.values
-        if is_known or (not names and self.options.readers and not facts.is_sealed):
-            self._add_known(row, facts.record, is_noted=False, second_id=second_id)
-        elif self.options.readers and not facts.is_sealed:
-            text = _("the row has changed, but its record is not sealed, so every agency could read the change")
-            self._refuse(imported, Notice(text))
-            return False
-        elif self.options.source and names and facts.target.cause == "replaced":
-            self.updates_of_changed[facts.record] = facts.target.successor or facts.record.hex()
-            self._add_known(row, facts.record, is_noted=True)
-        elif self.options.source:
-            try:
-                correction = self._correction_for(row, facts)._replace(notes_second_id=second_id)
-            except UsageError as error:
-                self._refuse(imported, notice_of(error))
-                return False
-            if correction.fields or facts.values.get("import_source") != self.options.source:
-                self._unguarded.append((imported, correction))
-                unchanged = {name: value for name, value in row.fields.items() if name not in correction.fields}
-                self.old_values.append((row.type, unchanged))
-            else:
-                self._add_known(correction.row, facts.record, is_noted=False, second_id=second_id)
-        else:
-            self._set_aside(row, facts.record, "changed", names)
-        self._note_removed_target(row, facts)
-        return True
-
-    def _note_removed_target(self, row: CheckedRow, facts: RecordFacts) -> None:
-        """The source may have dropped that target too and want it again now, which the record's steps do not show."""
-        is_named = bool(self.disputes) and self.disputes[-1].line == row.line
-        if not is_named and len(self.disputes) < LISTED_MAX and has_removed_target(row.fields, facts):
-            self.disputes.append(RowWithRecord(row.line, row.key, facts.record, "disputed", ("targets",)))
-
-    def _compare_exported(self, node: Node, row: CheckedRow, earlier: EarlierRecord) -> None:
-        """Decide on a row of an export. A value that its record never had is an edit, which a person may approve."""
-        is_equal = self._contents.get(earlier.record) == row_content(row.fields)
-        if not is_equal and (facts := self.reader.facts(node, earlier.record)):
-            row = with_unread_values(row, replace(facts, imported=row_content(facts.values)), self._sources)
-            facts = replace(facts, imported=as_exported(row, facts))
-            edit = correction_for(row, facts, is_edit=True) if changed_names(row, facts) else None
-            if edit and edit.fields and (facts.target.agency, facts.target.type) == (self._agency, row.type):
-                self.lookalikes.append(edit)
-                self.has_edits = True
-                return
-            if edit and (edit.fields or edit.disputed):
-                self._set_aside(row, facts.record, "changed", edit.fields + edit.disputed)
-                return
-            if is_outdated(row, facts) and len(self.disputes) < LISTED_MAX:
-                self.disputes.append(RowWithRecord(row.line, row.key, facts.record, "outdated"))
-        self._add_known(row, earlier.record, is_noted=earlier.is_noted or not is_equal)
-
-    def _correction_for(self, row: CheckedRow, facts: RecordFacts) -> Correction:
-        correction = correction_for(row, facts)
-        if correction.disputed and len(self.disputes) < LISTED_MAX:
-            self.disputes.append(RowWithRecord(row.line, row.key, facts.record, "disputed", correction.disputed))
-        return correction
-
-    def _add_known(self, row: CheckedRow, record: bytes, *, is_noted: bool, second_id: bool = False) -> None:
-        self._counts["known"] += 1
-        self.old_values.append((row.type, dict(row.fields)))
-        if not is_noted:
-            self._note(row, record, second_id=second_id)
-
-    def _set_aside(self, row: CheckedRow, record: bytes, why: RowReason, names: Iterable[str] = ()) -> None:
-        self._counts[outcome := "changed" if why == "changed" else "withheld"] += 1
-        self.old_values.append((row.type, dict(row.fields)))
-        if self._counts[outcome] <= LISTED_MAX:
-            self.set_aside.append(RowWithRecord(row.line, row.key, record, why, tuple(names)))
-
-    def _note(self, row: CheckedRow, record: bytes, *, is_sealed: bool = False, second_id: bool = False) -> None:
-        for note in notes_for(row, record, is_sealed=is_sealed or record in self.reader.sealed, second_id=second_id):
-            self.new_notes.append(note)
-
-    def _count_duplicates(self) -> None:
-        """Count the new rows that seem to be on record already: from another file, or as a seizure of a UNODC table."""
-        if self._alike:
-            self.repeated = sum(1 for new in self.new_rows() if self._alike.get(new.row.digest))
-        table = self.table
-        if table and table.type == "seizure" and len(self._new) and is_unodc_table(table.names):
-            with self._session.node() as node:
-                self.on_record = count_known_seizures(node, table.names, (new.row for new in self.new_rows()))
-
-    # -- rows that the origin no longer has -------------------------------------------------------
-
-    def _keep_keys(self, node: Node, keys: Iterable[str]) -> None:
-        """Note that these keys are still in the file, whatever their rows were taken for."""
-        rows = [(self.checker.identity(ImportedRow(0, [], key=key)), b"") for key in set(keys)]
-        for findings in find_earlier(self._session, node, self.notes, self.reader, rows) if rows else ():
-            for earlier in findings.own:
-                self.handles.pop(earlier.record, None)
-
-    def _look_for_vanished_rows(self, node: Node) -> None:
-        """Find the records whose rows are gone. A row without a key may only have been renumbered or changed."""
-        statuses = self.reader.statuses(node, [*self.handles, *self._handles_before_key])
-        if self.options.source and not self.notes.is_key_locked:
-            self.unreadable_count = sum(statuses.get(record) == "sealed" for record in self.handles)
-        vanished, before_key = (
-            dict.fromkeys(record for record in handles if statuses.get(record) in STANDING)
-            for handles in (self.handles, self._handles_before_key)
+            self._move(id_, checked.key)
+        states_tags = (
+            any(source.field.startswith("tags") for source in sources) if sources else "tags" in checked.fields
         )
-        if before_key and len(self._new):  # the table has a key now, and had none when these were imported
-            records = set(before_key)
-            self._match_new_rows(node, before_key, len(self._handles_before_key))
-            self.handles |= {record: self._handles_before_key[record] for record in records - before_key.keys()}
-        elif vanished and len(self._new) and not self.options.source:
-            self._match_new_rows(node, vanished, self.origin_size)
-        if self.options.whole and self.options.type in ("alert", None):
-            self.updates_of_gone = find_updates_in_force(self._session, node, [*vanished])
-            touched = self.reader.touched(node, [*vanished])
-            self.extended_alerts = [record for record, facts in touched.items() if has_added_target(facts)]
-        kept = {*self.updates_of_gone, *self.extended_alerts}
-        self.gone = [record for record in vanished if record not in kept]
+        tags = names(checked.fields.get("tags")) if states_tags else None
+        is_equal = checked.digest == record["digest"] and has_same_mark(checked.fields, record["handling"])
+        is_equal &= tags is None or {*tags} == {*record["tags"]}
+        if (is_equal and (row.ids.record or not record["is_edited"])) or (facts := self.reader.facts(id_)) is None:
+            self._keep(row, checked, id_)
+            return
+        is_exported = row.ids.record == id_
+        change = (compare_exported if is_exported else compare_row)(checked, row.ids, facts, sources, tags)
+        self._note_disputes(change)
+        if not change.fields:
+            if change.values and not self._would_publish(id_):  # the register now says what an officer has said
+                self.bookkeeping[id_] = self.bookkeeping.get(id_, {}) | change.values
+            self._keep(row, checked, id_)
+        elif is_exported and id_ in self._list_noted([checked.noted_digest]):  # this very edit was made before
+            self._keep(row, checked, id_)
+        elif (facts.target.agency, facts.target.type) != (self.reader.agency, checked.type):
+            self._set_aside(checked, id_, "changed", change.fields)
+        elif self._would_publish(id_):
+            text = _("the row has changed, but its record is not sealed, so every agency could read the change")
+            self._refuse(row, Notice(text))
+        elif facts.target.cause == "replaced" and not is_exported:
+            self.updates_of_changed[id_] = facts.target.successor or id_.hex()
+            self._keep(row, checked, id_)
+        else:
+            self._unguarded.append((row, change))
 
-    @staticmethod
-    def _agrees(row: CheckedRow, facts: RecordFacts) -> bool:
-        """Return whether a row is unchanged, or an officer has made the same change to its record."""
-        return all(row.fields.get(name) == facts.values.get(name) for name in changed_names(row, facts))
+    def _note_disputes(self, change: Correction) -> None:
+        """The register may have dropped a target too and want it again now, which the record's steps do not show."""
+        row = change.row
+        disputed = change.disputed or ("targets",) * has_removed_target(row.fields, change.facts)
+        if (disputed or change.is_outdated) and len(self.disputes) < LISTED_MAX:
+            why: RowReason = "disputed" if disputed else "outdated"
+            self.disputes.append(PlannedRow(row.line, row.key, change.record, why, disputed))
 
-    def _match_new_rows(self, node: Node, vanished: dict[bytes, None], earlier_count: int) -> None:
-        """Remove from `vanished` the records that new rows stand for, unless the file was replaced by another table."""
-        moved = self._find_moved_rows(vanished)
-        changed = self._find_changed_rows(node, vanished, moved, earlier_count)
-        for row, facts in changed:
-            if self._agrees(row, facts):
-                moved.append((row, facts.record))
-            elif facts.is_sealed or not self.options.readers:
-                self.lookalikes.append(self._correction_for(row, facts))
-                self._not_new.add(row.line)
-                del vanished[facts.record]
-        for row, record in moved:
-            keyless = self.reader.facts(node, record) if self.options.source else None
-            if keyless is not None and (keyless.is_sealed or not self.options.readers):
-                self.corrections.append(self._correction_for(row, keyless))  # it gets its key
+    def _move(self, record: bytes, key: str = "") -> None:
+        """Give a record the register's name and its row's key, unless that would publish them."""
+        if not self._would_publish(record):
+            self.bookkeeping[record] = self._place_in_register(key)
+
+    def _keep(self, row: ReadRow, checked: CheckedRow, record: bytes) -> None:
+        self._counts["known"] += 1
+        self.old_values.append((checked.type, checked.fields))
+        self._note(row, checked, record)
+
+    def _withhold(self, row: ReadRow, checked: CheckedRow, record: ImportedRecordRow) -> None:
+        self._set_aside(checked, record["record"], cast("RowReason", record["status"]))
+        self._note(row, checked, record["record"])  # so that it stays withheld if its text is erased later
+
+    def _note(self, row: ReadRow, checked: CheckedRow, record: bytes) -> None:
+        if not row.ids.record and record not in self._list_noted(row.ids.to_note[:1]):
+            is_sealed = record in self.reader.sealed or bool(self.options.readers)
+            for row_id in row.ids.to_note:
+                self.new_notes.append(NewNote(row_id, record, checked.noted_digest, is_sealed))
+
+    def _set_aside(self, row: CheckedRow, record: bytes, why: RowReason, fields: Sequence[str] = ()) -> None:
+        self._counts["changed" if why == "changed" else "withheld"] += 1
+        self.old_values.append((row.type, row.fields))
+        if len(self.set_aside) < LISTED_MAX:
+            self.set_aside.append(PlannedRow(row.line, row.key, record, why, tuple(fields)))
+
+    def _refuse(self, row: ReadRow, reason: Notice) -> None:
+        self._counts["refused"] += 1
+        self.may_lack_unit |= row.may_lack_unit
+        if len(self.problems) < LISTED_MAX:
+            self.problems.append((row.line, reason))
+        for refused_row in with_reason(row.if_refused, reason.with_advice(), self.register.name):
+            self.refused_rows.append(refused_row)
+
+    def _guard_batch(self) -> None:
+        """Refuse the new and changed rows that have an error, or a risk that nobody accepts."""
+        batch, self._unguarded = self._unguarded, []
+        end = self.rows.source.end
+        for row, planned in batch if end is not None else ():
+            if row.index_ == len(self.rows) - 1 and (isinstance(planned, Correction) or self._missing):
+                self.guard.unfinished_line = row.line
+        refusals = self.guard.find_refusals(batch)
+        for row, planned in batch:
+            fields = planned.row.fields
+            if row.line not in refusals and isinstance(planned, NewRow):
+                self.new_rows.append(planned)
+                continue
+            if row.line not in refusals and isinstance(planned, Correction):
+                self.corrections.append(planned)
+                fields = {name: value for name, value in fields.items() if name not in planned.fields}
+            elif isinstance(planned, Correction) and self._has_same_cells(row, planned.record):
+                self._counts["known"] += 1
             else:
-                self._add_known(row, record, is_noted=False)
-            self._not_new.add(row.line)
-            del vanished[record]
+                self._refuse(row, refusals[row.line])
+                self.compared_refusals += 1
+                self.has_unidentified_rows |= isinstance(planned, NewRow) and row.line == self.guard.unfinished_line
+            self.old_values.append((planned.row.type, fields))
+        self.problems.sort(key=itemgetter(0))
 
-    def _find_moved_rows(self, vanished: dict[bytes, None]) -> list[tuple[CheckedRow, bytes]]:
-        """Return the new rows that say the same as a vanished record, each with that record."""
-        if not self._alike:
-            return []
-        candidates = {digest: [*filter(vanished.__contains__, records)] for digest, records in self._alike.items()}
-        return [(new.row, twins.pop()) for new in self._new if (twins := candidates.get(new.row.digest))]
+    # -- records without a row --------------------------------------------------------------------
 
-    def _find_changed_rows(
-        self, node: Node, vanished: dict[bytes, None], moved: Sequence[tuple[CheckedRow, bytes]], earlier_count: int
-    ) -> list[tuple[CheckedRow, RecordFacts]]:
-        """Return the other new rows that look like a vanished record, each with that record, if they are few."""
-        moved_lines = {row.line for row, _record in moved}
-        unmatched = vanished.keys() - {record for _row, record in moved}
-        if not 0 < len(unmatched) <= _LOOKALIKES_MAX or len(moved) >= len(self._new):
-            return []
-        all_facts = (self.reader.facts(node, record) for record in vanished if record in unmatched)
-        lookalikes = Lookalikes(filter(None, all_facts))
-        rows = (new.row for new in self._new if new.row.line not in moved_lines)
-        changed = [
-            (with_unread_values(row, facts, self._sources), facts) for row in rows if (facts := lookalikes.take(row))
-        ]
-        # In another table a likeness is chance, and so is one of all rows: next week's may differ only in its dates.
-        is_another_table = 2 * (len(unmatched) - len(changed)) > earlier_count
-        changed_max = max(_FEW_CHANGED_ROWS, (earlier_count - len(unmatched)) // _UNCHANGED_ROWS_PER_CHANGED)
-        return [] if is_another_table or len(changed) > changed_max else changed
+    def _settle_gone_rows(self) -> None:
+        gone = [*(() if self.has_unidentified_rows else self._missing), *self.ended_searches]
+        if self.options.type == "alert":
+            self.reader.load_ends(gone)
+            with self._session.node() as node:
+                self.updates_of_gone = find_updates_in_force(self._session, node, gone)
+            self.extended_alerts = [facts.record for facts in self.reader.list_touched(gone) if has_added_target(facts)]
+        kept = {*self.updates_of_gone, *self.extended_alerts}
+        self.gone = [record for record in gone if record not in kept]
 
-
-def _has_bare_amount(items: Value) -> bool:
-    if not isinstance(items, list):
-        return False
-    drugs = [drug for drug in items if isinstance(drug, dict) and "unit" not in drug]
-    return any("amount" in drug and not any(map(str.isalpha, str(drug["amount"]))) for drug in drugs)
-
-
-def _digest_of(handles: Mapping[bytes, Sequence[int]]) -> int:
-    """Return a number that changes when a note is added, replaced or detached."""
-    return sum(hash((record, *record_handles)) for record, record_handles in handles.items())
-
-
-def notes_for(row: CheckedRow, record: bytes, *, is_sealed: bool, second_id: bool) -> list[NewNote]:
-    """Return the notes that say that a row became a record."""
-    notes = [NewNote(row.ids.import_id, record, row.digest, is_sealed)]
-    if second_id and row.ids.without_source:
-        notes.append(NewNote(row.ids.without_source, record, row.digest, is_sealed, in_origin=False))
-    return notes
+    def _move_other_members(self) -> None:
+        for record in filter(self.reader.stands, self.register.members):
+            if record not in self.bookkeeping and self.reader.rows[record]["register"] != self.register.name:
+                self._move(record)

@@ -17,14 +17,18 @@ from node.app.tables.importing.checked_rows import CheckedRow
 from node.app.tables.importing.guards import find_stopping_error
 from node.app.tables.importing.item_remarks import doubt_heading, doubt_unit_in_note
 from node.app.tables.importing.known_seizures import KnownSeizures
-from node.app.tables.importing.options import RowCounts, RowWithRecord
-from node.app.tables.importing.plan import ImportPlan
+from node.app.tables.importing.options import PlannedRow, RowCounts
+from node.app.tables.importing.plan import LISTED_MAX, ImportPlan
+from node.app.tables.importing.planned_rows import describe_correction, describe_gone, summarize_row
+from node.app.tables.importing.registers import Register
+from node.app.tables.importing.unknown_columns import list_unknown_columns
 from node.app.tables.importing.wanted_import import doubt_unwanted_list, warn_of_wanted_list
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.app.tables.rows.row_fields import cell_at, has_lost_letter
 from node.app.tables.rows.row_sorter import SortedRow, TotalDifference
 from node.app.tables.table_rows import Table
+from node.app.tables.wanted_columns import is_wanted_list
 from node.app.tables.workbooks.layout import cell_name
 from node.text.notices import Notice, notice_of
 from protocol.codec import Value
@@ -82,21 +86,26 @@ class ImportPreview:
     sums: tuple[DrugTotal, ...]  # the largest first
     samples: tuple[tuple[int, Mapping[str, Value]], ...]  # the line and fields of the first valid rows
     problems: tuple[tuple[int, Notice], ...]  # the first refused rows
-    set_aside: tuple[RowWithRecord, ...]  # the first withheld and changed rows
-    disputes: tuple[RowWithRecord, ...]  # the first rows that change what an officer has changed too
+    register: Register
+    fingerprint: str
+    new: tuple[PlannedRow, ...]  # the first, if the register has earlier rows
+    changes: tuple[PlannedRow, ...]
+    gone: tuple[PlannedRow, ...]
+    set_aside: tuple[PlannedRow, ...]  # the first rows that are withheld, or cannot correct their records
+    disputes: tuple[PlannedRow, ...]  # the first rows that change what an officer has changed too
     has_questions: bool  # some rows are refused only until a person says what a value means
-    vanished: int  # records from this file or source whose rows it no longer has
-    repeated: int  # new rows that say the same as a record from another file
-    cannot_retract: bool  # the whole source was given, but a refused row has no key
-    is_node_outdated: bool  # it withholds nothing until it is restarted
+    missing_count: int  # rows that seem to be gone, but a refused row may be one of them
+    breaks_off: bool
     unknown_regions: int  # new seizures that get no region
     on_record: KnownSeizures  # among the new rows of a table for UNODC
     doubts: tuple[tuple[int, str], ...]  # the line and a sentence for each doubtful value that would be signed
     telling_columns: tuple[str, ...] = ()  # from `preview_import`: a sentence for each that a person must decide
     unitless: Mapping[str, str] = field(default_factory=dict)  # likewise: see `find_unitless_amounts`
+    missing_address: Mapping[str, str] = field(default_factory=dict)  # likewise: fields, each with the last answer
     wanted: tuple[Notice, ...] = ()  # from `preview_import`, if it compares
     stop: Notice | None = None  # why the import would stop
     list_warnings: tuple[Notice, ...] = ()  # about a wanted list
+    unknown_columns: tuple[str, ...] = ()  # of a wanted list, about which nobody has decided
     unwanted_list: Notice | None = None  # says that it looks like a wanted list, although it is read as another type
     heading_doubts: tuple[tuple[int, str], ...] = ()  # by line, what a title or note says that no row gets
     stamped_mark: str = ""  # that every record gets, because it is stamped on the table
@@ -120,6 +129,11 @@ class ImportPreview:
     kept_values: Cells = Cells()  # that are not understood, and go into the notes
 
     @property
+    def left_out_columns(self) -> tuple[str, ...]:
+        """The columns that have a name and a value, and are not read."""
+        return tuple(column.name for column in self.unread if column.name and column.example)
+
+    @property
     def unlisted_drugs(self) -> list[str]:
         """The drugs in the new rows that are not on the list, and so have codes of their own."""
         listed = {*substance_codes(), "other"}
@@ -133,7 +147,7 @@ class PreviewBuilder:
     """
 
     def __init__(self, session: Session, table: Table | None, *, with_values: bool) -> None:
-        sources = table.map.sources if table else ()
+        self._session, sources = session, table.map.sources if table else ()
         constants = {source.field: source.value for source in sources if not source.columns}
         self._ranges = {
             source.field: _Range(source.field, constants.get(source.field.rpartition(".")[0] + ".substance", ""))
@@ -158,27 +172,30 @@ class PreviewBuilder:
         sums, unknown_regions = _sum_new_rows(plan)
         table = plan.table
         has_questions = plan.has_questions or bool(table and can_ask() and _is_open(table, plan))
-        cannot_retract = plan.options.whole and bool(plan.gone) and plan.has_unidentified_rows
+        new_rows = islice(plan.new_rows, LISTED_MAX if plan.register.members else 0)
         stopping_error = find_stopping_error(plan) if plan.options.dry_run else None
         preview = ImportPreview(
             file_name=plan.file_name,
             type=plan.options.type or "",
             counts=plan.counts(),
             sums=sums,
-            samples=tuple(self._samples),
+            samples=tuple(sample for sample in self._samples if sample[0] not in dict(plan.problems)),
             problems=tuple(plan.problems),
-            set_aside=plan.rows_set_aside(),
+            register=plan.register,
+            fingerprint=plan.fingerprint(),
+            new=tuple(summarize_row(new.row.line, b"", "new", new.row.fields) for new in new_rows),
+            changes=tuple(describe_correction(self._session, change) for change in plan.corrections),
+            gone=tuple(describe_gone(self._session, plan.reader, plan.gone)),
+            set_aside=tuple(plan.set_aside),
             disputes=tuple(plan.disputes),
             has_questions=has_questions,
-            vanished=len(plan.gone),
-            repeated=plan.repeated,
-            cannot_retract=cannot_retract,
-            is_node_outdated=not plan.notes.is_supported,
+            missing_count=plan.missing_count,
+            breaks_off=plan.breaks_off,
             unknown_regions=unknown_regions,
             on_record=plan.on_record,
-            doubts=plan.list_doubts(),
+            doubts=tuple(plan.guard.doubts),
             stop=notice_of(stopping_error) if stopping_error else None,
-            kept_values=Cells(plan.checker.kept_count, tuple(plan.checker.kept)),
+            kept_values=Cells(plan.rows.checker.kept_count, tuple(plan.rows.checker.kept)),
             lost_letters=Cells(self._lost_count, tuple(self._lost_examples)),
         )
         return preview if table is None else self._with_table(preview, table)
@@ -203,6 +220,9 @@ class PreviewBuilder:
             stamped_mark=table.stamped_mark,
             may_strike_out=table.layout.may_strike_out,
             list_warnings=self._list_warnings,
+            unknown_columns=tuple(table.names[index].strip() for index in list_unknown_columns(table))
+            if is_wanted_list(table.map.sources)
+            else (),
             unwanted_list=doubt_unwanted_list(table),
             sheet=table.sheet.sheet,
             encoding=table.sheet.encoding,
@@ -282,7 +302,7 @@ def _sum_new_rows(plan: ImportPlan) -> tuple[tuple[DrugTotal, ...], int]:
 
     def list_seizures() -> Iterator[Mapping[str, Value]]:
         nonlocal unknown_regions
-        for new in plan.new_rows() if plan.options.type in ("seizure", None) else ():
+        for new in plan.new_rows if plan.options.type in ("seizure", None) else ():
             unknown_regions += new.row.fields.get("region") == UNKNOWN_REGION
             if new.row.type == "seizure":
                 yield new.row.fields
@@ -298,7 +318,7 @@ def _is_open(table: Table, plan: ImportPlan) -> bool:
 
 
 def _unread_columns(table: Table) -> Iterator[UnreadColumn]:
-    for index in table.unread():
+    for index in sorted({*table.unread(), *table.map.ignored(table.names)} - table.columns.read):
         name, example = table.names[index].strip(), table.first_values.get(index, "")
         if name or example:
             is_hidden = index in table.layout.hidden_columns

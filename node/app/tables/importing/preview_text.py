@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import Final
 
+from ledger.records.imported import IMPORT_FIELDS
 from ledger.records.qualifiers import AS_WRITTEN, with_qualifiers
 from ledger.search.language.gazetteer import substance_name
 from node.app.core.interaction import QuestionKind, can_ask
@@ -13,8 +14,8 @@ from node.app.forms.parse_values import UNITS
 from node.app.records.drug_totals import DrugTotal
 from node.app.tables.column_maps import SUBSTANCE
 from node.app.tables.importing.field_names import field_label
-from node.app.tables.importing.options import RowWithRecord
-from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview, UnreadColumn
+from node.app.tables.importing.planned_rows import ROWS_SHOWN, describe_row, list_rows
+from node.app.tables.importing.preview import Cells, Extreme, FieldPreview, ImportPreview
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.text.field_lines import lines_of
@@ -51,18 +52,38 @@ def preview_notices(preview: ImportPreview, *, sample_count: int) -> Iterator[No
         yield from map(Notice, filter(None, (_field_line(field, preview) for field in preview.fields)))
         if labels := [*preview.map.own_labels(preview.header).values()]:
             yield Notice(_("kept as own fields: {columns}").format(columns=abbreviate_list(labels, 30)))
-            if preview.counts.known and not preview.map.option("key"):
-                yield Notice(_("rows that were imported before do not get own fields that they lack"))
-        unread = [column.name for column in preview.unread if _is_worth_naming(column)]
-        if unread:
-            yield Notice(_("left out: {columns}").format(columns=abbreviate_list(unread, 30)))
         if preview.sheet:
             yield Notice(_("sheet: {name}").format(name=preview.sheet))
         else:
             yield Notice(_("encoding: {name}").format(name=_encoding_name(preview.encoding)))
     if not can_ask():
         yield from samples
-    yield from outcome_notices(preview)
+
+
+def describe_left_out_columns(preview: ImportPreview) -> list[Notice]:
+    columns = preview.left_out_columns
+    return [Notice(_("left out: {columns}").format(columns=abbreviate_list(columns, 30)))] if columns else []
+
+
+def describe_register(preview: ImportPreview) -> str:
+    """Say which register a table belongs to; "" if that is of no consequence."""
+    register = preview.register
+    if register.members:
+        text = _("This is the next edition of «{name}».") if register.expected else _("This adds to «{name}».")
+        return text.format(name=register.name)
+    if register.overlap is None:
+        return ""
+    text = _("This is a new register, and ends nothing. Rows that it has of «{name}»: only {shared} of {size}.")
+    return text.format_map(register.overlap._asdict())
+
+
+def edition_notices(preview: ImportPreview) -> Iterator[Notice]:
+    """Yield the register, and how the table differs from it."""
+    if text := describe_register(preview):
+        yield Notice(text)
+    yield from list_rows(_("new: {count}"), preview.new[:ROWS_SHOWN], preview.counts.new)
+    yield from list_rows(_("changed: {count}"), preview.changes)
+    yield from list_rows(_("gone: {count}"), preview.gone)
 
 
 def outcome_notices(preview: ImportPreview) -> Iterator[Notice]:
@@ -74,7 +95,8 @@ def outcome_notices(preview: ImportPreview) -> Iterator[Notice]:
     text = _(
         "new: {new}, known: {known}, changed: {changed}, withheld: {withheld}, hidden: {hidden}, refused: {refused}"
     )
-    yield Notice(text.format_map(asdict(counts) | {"changed": counts.changed + counts.corrected}))
+    text = text.format_map(asdict(counts) | {"changed": counts.changed + counts.corrected})
+    yield Notice(f"{text}, {_('gone: {count}').format(count=len(preview.gone))}" if preview.gone else text)
 
 
 def left_out_notices(preview: ImportPreview, *, rows_max: int, chars_max: int = _ROW_CHARS) -> Iterator[Notice]:
@@ -108,11 +130,6 @@ def _difference_warnings(preview: ImportPreview) -> Iterator[Notice]:
         yield Notice(text.format(line=line, total=f"{drug} {total}".strip(), sum=added))
     if more := len(preview.differences[_LISTED_MAX:]):
         yield Notice(_("more totals that differ from their rows: {count}").format(count=more))
-
-
-def _is_worth_naming(column: UnreadColumn) -> bool:
-    """Return whether to list a column that is left out. A person's screen has no room for the empty ones."""
-    return bool(column.name) and (bool(column.example) or not can_ask())
 
 
 def _field_line(field: FieldPreview, preview: ImportPreview) -> str:
@@ -158,7 +175,7 @@ def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
     """Yield a record as it would be signed."""
     yield Notice(_("line {line} would be signed as:").format(line=line))
     if not can_ask():
-        lines = [(name, text) for name, text in lines_of(dict(fields), "") if name not in ("import_id", "import_file")]
+        lines = [(name, text) for name, text in lines_of(dict(fields), "") if name not in IMPORT_FIELDS]
     else:
         shown_fields = with_qualifiers(fields)
         texts = {
@@ -188,6 +205,10 @@ def list_table_risks(preview: ImportPreview) -> Iterator[tuple[QuestionKind, Not
     if preview.may_strike_out:
         text = _("a style rule may show some cells as struck out; hamkor reads them like all others")
         yield QuestionKind.STRUCK_OUT, Notice(text)
+    if preview.unknown_columns:
+        text = _("these columns are not known, and are left out, although one of them may end a search: {names}")
+        advice = _('in a column map, give each to a field such as "wanted.details", or to [options] ignore = ["NAME"]')
+        yield QuestionKind.COLUMN, replace(_naming(text, preview.unknown_columns), advice=advice)
     if preview.unwanted_list is not None:
         yield QuestionKind.NOT_WANTED, preview.unwanted_list
 
@@ -256,35 +277,19 @@ def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
     counts = preview.counts
     if preview.stop is not None:
         yield preview.stop
-    yield from with_rest(map(set_aside_notice, preview.disputes[:_SUMS_MAX]), len(preview.disputes))
+    yield from with_rest(map(describe_row, preview.disputes[:_SUMS_MAX]), len(preview.disputes))
     if counts.restored:
         yield Notice(_("records to restore, because their rows are back: {count}").format(count=counts.restored))
-    if counts.gone:
-        text = _("records to retract, because the source no longer has their rows: {count}")
-        yield Notice(text.format(count=counts.gone))
-    elif preview.cannot_retract:
-        yield Notice(
-            _(
-                "nothing is retracted, because a refused row has no key: it may be one of the rows that seem to be "
-                "missing"
-            )
-        )
-    elif preview.vanished and counts.new and not (preview.map and preview.map.option("key")):
-        text = _(
-            "earlier rows that are no longer in {file}: {count}. If they were only changed, they are now counted twice"
-        )
-        yield Notice(text.format(file=preview.file_name, count=preview.vanished))
-    if preview.repeated:
-        text = _("new rows with the same content as a record imported earlier: {count}. They may be counted twice")
-        yield Notice(text.format(count=preview.repeated))
+    if preview.breaks_off:
+        yield Notice(_("the file breaks off in its last line, so it corrects and retracts nothing"), is_alarm=True)
+    elif preview.missing_count:
+        text = _("rows that seem to be gone: {count}. None counts as gone, because a refused row may be one of them")
+        yield Notice(text.format(count=preview.missing_count), is_alarm=True)
     if preview.on_record.rows:
         text = _("rows that may be seizures which are on record already: {count}. If so, they are counted twice")
         yield Notice(text.format(count=preview.on_record.rows))
     if not preview.on_record.is_complete:
         yield Notice(_("not all rows could be compared with the seizures on record, so some may be counted twice"))
-    if preview.is_node_outdated:
-        text = _("the running node is an older version, so rows of erased records are not withheld")
-        yield Notice(text, _("restart the node"))
 
 
 def _naming(template: str, names: Sequence[str]) -> Notice:
@@ -303,24 +308,6 @@ def with_rest(notices: Iterable[Notice], total: int) -> list[Notice]:
 
 def problem_notice(line: int, reason: Notice) -> Notice:
     return replace(reason, text=_("line {line}: {reason}").format(line=line, reason=reason.text))
-
-
-def set_aside_notice(row: RowWithRecord) -> Notice:
-    """Say why a row was withheld, or that it has changed."""
-    text = {
-        "outdated": _("the row has an earlier value of record {id}, which stays as it is"),
-        "erased": _("withheld, because its record {id} was erased"),
-        "closed": _("withheld, because its record {id} is closed and will be erased"),
-        "retracted": _("withheld, because its record {id} was retracted"),
-        "changed": _("the row has changed since it was imported as record {id}, and is left out"),
-        "disputed": _("the row and an officer have changed the same value of record {id}; the officer's stays"),
-    }[row.why].format(id=row.record.hex()[:10])
-    if row.changes:
-        text = _("the row differs from record {id} only in: {fields}")
-        return problem_notice(row.line, Notice(text.format(id=row.record.hex()[:10], fields="; ".join(row.changes))))
-    names = [label(name) if can_ask() else name for name in row.fields]
-    text += f" ({', '.join(names)})" if names else ""
-    return problem_notice(row.line, Notice(f"{row.key[:60]}: {text}" if row.key else text))
 
 
 def _cells_text(cells: Cells) -> str:

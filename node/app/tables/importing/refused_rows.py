@@ -36,10 +36,10 @@ class RefusedRow(NamedTuple):
     scale: str = ""  # see `RowSorter.describe_scale`
 
 
-def list_refused_rows(row: ImportedRow, reason: str, table: Table | None) -> Iterator[RefusedRow]:
-    """Yield all rows of a refused record. Columns that were hidden or left out are empty, and lose their names."""
+def list_refused_rows(row: ImportedRow, table: Table | None) -> Iterator[RefusedRow]:
+    """Yield all rows of a record, for `with_reason`. Hidden and ignored columns are empty, and lose their names."""
     if table is None:
-        yield RefusedRow(row.line, [*map(str, row.cells)], row.known_as, reason)
+        yield RefusedRow(row.line, [*map(str, row.cells)], row.known_as, "")
         return
     columns, scale = table.columns_for([*row.header]), table.sorter.describe_scale(row.line)
     left_out = (table.layout.hidden_columns | columns.map.ignored(row.header)) - columns.read - {columns.why}
@@ -50,11 +50,17 @@ def list_refused_rows(row: ImportedRow, reason: str, table: Table | None) -> Ite
 
     header = copy(row.header)
     first, *later = (copy(spell_out_cells(columns.all_plans, cells)) for cells in (row.cells, *(row.later_rows or ())))
-    if any(cell.startswith(TO_BE_FIXED) for cells in (first, *later) for cell in cells):
-        reason = "; ".join(dict.fromkeys([reason, describe_fixing()]))
-    yield RefusedRow(row.line, first, row.known_as, UNCLEAR_MARK * row.is_unclear + reason, header, scale)
+    yield RefusedRow(row.line, first, row.known_as, UNCLEAR_MARK * row.is_unclear, header, scale)
     for line, cells in enumerate(later, row.line + 1):
         yield RefusedRow(line, cells, f"{row.known_as}{LATER_MARK}{line}", "", header, scale)
+
+
+def with_reason(rows: Sequence[RefusedRow], reason: str, register: str) -> list[RefusedRow]:
+    """Return the rows of a record, the first with the reason why it is refused. Once fixed, it joins `register`."""
+    rows = [row._replace(known_as=f"{register} {row.known_as}") for row in rows]
+    if any(cell.startswith(TO_BE_FIXED) for row in rows for cell in row.cells):
+        reason = "; ".join(dict.fromkeys([reason, describe_fixing()]))
+    return [*(row._replace(reason=row.reason + reason) for row in rows[:1]), *rows[1:]]
 
 
 def was_to_be_sealed(table: Table) -> bool:

@@ -1,34 +1,66 @@
 """Turns the rows of an import into the changes that the write path checks and signs."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Final, cast
 
-from ledger.records.document import FIELD
+from node.app.core.interaction import notify, progress
 from node.app.core.session import Session
 from node.app.tables.importing.changed_rows import Correction
-from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.checked_rows import NewRow
 from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.limits import batches
 from node.app.writing.change import RecordChange, apply_step
+from node.app.writing.path import write_changes
+from node.app.writing.read import step_draft
 from node.app.writing.target import Target
+from node.text.i18n import _
+from protocol.body import encode_step
+from protocol.codec import Value
 from protocol.compartment import Definition, Space
 from protocol.entry import EntryId
 from protocol.frame import Draft
 
+_STEPS_AT_ONCE: Final = 1000  # between two displays of the progress
 
-def to_record(row: CheckedRow, readers: list[str]) -> RecordChange:
-    return RecordChange(row.type, row.fields, ("record", row.body, ()), row.fields, readers=readers, is_imported=True)
-
-
-def bare_target(session: Session, record: bytes) -> Target:
-    """Return one of the agency's records for a step that needs none of its content, which saves reading it."""
-    return Target(EntryId(record), "", session.key[1].agency, "", record.hex(), {}, {}, {}, {})
+Step = tuple[bytes, str, Mapping[str, Value]]  # a record, the name of a step on it, and that step's fields
 
 
-def corrected_target(session: Session, correction: Correction) -> Target:
-    values, mark, cause = correction.before
-    target = bare_target(session, correction.record)
-    live = {FIELD + "handling": correction.handling_steps}
-    return replace(target, type=correction.row.type, values=dict(values), marked=mark, cause=cause, live=live)
+def to_record(new: NewRow, readers: list[str]) -> RecordChange:
+    fields = new.row.fields
+    return RecordChange(new.row.type, fields, ("record", new.body, ()), fields, readers=readers, is_imported=True)
+
+
+def list_correcting_steps(change: Correction, bookkeeping: Mapping[str, Value]) -> Iterator[Step]:
+    """The index finds an edition's change of tags by the correction that follows it."""
+    tags = {*change.facts.target.tags}
+    if differences := {
+        name: [*sorted(one)] for name, one in (("add", change.tags - tags), ("remove", tags - change.tags)) if one
+    }:
+        yield change.record, "tag", cast("dict[str, Value]", differences)
+    yield change.record, "amend", {"set": {**bookkeeping, **change.values}}
+
+
+def draft_step(reader: RecordReader, step: Step) -> tuple[Target, Draft]:
+    """Return a step with its record. Raises UsageError if it is too large."""
+    record, name, fields = step
+    if (name != "retract" or reader.rows[record]["is_touched"]) and (facts := reader.facts(record)):
+        return facts.target, step_draft(facts.target, name, fields)
+    target = Target(EntryId(record), "", reader.agency, "", record.hex(), {}, {}, {}, {})  # which saves reading it
+    return target, ("step", encode_step(target.record, name, fields), (target.record,))
+
+
+def write_steps(session: Session, reader: RecordReader, steps: Sequence[Step]) -> None:
+    """Sign steps on records that the reader has loaded, and show the progress."""
+    done = 0
+    with progress(_("rows")) as bar:
+        for batch in batches(steps, _STEPS_AT_ONCE):
+            drafts = [draft_step(reader, step) for step in batch]
+            bar.clear()
+            for changes in read_row_steps(session, reader, drafts):
+                for notice in write_changes(session, changes).notices:
+                    notify(notice)
+            bar.count(done := done + len(batch), len(steps))
 
 
 def read_row_steps(

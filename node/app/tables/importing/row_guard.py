@@ -4,17 +4,19 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
+from keys.errors import UsageError
 from node.app.core.interaction import RISKS, QuestionKind, Unranked, choose, is_accepted_unasked, with_flag
 from node.app.core.session import Session
 from node.app.forms.value_doubts import ValueDoubts
 from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.changed_rows import Correction
-from node.app.tables.importing.checked_rows import CheckedRow
+from node.app.tables.importing.checked_rows import NewRow
 from node.app.tables.importing.doubtful_cells import doubt_cells
 from node.app.tables.importing.item_remarks import doubt_own_lots, doubt_remark, doubt_second_weighing
+from node.app.tables.importing.read_rows import ReadRow
 from node.app.tables.importing.record_facts import RecordReader
-from node.app.tables.importing.row_changes import corrected_target, read_row_steps, to_record
-from node.app.tables.table_rows import ImportedRow, Table
+from node.app.tables.importing.row_changes import draft_step, read_row_steps, to_record
+from node.app.tables.table_rows import Table
 from node.app.writing.findings import RuleFinding
 from node.app.writing.path import WriteBatch, list_obstacles
 from node.text.i18n import _
@@ -36,11 +38,11 @@ class RowGuard:
         item_plans = table.columns.items if table else ()
         self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
         self._previous_fields: Mapping[str, Value] = {}
-        self._declined: set[Notice] = set()
+        self.unfinished_line = 0  # the last row, if it has no line end and would change or end a record
         self.doubts: list[tuple[int, str]] = []  # by line, about the rows that are signed all the same
         self.has_questions = False
 
-    def find_refusals(self, rows: Sequence[tuple[ImportedRow, CheckedRow | Correction]]) -> dict[int, Notice]:
+    def find_refusals(self, rows: Sequence[tuple[ReadRow, NewRow | Correction]]) -> dict[int, Notice]:
         """Return, by line, why some of these new and changed rows must not be signed."""
         obstacles = self._list_obstacles([planned for _source, planned in rows])
         refusals = {}
@@ -52,22 +54,28 @@ class RowGuard:
                 self.doubts += [(source.line, finding.notice.text) for finding in findings]
         return refusals
 
-    def _list_obstacles(self, rows: Sequence[CheckedRow | Correction]) -> dict[int, list[RuleFinding]]:
-        session = self._session
-        new_rows = [row for row in rows if isinstance(row, CheckedRow)]
-        lines, changes = [row.line for row in new_rows], [to_record(row, self._readers) for row in new_rows]
-        corrections = {row.record: row for row in rows if isinstance(row, Correction)}
-        steps = [(corrected_target(session, correction), correction.draft) for correction in corrections.values()]
-        for group in read_row_steps(session, self._reader, steps):
+    def _list_obstacles(self, rows: Sequence[NewRow | Correction]) -> dict[int, list[RuleFinding]]:
+        obstacles, steps = defaultdict[int, list[RuleFinding]](list), []
+        new_rows = [new for new in rows if isinstance(new, NewRow)]
+        lines, changes = [new.row.line for new in new_rows], [to_record(new, self._readers) for new in new_rows]
+        corrections = {row.record: row for row in rows if isinstance(row, Correction) and row.values}
+        for record, correction in corrections.items():
+            try:
+                steps.append(draft_step(self._reader, (record, "amend", {"set": correction.values})))
+            except UsageError as error:
+                obstacles[correction.row.line].append(RuleFinding.refusal(error))
+        for group in read_row_steps(self._session, self._reader, steps):
             lines += (corrections[step.target.record].row.line for step in group if step.target)
             changes += group
-        return defaultdict(list, zip(lines, list_obstacles(session, changes, self._batch), strict=True))
+        obstacles.update(zip(lines, list_obstacles(self._session, changes, self._batch), strict=True))
+        return obstacles
 
-    def _doubt_values(self, planned: CheckedRow | Correction) -> Iterator[RuleFinding]:
+    def _doubt_values(self, planned: NewRow | Correction) -> Iterator[RuleFinding]:
         """Yield what only a table can get wrong, and what is doubted in any record's new values."""
-        fields, before = (
-            (planned.fields, {}) if isinstance(planned, CheckedRow) else (planned.row.fields, planned.before[0])
-        )
+        fields, before = planned.row.fields, {} if isinstance(planned, NewRow) else planned.facts.values
+        if planned.row.line == self.unfinished_line:
+            text = _("the file ends in this row without a line end, so the row may have been cut off")
+            yield RuleFinding(Notice(text), QuestionKind.CUT_OFF)
         for kind, text in self._value_doubts.describe(fields, before):
             yield RuleFinding(Notice(text), kind)
         if "items" in fields and fields["items"] != before.get("items"):
@@ -80,7 +88,7 @@ class RowGuard:
             yield from (RuleFinding(Notice(text), QuestionKind.AMOUNT) for text in texts)
         self._previous_fields = fields
 
-    def _find_refusal(self, source: ImportedRow, findings: Sequence[RuleFinding]) -> Notice | None:
+    def _find_refusal(self, source: ReadRow, findings: Sequence[RuleFinding]) -> Notice | None:
         if error := next((finding.notice for finding in findings if finding.error), None):
             return error
         session = self._session
@@ -91,14 +99,16 @@ class RowGuard:
                 return with_flag(kind, warning)
             if not self._may_ask:
                 self.has_questions = True
-            elif warning in self._declined or not self._ask(source, warning):
-                self._declined.add(warning)
+            elif not self._ask(source, warning):
                 return warning
             else:
                 session.accepted_warnings.add(warning)
         return None
 
-    def _ask(self, source: ImportedRow, warning: Notice) -> bool:
+    def _ask(self, source: ReadRow, warning: Notice) -> bool:
         text = _("line {line}: {reason}").format(line=source.line, reason=warning.text)
         question = CellQuestion(text, line=source.line, cells=source.cells)
-        return choose(question, Unranked([_("sign it as it is"), _("leave it out")])) == 0
+        options, choices = Unranked([_("sign it as it is"), _("leave it out")]), self._session.memory.choices
+        if (key := (warning.text, options)) not in choices:
+            choices[key] = choose(question, options)
+        return choices[key] == 0

@@ -8,7 +8,7 @@ from typing import IO, Any, Final, Generic, TypeVar
 from keys.errors import LocalError
 
 _Element = TypeVar("_Element", bound=tuple[Any, ...])
-_IN_MEMORY_MAX: Final = 25_000  # about 70 MB of records
+_IN_MEMORY_MAX: Final = 12_000  # about 40 MB of rows
 
 
 class Spool(Generic[_Element]):

@@ -21,11 +21,7 @@ def list_unknown_columns(table: Table) -> list[int]:
     values, agency_column = table.first_values, find_agency_column(table)
     unread = (index for index in table.unread() if index in values and index not in table.layout.hidden_columns)
     named = (index for index in unread if table.names[index].strip() and index != agency_column)
-    return [index for index in named if not _numbers_rows(index, values[index])]
-
-
-def _numbers_rows(index: int, first_value: str) -> bool:
-    return index == 0 and first_value in ("1", "1.")
+    return [index for index in named if not (index == 0 and (values[0] in ("1", "1.") or table.columns.numbers_rows))]
 
 
 def ask_about_unknown_columns(table: Table, readers: str) -> Table:

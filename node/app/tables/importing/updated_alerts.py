@@ -77,33 +77,14 @@ def describe_updated_alerts(gone: Mapping[bytes, str], changed: Mapping[bytes, s
     ]
 
 
-def warn_before_undo(session: Session, node: Node, reader: RecordReader, records: Sequence[bytes]) -> list[Notice]:
+def warn_before_undo(session: Session, reader: RecordReader, records: Sequence[bytes]) -> list[Notice]:
     """Name the officers' targets that end if these imported records are retracted, and their updates that do not."""
-    alerts = {record: facts for record, facts in reader.touched(node, records).items() if facts.target.type == "alert"}
+    alerts = {facts.record: facts for facts in reader.list_touched(records) if facts.target.type == "alert"}
     text = _("An officer has added a target to alert {id}. That will no longer be wanted either.")
     notices = [
         Notice(text.format(id=facts.target.short), command=f"hamkor show {facts.target.short}", is_alarm=True)
         for facts in alerts.values()
         if has_added_target(facts)
     ]
-    return [*notices, *map(describe_remaining_update, find_updates_in_force(session, node, [*alerts]).values())]
-
-
-def warn_of_ended_alerts(session: Session, restored: Sequence[bytes]) -> list[Notice]:
-    """Name each alert whose row is back, and that stays ended because an officer has cancelled it."""
     with session.node() as node:
-        records = load_states_by_id(ReadingNode(session, node), map(bytes.hex, restored), {}, is_shown=False)
-        replaced = [bytes.fromhex(id_) for id_, record in records.items() if record["cause"] == "replaced"]
-        updated = find_updates_in_force(session, node, replaced)
-    text = _("The row of alert {id} is back, but its targets are NOT wanted: an officer has ended that alert.")
-    return [
-        Notice(
-            text.format(id=id_[:7]),
-            _("If they are wanted again, give the row a new key, or send a new alert."),
-            is_alarm=True,
-            kind="not_in_force",
-            records=(id_,),
-        )
-        for id_, record in records.items()
-        if record["cause"] in ("cancelled", "replaced") and bytes.fromhex(id_) not in updated
-    ]
+        return [*notices, *map(describe_remaining_update, find_updates_in_force(session, node, [*alerts]).values())]

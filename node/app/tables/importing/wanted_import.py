@@ -1,6 +1,6 @@
 """Asks for whom a wanted list is, and warns of one that would make nobody wanted or would ring too often."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
 from shlex import quote
@@ -9,7 +9,7 @@ from typing import Final
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.folding import fold
-from node.app.core.interaction import ask_text, can_ask
+from node.app.core.interaction import agreed, ask_text, can_ask
 from node.app.core.session import Session
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.table_rows import Table
@@ -29,12 +29,24 @@ def list_missing_address(column_map: Map) -> list[str]:
     return [field for field in ADDRESS_FIELDS if field not in given] if is_wanted_list(column_map.sources) else []
 
 
+def read_address(column_map: Map) -> dict[str, str]:
+    """Return the addressees and the instruction that the map of a wanted list gives all rows, by their fields."""
+    sources = column_map.sources if is_wanted_list(column_map.sources) else ()
+    return {source.field: source.value for source in sources if source.field in ADDRESS_FIELDS and not source.columns}
+
+
 def without_address(column_map: Map) -> Map:
-    """Return a remembered map without the answers that held for one list only."""
-    if not is_wanted_list(column_map.sources):
+    address = read_address(column_map)
+    return replace(column_map, sources=tuple(source for source in column_map.sources if source.field not in address))
+
+
+def offer_last_address(column_map: Map, last: Mapping[str, str]) -> Map:
+    """Return the map with the last list's addressees and instruction, if a person wants those again."""
+    if not (last and can_ask()):
         return column_map
-    kept = (source for source in column_map.sources if source.columns or source.field not in ADDRESS_FIELDS)
-    return replace(column_map, sources=tuple(kept))
+    question = _("As last time: {address}?").format(address="; ".join(f"«{text}»" for text in last.values()))
+    added = (FieldSource(field, value=text) for field, text in last.items())
+    return replace(column_map, sources=(*column_map.sources, *added)) if agreed(question) else column_map
 
 
 def complete_address(session: Session, column_map: Map, *, to: str = "", instruction: str = "") -> Map:

@@ -19,10 +19,10 @@ from node.app.tables.headers.header_names import (
     unit_named,
     with_unit_last,
 )
-from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field
+from node.app.tables.rows.row_fields import NO_MARKING, FieldPlan, cell_at, plan_field, read_shown_text
 from node.app.tables.wanted_columns import WANTED_PERSON
 from protocol.codec import Value
-from protocol.own_fields import OWN
+from protocol.own_fields import OWN, spell_label
 from protocol.schema import type_schema
 
 WHY: Final = "hamkor: why refused"  # columns of a table of refused rows
@@ -105,11 +105,14 @@ class HeaderColumns:
         """Return the text in a row's key column; "" if there is none."""
         return "" if self.key is None else str(cell_at(cells, self.key))
 
-    def read_own(self, cells: Sequence[str]) -> dict[str, Value]:
-        """Return a row's own fields. They have no plans, so that nothing takes them for an amount or a date."""
+    def read_own(self, cells: Sequence[str], line: int) -> dict[str, Value]:
+        """Return a row's own fields as the clerk sees them. Raises UsageError.
+
+        They have no plans, so that nothing takes them for an amount or a date.
+        """
         own: dict[str, Value] = {}
         for index, label in self.own.items():
-            add_own_text(own, label, str(cell_at(cells, index)))
+            add_own_text(own, label, read_shown_text(cells, index, line))
         return own
 
     def were_one_record(self, first: Sequence[str], later: Sequence[str]) -> bool:
@@ -174,11 +177,16 @@ class HeaderColumns:
     @cached_property
     def numbers_seizures(self) -> bool:
         """Whether the first column has the running numbers of seizures."""
-        return self.type == "seizure" and _RUNNING_NUMBER.fullmatch(same_name(cell_at(self.names, 0))) is not None
+        return self.type == "seizure" and self.numbers_rows
+
+    @property
+    def numbers_rows(self) -> bool:
+        return _RUNNING_NUMBER.fullmatch(same_name(cell_at(self.names, 0))) is not None
 
 
 def add_own_text(own: dict[str, Value], label: str, text: str) -> None:
     """Add a cell's text to the own fields. Several columns or rows with one label give a line each."""
+    label = spell_label(label, own)
     earlier = str(own.get(label, ""))
     if text and f"\n{text}\n" not in f"\n{earlier}\n":
         own[label] = f"{earlier}\n{text}".lstrip()

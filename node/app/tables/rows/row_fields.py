@@ -27,7 +27,8 @@ from node.app.tables.column_maps import FieldSource, Map, schema_of
 from node.app.tables.read_workbook import FormattedNumber, NumberCell
 from node.app.tables.rows.wrapped_lines import several_names_error, unwrap, unwrap_own_name
 from node.app.tables.wanted_columns import WANTED_PERSON
-from node.app.tables.workbooks.layout import SCALED, cell_name
+from node.app.tables.workbooks.layout import NO_RESULT, SCALED, cell_name
+from node.text.i18n import noted
 from protocol.codec import Value
 from protocol.field_meanings import fields_holding
 from protocol.schema import Schema, resolve, type_schema
@@ -401,8 +402,8 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     text = cleaned(cells[index]) if index < len(cells) else ""
     if not text or text in plan.source.values:
         return text
-    if text[0] == "#" and (_ERROR_CELL.fullmatch(text) or text.startswith(TO_BE_FIXED.strip())):
-        raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
+    if text[0] == "#":
+        _refuse_error(text, index, line)
     if plan.source.field == "handling.tlp":
         text = _TLP.sub("", text)
         return "" if is_empty(text) or (NO_MARKING.fullmatch(text) and text.upper() not in ("GREEN", "CLEAR")) else text
@@ -426,6 +427,24 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
             text=text[:60],
         )
     return _unwrap_cell(plan, text, index, line)
+
+
+def _refuse_error(text: str, index: int, line: int) -> None:
+    if text == NO_RESULT:
+        message = noted("cell {cell} has a formula without a result; open the file in a spreadsheet, and save it again")
+        raise UsageError(message, cell=cell_name(line, index))
+    if _ERROR_CELL.fullmatch(text) or text.startswith(TO_BE_FIXED.strip()):
+        raise UsageError("cell {cell} shows the error {text}", cell=cell_name(line, index), text=text[:20])
+
+
+def read_shown_text(cells: Sequence[str], index: int, line: int) -> str:
+    """Return a cell with the word or the per cent sign that its format adds. Raises UsageError."""
+    _refuse_error(text := cell_at(cells, index), index, line)
+    if not isinstance(text, FormattedNumber):
+        return str(text)
+    if text.word == SCALED:
+        raise UsageError("cell {cell} shows another number than it holds", cell=cell_name(line, index))
+    return f"{(Decimal(text) * 100).normalize():f}%" if text.word == "%" else f"{text} {text.word}"
 
 
 def _unwrap_cell(plan: FieldPlan, text: str, index: int, line: int) -> str:

@@ -19,11 +19,12 @@ _ERROR_TEXTS: Final = {
     0x00: "#NULL!", 0x07: "#DIV/0!", 0x0F: "#VALUE!", 0x17: "#REF!", 0x1D: "#NAME?", 0x24: "#NUM!", 0x2A: "#N/A",
 }  # fmt: skip
 UNKNOWN_ERROR: Final = "#VALUE!"
+NO_RESULT: Final = "#FORMULA!"  # stands for a formula that no spreadsheet has calculated
 SCALED: Final = "?"  # the word of a format that shows another number than the stored one, or a unit that depends on it
 WITHOUT_DAY: Final = "<month>"  # the word of a format that shows a date's month and year, but not its day
 WITHOUT_MONTH: Final = "<year>"  # the word of a format that shows only the year
 STRUCK_OR_RAISED: Final = "<font>"  # in place of a word: the cell has text that is struck out, or raised as a footnote
-PADDED_NUMBER: Final = re.compile("0[0#]{6,19}")  # a format that keeps the first zero of a phone or passport
+PADDED_NUMBER: Final = re.compile("0[0#]{6,19}|0{3,6}")  # a format that keeps first zeros, as of a phone or a passport
 DIALLING_CODE: Final = re.compile(r"\+(?:99[2-8]|93|7)")  # the word of a format that shows it before a phone
 QUALIFYING_SIGN: Final = re.compile("[~≈<>≤≥±?]")
 BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others have no word (ECMA-376, part 1, 18.8.30)

@@ -10,6 +10,7 @@ from keys.patterns import TWO_LETTERS
 from node.app.tables.limits import COLUMNS_MAX, LINES_MAX, SPARE_CELLS_MAX
 from node.app.tables.workbooks.layout import (
     DIALLING_CODE,
+    NO_RESULT,
     PADDED_NUMBER,
     QUALIFYING_SIGN,
     SCALED,
@@ -113,6 +114,8 @@ class _Scanner:
         self.parser.CharacterDataHandler = None
         self._columns = _after(self._columns.stop, attributes.get("table:number-columns-repeated"))
         if "office:value-type" not in attributes:
+            if "table:formula" in attributes and "calcext:value-type" not in attributes:
+                self.layout.add_value(self._lines.start, self._columns.start, error=NO_RESULT)
             return
         layout, line, column = self.layout, self._lines.start, self._columns.start
         layout.add_value(self._lines.stop - 1, self._columns.stop - 1)

@@ -10,6 +10,7 @@ from zipfile import ZipFile
 
 from node.app.tables.workbooks.layout import (
     BUILT_IN_FORMATS,
+    NO_RESULT,
     STRUCK_OR_RAISED,
     UNKNOWN_ERROR,
     SheetLayout,
@@ -149,6 +150,9 @@ def scan_sheet(archive: ZipFile, name: str, member: str, struck_texts: AbstractS
     """Return the layout of the sheet in the archive's file `member`."""
     layout = SheetLayout(name)
     scanner = _Scanner(layout, _format_words(archive, layout), struck_texts)
+    settings = _elements(archive, workbook_member(archive), "calcPr")
+    if any(setting.get("fullCalcOnLoad") in _TRUE for setting in settings):  # programs then store 0 as every result
+        scanner.missing_results.add("0")
     if member:
         with scanner.layout.scanning():
             parse_xml(archive, member, scanner.parser, scanner.position)
@@ -167,6 +171,8 @@ class _Scanner:
         self._line, self._column = 0, -1
         self._is_error = self._is_in_text = False
         self._merge_count = 0
+        self._result, self._is_text_result = "", False  # of the current cell, if it has a formula
+        self.missing_results, self._is_in_cells = {""}, True
 
     def position(self) -> tuple[int, int]:
         return self._line + self._merge_count, self._column  # merges come after all cells
@@ -180,6 +186,9 @@ class _Scanner:
             self.layout.add_value(self._line, self._column, self._word, UNKNOWN_ERROR if self._is_error else "")
             if self._is_error:
                 self.parser.CharacterDataHandler = self._error_text
+        elif tag == "f" and not self._is_error and self._is_in_cells:
+            self._result = ""
+            self.parser.CharacterDataHandler, self.parser.EndElementHandler = self._add_to_result, self._check_result
         elif tag == "row":
             self._line, self._column = int(attributes.get("r") or self._line + 1), -1
             if attributes.get("hidden") in _TRUE:
@@ -190,6 +199,8 @@ class _Scanner:
             (first_line, column), (last_line, last_column) = map(_parse_reference, attributes["ref"].split(":", 1))
             self.layout.add_merge(first_line, last_line, column, last_column)
             self._merge_count += 1
+        elif tag == "extLst":  # which has the formulas of rules
+            self._is_in_cells = False
         elif tag in ("rPr", "font"):  # the font of a conditional format is that of no cell
             self._is_in_text = tag == "rPr"
         elif self._is_in_text and _strikes_or_raises(tag, attributes):
@@ -202,7 +213,7 @@ class _Scanner:
             self._column += 1
         if self._is_error:
             self.parser.CharacterDataHandler = None
-        self._is_error = attributes.get("t") == "e"
+        self._is_error, self._is_text_result = attributes.get("t") == "e", attributes.get("t") == "str"
         if self._struck_texts and attributes.get("t") == "s":
             self.parser.CharacterDataHandler = self._add_to_text_index
             self.parser.EndElementHandler = self._check_text_index
@@ -218,6 +229,17 @@ class _Scanner:
         self._text_index = ""
         self.parser.CharacterDataHandler = None
         self.parser.EndElementHandler = None
+
+    def _add_to_result(self, text: str) -> None:
+        self._result += text
+
+    def _check_result(self, tag: str) -> None:
+        if tag.rpartition(":")[2] == "f":
+            self._result = ""
+        elif tag.rpartition(":")[2] == "c":
+            self.parser.CharacterDataHandler = self.parser.EndElementHandler = None
+            if self._result.strip() in self.missing_results and not self._is_text_result:
+                self.layout.add_value(self._line, self._column, error=NO_RESULT)
 
     def _error_text(self, text: str) -> None:
         if self._is_error and text.startswith("#"):

@@ -37,9 +37,9 @@ _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but
 class AlertRules(AddressedRules):
     announced_steps: Sequence[str] = ("sighting",)
 
-    def redirect(self, change: RecordChange) -> RecordChange:
+    def adjust(self, change: RecordChange) -> RecordChange:
         if change.step != "sighting" or change.target is None or not change.target.end_cause:
-            return change
+            return self._with_review_day(change)
         from node.app.writing.rules.sighting import redirect_sighting  # imported late: see `_check_signal`
 
         return redirect_sighting(self.session, change, change.target)
@@ -99,7 +99,7 @@ class AlertRules(AddressedRules):
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         """Fill in a sighting, and offer a new alert what its text names and the other names of its people."""
         changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
-        changes = [self._with_review_day(self._with_other_names(change)) for change in changes]
+        changes = [self._with_other_names(change) for change in changes]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
             from node.app.writing.rules.sighting import name_untold_alerts  # imported late: see `_check_signal`
 

@@ -45,8 +45,8 @@ class Rules:
         self.now_ms = wall_ms()
         self._doubts = ValueDoubts(session)
 
-    def redirect(self, change: RecordChange) -> RecordChange:
-        """Return a step on the record for which it is meant, if that is another than it names."""
+    def adjust(self, change: RecordChange) -> RecordChange:
+        """Return a change with the record or the values that follow from it, before anything is checked or shown."""
         return change
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:

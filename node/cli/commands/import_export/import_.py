@@ -18,4 +18,7 @@ def declare(parser: Parser) -> None:
         "--map", type=Path, metavar="MAPFILE", help=_("a column map (TOML), which matches columns to fields")
     )
     add_import_options(parser)
-    parser.add_argument("--undo", metavar="NAME", help=_("retract all records imported from the file with this name"))
+    parser.add_argument(
+        "--undo", metavar="NAME", help=_("take back the latest import of a file with this name, or with this id")
+    )
+    parser.add_argument("--list", action="store_true", help=_("list your agency's imports"))

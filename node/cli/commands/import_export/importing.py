@@ -1,30 +1,36 @@
-"""Imports a table or a bundle and prints the outcome, for `hamkor import`, `import-csv` and `add`."""
+"""Imports a table or a bundle and prints the outcome, for `hamkor import` and `add`."""
 
 import shutil
 import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 from shlex import join
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
 from node.app.tables.column_maps import written_map
-from node.app.tables.import_file import import_records, retract_import
-from node.app.tables.importing.options import ImportOptions, ImportResult, RowWithRecord
+from node.app.tables.editions import UndoneEdition, list_editions, undo_edition
+from node.app.tables.import_file import import_records
+from node.app.tables.importing.options import ImportOptions, ImportResult, PlannedRow
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.bundles import print_admitted
 from node.cli.views.outcome_json import print_outcome_json
 from node.home.command_lines import command_for
+from node.text.formatting import when
 from node.text.i18n import _
 from protocol.codec import Value
 
 
-def import_file(session: TerminalSession, *, file: Path | None, undo: str | None, options: ImportOptions) -> int:
+def import_file(
+    session: TerminalSession, *, file: Path | None, undo: str | None, list_: bool, options: ImportOptions
+) -> int:
+    if list_:
+        return print_editions(session)
     if undo is not None:
         return undo_import(session, undo, options=options)
     if file is None:
@@ -68,20 +74,30 @@ def import_bundle(session: TerminalSession, *, file: Path) -> int:
     return 0
 
 
-def undo_import(session: TerminalSession, name: str, *, options: ImportOptions) -> int:
-    """Retract what the officer's agency imported from the file `name`. Exits with 1 if nothing was retracted."""
-    count = len(retract_import(session, name, is_dry_run=options.dry_run))
+def print_editions(session: TerminalSession) -> int:
+    editions = list_editions(session)
     if session.json:
-        print_outcome_json({"file": name, "retracted": count})
-    elif options.dry_run:
-        say(_("{count} records from {file} would be retracted; nothing was signed").format(count=count, file=name))
+        print_json({"editions": [asdict(edition) for edition in editions]})
+        return 0 if editions else 1
+    for edition in editions:
+        counts = _("taken back") if edition.is_undone else edition.describe_counts()
+        say(f"{edition.id}  {when(edition.time_ms)}  {edition.author}  {edition.file or _('marked')}  {counts}")
+    return 0 if editions else 1
+
+
+def undo_import(session: TerminalSession, name: str, *, options: ImportOptions) -> int:
+    """Take back an edition. Exits with 1 if there is none, or the person declines."""
+    undone = undo_edition(session, name, is_dry_run=options.dry_run)
+    counts = undone or UndoneEdition(name, 0, 0, 0)
+    if session.json:
+        print_outcome_json(asdict(counts))
     else:
-        say(_("{count} records from {file} were retracted").format(count=count, file=name))
-    return 0 if count else 1
+        say(counts.describe(is_dry_run=options.dry_run))
+    return 0 if undone else 1
 
 
 def print_import(session: TerminalSession, result: ImportResult, options: ImportOptions) -> int:
-    """Print the outcome of an import. Return 1 if rows were refused or have changed, or the person stopped."""
+    """Print the outcome of an import. Return 1 if rows were refused or left undecided, or the person stopped."""
     if result.declined_map is not None:
         note(_("nothing was written; edit this column map, and give it with --map:"))
         say(written_map(result.declined_map).rstrip())
@@ -103,6 +119,12 @@ def print_import(session: TerminalSession, result: ImportResult, options: Import
                 "withheld_count": result.counts.withheld,
                 "changed": [_set_aside_json(row) for row in result.set_aside if row.why == "changed"],
                 "changed_count": result.counts.changed,
+                "corrections": [*map(_set_aside_json, result.corrections)],
+                "gone": [{"key": row.key, "id": row.record.hex(), "summary": row.changes[0]} for row in result.gone],
+                "ended": result.counts.ended,
+                "register": result.register,
+                "edition": result.edition or None,
+                "left_out_columns": [*result.left_out_columns],
                 "left_out": [row._asdict() for row in result.left_out],
                 "left_out_counts": dict(result.left_out_counts),
                 "warnings": [warning.text for warning in result.warnings],
@@ -112,11 +134,13 @@ def print_import(session: TerminalSession, result: ImportResult, options: Import
     else:
         print_notices(result.notices)
         say(result.summary(is_dry_run=options.dry_run))
-    return 1 if result.counts.refused or result.counts.changed else 0
+    return int(result.is_unsettled)
 
 
-def _set_aside_json(row: RowWithRecord) -> dict[str, Value]:
-    details: dict[str, Value] = {"fields": list(row.fields)} if row.why == "changed" else {"why": row.why}
+def _set_aside_json(row: PlannedRow) -> dict[str, Value]:
+    details: dict[str, Value] = {"why": row.why}
+    if row.why == "changed":
+        details = {"fields": [*row.fields], "changes": [*row.changes]}
     return {"line": row.line, "key": row.key, "id": row.record.hex(), **details}
 
 

@@ -1,6 +1,7 @@
 """`hamkor log`: list entries in the order in which they arrived."""
 
 from argparse import Action, ArgumentParser, Namespace
+from typing import Final
 
 from keys.errors import UsageError
 from node.api import request
@@ -9,16 +10,18 @@ from node.api.calls.logs import FollowLogRequest, LogAnswer, LogRequest, LogRow
 from node.api.incomplete import Claim
 from node.app.auditing.questions import TimeLimits, ask_what_key_did
 from node.app.reading.reader import open_reading
-from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
+from node.cli.parsing.arguments import Parser, add_limit, add_passphrase, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import entry_line
-from node.cli.views.gaps import count_masked, print_cut_notice, print_page_notice
+from node.cli.views.gaps import choose_limit, count_masked, print_cut_notice, print_page_notice
 from node.cli.views.readings import print_readings
 from node.client import Node
 from node.text.cut_list import cut_by_option
 from node.text.i18n import _
 from protocol.limits import SEQ_MAX
+
+_ROWS: Final = 20  # for a person
 
 
 class _StoreCursor(Action):
@@ -33,7 +36,7 @@ class _StoreCursor(Action):
 def declare(parser: Parser) -> None:
     runs(parser, log, "hamkor log --follow")
     parser.add_argument("--key", metavar="KEY", help=_("one log only: a key's first digits, or a name"))
-    parser.add_argument("--limit", type=int, default=20)
+    add_limit(parser)
     parser.add_argument(
         "--since",
         type=_read_cursor_or_time,
@@ -59,24 +62,30 @@ def log(
     session: TerminalSession,
     *,
     key: str | None,
-    limit: int,
+    limit: int | None,
     since: int | str | None,
     follow: bool,
     until: str | None = None,
     cursor: int | None = None,
 ) -> int:
     """Print the newest entries, those from a cursor on, or those of a period. Exit with 1 if there are none."""
+    is_whole = limit is None and not follow and choose_limit(session, None, _ROWS) > _ROWS
+    limit = LIMIT_MAX if is_whole else _ROWS if limit is None else limit
     if isinstance(since, str) or until is not None:
         period = _read_period(since, until, cursor, follow=follow)
         return _print_period(session, key or "", period, limit, cursor or 0)
     since = since if cursor is None else cursor
     # The node refuses both ends of this range, and a request could not hold a much larger number.
     cursor = 0 if since is None else max(-1, min(since, SEQ_MAX + 1))
-    newest = since is None and not key
+    newest = since is None and not (key or is_whole)
     purpose = session.purpose()
     with open_reading(session) as node:
         answer = request.send(node, LogRequest(limit=limit, key=key or None, cursor=cursor, newest=newest, **purpose))
-        entries = answer["entries"]
+        entries = page = answer["entries"]
+        while is_whole and len(page) == limit:
+            answer = request.send(node, LogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose))
+            page, answer["entries"] = answer["entries"], entries
+            entries += page
         if session.json and not follow:
             print_json(answer)
         else:
@@ -84,7 +93,7 @@ def log(
                 _print_entry(session, entry)
             count_masked(entries)
             _print_gaps(answer)
-            if len(entries) == limit and not follow:
+            if len(entries) == limit and not (follow or is_whole):
                 _print_how_to_continue(node, answer, key, newest=newest)
         if follow:
             stream = FollowLogRequest(limit=limit, key=key or None, cursor=answer["cursor"], **purpose)

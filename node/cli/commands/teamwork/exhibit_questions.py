@@ -12,6 +12,7 @@ from node.app.case_contents.exhibit_condition import ExhibitCondition
 from node.app.core.interaction import Unranked, agreed, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.forms.defaults import other_units
+from node.app.forms.dotted_amounts import settle_amount
 from node.app.forms.item_lines import parse_grams
 from node.app.forms.questions import Answers
 from node.app.teamwork.exhibits import can_give, list_exhibits, list_gives_to_call_off, takeable_gives
@@ -149,7 +150,7 @@ def ask_condition(
 def read_grams(session: TerminalSession, field: str, text: str) -> str:
     """Return a typed mass in grams, and keep its words for the summary. A script's mass is read later."""
     session.memory.typed_words[field] = text
-    return parse_grams(text) if can_ask() else text
+    return parse_grams(text) if can_ask() else settle_amount(session, "mass_g", text)
 
 
 def _ask_mass(session: TerminalSession, default_g: str, *, is_needed: bool) -> str:

@@ -118,7 +118,9 @@ def _add_table(session: TerminalSession, *, type_: str, readers: Readers = None,
     from node.cli.commands.import_export.importing import import_file  # few files are tables
 
     assert readers is None or isinstance(readers, list), "a command line names its readers"
-    return import_file(session, file=Path(file or "-"), undo=None, options=ImportOptions(type=type_, readers=readers))
+    return import_file(
+        session, file=Path(file or "-"), undo=None, list_=False, options=ImportOptions(type=type_, readers=readers)
+    )
 
 
 def _edit_until_valid(

@@ -47,6 +47,13 @@ def strike_out(_town):
     return "import t.xlsx"
 
 
+def cut_off_last_line(town):
+    line = f"{add_table(HEADER, '04.02.2026;Бухара;героин;127')} --source journal"
+    town.ok(f"{line} --yes", "Karimov")
+    Path("t.csv").write_text(f"{HEADER}\n04.02.2026;Бухара;героин;12", "utf-8")
+    return line
+
+
 def follow_sealed_table(town):
     town.ok(f"{add_table(HEADER, '04.02.2026;Бухара;героин;127')} --to mia-hq --yes", "Karimov")
     return add_table(HEADER, "04.03.2026;Навои;опий;5")
@@ -107,6 +114,7 @@ STOPPING = {
     "value": lambda _town: f"{SEIZURE} items='опий 5 г' departure_country=RT",
     "column": lambda _town: add_table(f"{HEADER};Телефон информатора", "04.02.2026;Бухара;героин;127;+998901112233"),
     "struck-out": strike_out,
+    "cut-off": cut_off_last_line,
     "addressee": lambda town: f"evidence give {add_exhibit(town)} --to depot --seal A1 --mass 1000",
     "task-done": lambda town: f"reply {write(town, 'rfi task --to mia-hq Search', 'Tosheva')} 'Which house?'",
     "publish": follow_sealed_table,

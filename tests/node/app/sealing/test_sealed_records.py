@@ -354,7 +354,7 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         (("amend", plain, "handling.tlp=RED"), "this record is unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--edit", "--to", "scc"), "editor"),
         (operation, "would hide this"),
-        (("import-csv", table, "--type", "case", "--map", fields), "cannot be written unencrypted"),
+        (("import", table, "--type", "case", "--map", fields), "cannot be written unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--to", "scc"), "--yes"),
         ((*INTEL, f"narrative={WORD}", "--to", "unit-0,oficer 1"), "scc officer 1"),
         ((*INTEL, f"narrative={WORD}", "--to", ","), "list of readers is empty"),

@@ -125,5 +125,7 @@ def test_copy_of_a_refused_row_is_a_row_of_its_own_and_a_later_change_is_reporte
     for amount, words in (("5-6", "1 written"), ("5", "1 written"), ("6", "changed: 1")):
         Path("r.csv").write_text("\n".join([header, row.replace("трамадол;17", f"героин;{amount}"), row]))
         assert words in town.run("import r.csv --yes", "Karimov")[1]
-    town.ok("import --undo t.csv --yes", "Karimov")
+    assert "r.csv is a later edition" in town.refused("import --undo t.csv --yes", "Karimov")
+    for _edition in range(2):
+        town.ok("import --undo r.csv --yes", "Karimov")
     assert "retracted" in town.run("find трамадол")[1].lower()

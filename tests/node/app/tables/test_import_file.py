@@ -8,8 +8,9 @@ import pytest
 from keys.errors import UsageError
 from keys.keyfile import load_key_file
 from node.app.core.session import Session
+from node.app.tables.editions import undo_edition
 from node.app.tables.export_table import export_records
-from node.app.tables.import_file import import_records, retract_import
+from node.app.tables.import_file import import_records
 from node.app.tables.importing.options import ImportOptions, RowCounts
 from node.text import i18n
 from node.text.notices import Notice, notice_of
@@ -64,7 +65,7 @@ def test_table_is_previewed_imported_once_exported_and_retracted(session: Sessio
         first = import_records(session, tmp_path / "table", "march.csv", ImportOptions())
         again = import_records(session, tmp_path / "table", "march.csv", ImportOptions())
         export = export_records(session, tmp_path / "map.json", "type:seizure", "geojson")
-        retracted = retract_import(session, "march.csv", is_dry_run=False)
+        retracted = undo_edition(session, "march.csv")
     assert (first.written, first.counts) == (2, RowCounts(rows=3, new=2, refused=1))
     assert (again.written, again.counts) == (0, RowCounts(rows=3, known=2, refused=1))
     assert [line for line, _reason in first.problems] == [4]
@@ -75,7 +76,7 @@ def test_table_is_previewed_imported_once_exported_and_retracted(session: Sessio
     assert not [text for text in texts if " --" in text or "hamkor " in text]
     assert (export.records, export.without_position, len(export.notices)) == (0, 2, 2)
     assert export.notices[0].text.startswith("searched for: ")
-    assert len(retracted) == 2
+    assert retracted.retracted == 2
 
 
 def test_nothing_is_signed_when_the_person_stops_at_the_proposed_map(session: Session, tmp_path: Path) -> None:
@@ -85,8 +86,8 @@ def test_nothing_is_signed_when_the_person_stops_at_the_proposed_map(session: Se
     assert "Вещество" in result.declined_map.wanted()
     person = ScriptedPerson(agrees=True)
     with prompting(person):
-        assert retract_import(session, "march.csv", is_dry_run=True) == []
-    assert "no records to retract from a file named march.csv" in person.notices[0].text
+        assert undo_edition(session, "march.csv", is_dry_run=True) is None
+    assert "nothing to take back from march.csv" in person.notices[0].text
 
 
 def test_unknown_columns_are_reported_with_the_option_as_advice(session: Session, tmp_path: Path) -> None:

@@ -52,11 +52,12 @@ def test_nothing_is_kept_without_an_answer_and_an_answer_is_remembered(town):  #
     town.ok("import t.csv --yes", "Karimov")
     assert "own" not in only_fields(town)
     Path("t.csv").write_text(JOURNAL + "03.02.2025;Термез;опий;7;0046;Саидов\n", "utf-8")
-    with saying("keep it", "leave it out", "yes"):
+    with saying("keep it", "leave it out", "yes", "correct their records"):
         screen = town.ok("import t.csv", "Karimov")
-    assert "1 written, 1 was already imported" in screen
+    assert "corrected: 1" in screen
+    assert only_fields(town, "0045")["own"] == {"КУСП": "0045"}
     assert only_fields(town, "0046")["own"] == {"КУСП": "0046"}
-    Path("u.csv").write_text(JOURNAL.replace("0045", "0047"), "utf-8")
+    Path("u.csv").write_text(JOURNAL.splitlines()[0] + "\n09.03.2025;Навои;гашиш;9;0047;Алиев\n", "utf-8")
     with saying():
         town.ok("import u.csv", "Karimov")
     assert only_fields(town, "0047")["own"] == {"КУСП": "0047"}

@@ -4,7 +4,6 @@ import codecs
 import json
 from hashlib import sha256
 from pathlib import Path
-from random import Random
 
 import pytest
 
@@ -225,33 +224,11 @@ group = "#7"
     assert (second["place"], "suspects" in second, second["items"][0]["amount"]) == ("Бух", False, "3")
 
 
-def count_rows_up_to(monkeypatch, counted_max):
-    for module in ("table_rows", "rows.row_ids"):
-        monkeypatch.setattr(f"node.app.tables.{module}.COUNTED_ROWS_MAX", counted_max)
-    monkeypatch.setattr("node.app.tables.rows.row_ids._FILTER_BITS", 1 << 16)  # ample for these tables
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_repeated_rows_have_the_same_ids_however_many_rows_are_counted(tmp_path, monkeypatch):
-    rng = Random(1)
-    content = HEAD + "".join(f"14.03.2026;Бухара;опий;{rng.randint(1, 25)}\n" for _ in range(40))
-    expected = [row.known_as for row in table(tmp_path, content)]
-    assert len(set(expected)) == 40
-    for counted_max in range(40):
-        count_rows_up_to(monkeypatch, counted_max)
-        assert [row.known_as for row in table(tmp_path, content)] == expected
-
-
-@pytest.mark.parametrize("counted_max", [0, 100])
-def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path, monkeypatch, counted_max):
-    count_rows_up_to(monkeypatch, counted_max)
-
+def test_row_is_known_by_its_file_and_what_stands_in_it(tmp_path):
     def known(content, map_=MAP, name="t.csv"):
         return [one.known_as for one in table(tmp_path, content, map_, name=name)]
 
     twice = ROWS + ROWS.splitlines()[1] + "\n"
-    assert len(set(known(twice))) == 3
     assert known(twice)[:2] == known(ROWS)
     assert known(ROWS, MAP.replace('region = "Обл"', 'region = "Обл"\nplace = "Обл"')) == known(ROWS)
     assert not set(known(ROWS, name="other.csv")) & set(known(ROWS))
@@ -326,12 +303,12 @@ def test_missing_column_is_told_with_those_of_the_header(tmp_path: Path) -> None
 
 
 def test_a_table_that_a_spreadsheet_has_saved_again_has_the_same_rows(tmp_path: Path) -> None:
-    """Else each of them would be written twice. Rows that are alike within a table stay apart."""
+    """Else each of them would be written twice."""
     rows = "2026-03-14 22:40;Бухара;опий;1250.50", "2026-03-15 07:05;Навоий;опий;8", "2026-03-15 07:05;Навоий;опий;8.0"
     again = "14.03.2026 22:40:00;Бухара;опий;1250,5", "15.03.2026 07:05;Навоий;опий;8", "15.03.2026 07:05;Навоий;опий;9"
     first, second = ([one.known_as for one in table(tmp_path, HEAD + "\n".join(text))] for text in (rows, again))
     assert first[:2] == second[:2]
-    assert len({*first, *second}) == 4
+    assert len({*first, *second}) == 3
 
 
 def test_what_a_spreadsheet_has_shortened_is_refused_with_its_cause(tmp_path: Path) -> None:
@@ -353,21 +330,10 @@ def test_a_table_that_is_too_long_is_refused_before_anything_is_made_of_it(
     importing.check_rows(sheet_of(tmp_path / "t.csv", "t.csv"))
 
 
-def test_rows_keep_the_ids_that_both_releases_gave_them(tmp_path: Path) -> None:
-    row = '14.03.2026 22:40:00;"Бу\\х""ара"; опий ;250,50\n'
-    found = table(tmp_path, HEAD + row + row, name='т"1.csv')
-    rows = list(Table(found.sheet, found.map, "seizure", by_0_1=True))
+def test_row_keeps_the_id_under_which_nodes_have_noted_erased_rows(tmp_path: Path) -> None:
+    [row] = table(tmp_path, HEAD + '14.03.2026 22:40:00;"Бу\\х""ара"; опий ;250,50\n', name='т"1.csv')
     cells = sha256('\x1f2026-03-14 22:40\x1fБу\\х"ара\x1f опий \x1f250.5'.encode()).hexdigest()[:32]
-    fields = {
-        "seized_at": "14.03.2026 22:40:00", "region": 'Бу\\х"ара', "items[0].substance": "опий",
-        "items[0].form": "powder", "items[0].amount": "250,50", "items[0].unit": "g",
-    }  # fmt: skip
-    former = json.dumps(["seizure", fields], ensure_ascii=False, sort_keys=True)
-    assert [(one.known_as, one.before) for one in rows] == [
-        (json.dumps(["row", 'т"1.csv', cells, nth], ensure_ascii=False),
-         sha256(f"{former}\n{nth}".encode()).hexdigest()[:32])
-        for nth in (1, 2)
-    ]  # fmt: skip
+    assert row.known_as == json.dumps(["row", 'т"1.csv', cells, 1], ensure_ascii=False)
 
 
 def test_empty_cell_leaves_no_gap_in_a_list(tmp_path):

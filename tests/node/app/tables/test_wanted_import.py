@@ -26,7 +26,7 @@ class Typist(Person):
         return True
 
 
-def write_list(rows=ROWS, options=""):
+def write_list(rows=ROWS, options='[options]\nignore = ["Дело"]\n'):
     Path("list.csv").write_text(HEADER + "".join(rows))
     Path("map.toml").write_text(ADDRESS + options)
 
@@ -61,9 +61,9 @@ def test_list_that_is_imported_as_persons_names_the_command(town):
 def test_register_is_kept_current(town):
     write_list(options='[options]\nkey = "Дело"\n')
     town.ok(f"{IMPORT} --source register", "Karimov")
-    write_list(["2;Ким Артур;1996;;;\n"], '[options]\nkey = "Дело"\n')
+    write_list(["2;Ким Артур;1995;01 A 778 BC;;\n"], '[options]\nkey = "Дело"\n')
     assert "corrected: 1; retracted: 1" in town.ok(f"{IMPORT} --source register --whole", "Karimov")
-    assert "1996" in town.ok("wanted")
+    assert "778" in town.ok("wanted")
     assert "Турсунов" not in town.ok("wanted")
 
 

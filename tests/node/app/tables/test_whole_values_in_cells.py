@@ -28,7 +28,7 @@ def test_every_row_of_a_group_counts(town, field):
 def test_changed_amount_corrects_its_record(town, field):
     write_map(field, '[options]\nkey = "N"')
     for amount in ("5 г", "8 кг"):
-        Path("t.csv").write_text(f"{HEADER}\n1;10.03.2025;Навои;гашиш {amount}")
+        Path("t.csv").write_text(f"{HEADER}\n1;10.03.2025;Навои;гашиш {amount}\n")
         town.ok(f"{IMPORT} --source register --allow amount", "Karimov")
     assert "hashish 8 kg" in town.ok("find type:seizure")
 

@@ -9,7 +9,7 @@ from node.app.reading.reader import open_reading
 from node.app.teamwork.alarm_cards import load_revealed_alarm_cards
 from node.app.teamwork.alert_cards import load_alert_cards
 from node.app.teamwork.alert_memory import dismiss_alarm_cards
-from node.client.connection import borrow_node
+from node.client.connection import open_node
 from node.system import clock
 from tests.support.writing_officers import KARIMOV, MARKED, SAIDOV, TOSHEVA, town
 
@@ -179,6 +179,6 @@ def test_page_and_phone_say_which_alert_has_ended_although_its_cancellation_is_s
     town.ok(f"alert cancel {alert} found --sealed --yes", "Tosheva")
     assert list_cards(SAIDOV)[alert].targets == ["01B555BC"]
     session = Session(home_option=Path("mia-hq"), key_option=Path("Saidov.key"))
-    with borrow_node(session.home) as node:
+    with open_node(session.home) as node:
         cards = load_alert_cards(session, node, "mia-hq", is_shown=False, has_key=False).cards
     assert [card.cause for card in cards if card.row["id"] == alert] == ["cancelled"]

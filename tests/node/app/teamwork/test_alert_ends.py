@@ -338,7 +338,7 @@ def test_undoing_an_import_first_names_the_work_of_officers_on_its_alerts(town):
         said = "".join(town.run("import --undo cars.json", "Karimov")[1:])
     assert f"added a target to alert {extended[:7]}" in said
     assert f"does not end the update {update[:7]}" in said
-    assert untouched[:7] not in said
+    assert said.count(untouched[:7]) == 1, "only in the plan"
 
 
 @pytest.mark.parametrize(("kind", "command"), [("cancel", "alert cancel ID"), ("update", "alert send --update ID")])

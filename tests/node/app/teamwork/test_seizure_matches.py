@@ -90,8 +90,8 @@ class TestWhatMatches:
 
     def test_import_tells_of_last_nights_seizure_but_not_of_last_years(self, node):
         alert = node.want()
-        node.seize(vehicles=[PLATE], import_file="2025.xlsx", seized_at="2025-03-13T22:00:00Z")
-        fed = node.seize(vehicles=[PLATE], import_file="register", seized_at="2026-03-13T22:00:00Z")
+        node.seize(vehicles=[PLATE], import_id="1", seized_at="2025-03-13T22:00:00Z")
+        fed = node.seize(vehicles=[PLATE], import_id="2", seized_at="2026-03-13T22:00:00Z")
         assert node.look() == [(fed, alert)]
         fed["state"] = "retracted"  # the import is undone
         assert node.look() == []

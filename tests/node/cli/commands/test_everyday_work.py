@@ -668,7 +668,7 @@ nonsense,Sux,Denov,heroin,10,g
 def test_table_is_imported_once_with_every_refused_row_named(office: Office, tmp_path: Path) -> None:
     (tmp_path / "map.toml").write_text(MAP)
     (tmp_path / "in.csv").write_text(CSV)
-    words = ("import-csv", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml")
+    words = ("import", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml")
     status, out, err = office.run(0, *words, "--dry-run", by=0)
     assert status == 1
     assert "6 rows: 4 would be written, 0 are already imported, 2 are refused" in out
@@ -693,7 +693,7 @@ def test_rows_that_were_signed_and_not_handed_in_are_not_written_twice(
     (tmp_path / "map.toml").write_text(MAP)
     rows = [f"2012-02-01 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(1200)]
     (tmp_path / "in.csv").write_text("when,dept,place,drug,qty,unit\n" + "\n".join(rows) + "\n")
-    words = ["import-csv", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml"]
+    words = ["import", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml"]
     submit, calls = _Daemon.submit, []
 
     def cut(self: _Daemon, run: Run) -> Value:
@@ -718,7 +718,7 @@ def test_import_that_is_killed_goes_on_without_duplicates(office: Office, tmp_pa
     (tmp_path / "map.toml").write_text(MAP)
     rows = [f"2014-01-{number % 28 + 1:02d} 10:00,Sux,post {number},geroin,{number + 1},g" for number in range(4000)]
     (tmp_path / "in.csv").write_text("when,dept,place,drug,qty,unit\n" + "\n".join(rows) + "\n")
-    words = ["import-csv", str(tmp_path / "in.csv"), "--type", "seizure", "--map", str(tmp_path / "map.toml")]
+    words = ["import", str(tmp_path / "in.csv"), "--type", "seizure", "--map", str(tmp_path / "map.toml")]
     before = office.json(1, "status")["entries"]
     reading, writing = os.pipe()
     os.write(writing, SECRET + b"\n")
@@ -799,7 +799,7 @@ def test_table_or_map_that_is_wrong_is_one_sentence(
     if table is not None:
         (tmp_path / "in.csv").write_text(table)
     status, _, err = office.run(
-        0, "import-csv", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml", by=0
+        0, "import", tmp_path / "in.csv", "--type", "seizure", "--map", tmp_path / "map.toml", by=0
     )
     assert status in (2, 3)
     assert told in err

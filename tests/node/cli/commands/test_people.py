@@ -382,4 +382,4 @@ def test_advice_of_backup_names_no_record_whose_file_was_withdrawn(town: Town) -
     town.ok(f"retract {step} mistake", "Karimov")
     town.carry("mia-hq", "scc-hq")
     answer = town.json("backup backups", at="scc-hq")
-    assert (answer["unfetched_files"], answer["unfetched_records"]) == (2, records[:1])
+    assert (answer["unfetched_files"], answer["unfetched_records"]) == (1, records[:1])

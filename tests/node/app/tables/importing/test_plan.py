@@ -86,7 +86,13 @@ def test_changed_row_without_a_source_is_reported_until_a_source_takes_it_over(f
     feed.vehicles("", {1: "Olimov"})
     (changed,) = feed.vehicles("", {1: "Olimova"}, status=1)["changed"]
     record = feed.record(feed.plate(1))
-    assert changed == {"line": 2, "key": f"K{feed.number}-1", "id": record["id"], "fields": ["owner"]}
+    assert changed == {
+        "line": 2,
+        "key": f"K{feed.number}-1",
+        "id": record["id"],
+        "fields": ["owner"],
+        "changes": ["owner: Olimov → Olimova"],
+    }
     assert feed.vehicles(feed.source, {1: "Olimova"})["corrected"] == 1
     assert feed.vehicles("", {1: "Olimova"})["known"] == 1
     other = feed.take(f"no,plate,make\nK{feed.number}-1,{feed.plate(9)},DAF\n", "--map key.toml --source other")
@@ -179,11 +185,11 @@ def test_table_that_gets_a_key_and_a_source_later_is_not_doubled(feed: Feed) -> 
     feed.take(table("Olimov", "Aliyev", "Toshev"))
     feed.town.ok(f"retract {feed.record(feed.plate(2))['id']} innocent", "Karimov")
     options = f"--map key.toml {feed.source} --whole"
-    answer = feed.take(table("Olimov", "Aliyeva", "Toshev"), options, status=1)
-    assert (answer["written"], answer["corrected"], answer["changed_count"]) == (0, 1, 1)
+    answer = feed.take(table("Olimov", "Aliyeva", "Toshev"), options)
+    assert (answer["written"], answer["corrected"], answer["changed_count"]) == (0, 1, 0)
     assert (answer["withdrawn"], withheld(answer)) == (0, [(4, "retracted")])
     assert feed.record(f"K{feed.number}-0")["fields"]["plate"] == feed.plate(0)
-    assert feed.take(table("Olimov", "Aliyev"), options)["corrected"] == 1, "it gets its key"
+    assert feed.take(table("Olimov", "Aliyev"), options)["corrected"] == 1
     assert feed.take(table("Olimova"), options)["withdrawn"] == 1
 
 
@@ -216,7 +222,8 @@ def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> 
     assert (record["sealed"], record["fields"]["owner"]) == (True, "Maxfiyeva")
     feed.town.carry("mia-hq", "imt-4")
     assert feed.town.json("find Maxfiyeva", at="imt-4")["hits"] == []
-    assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 1
+    undone = feed.town.json(f"import --undo {feed.file}", "Karimov")
+    assert (undone["retracted"], undone["reverted"], undone["restored"]) == (0, 1, 1)
 
 
 @pytest.mark.slow

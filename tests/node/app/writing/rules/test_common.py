@@ -2,7 +2,7 @@
 
 import pytest
 
-from ledger.records.imported import undo_reason
+from ledger.records.imported import describe_edition
 from node.app.writing.findings import RuleFinding
 from node.app.writing.read import read_correction
 from node.app.writing.rules.common import list_other_links
@@ -190,7 +190,7 @@ def test_retraction_is_repeated_only_to_hide_the_text_or_to_confirm_that_of_an_i
     case = KARIMOV.add("case", title="Convoy")
     assert held_state(KARIMOV, case, "retract", reason="mistake") == ""
     assert held_state(KARIMOV, case, "retract", reason="right", undo=True) == f"{case[:7]} is not retracted"
-    KARIMOV.step(case, "retract", reason=undo_reason("cases.csv"))
+    KARIMOV.step(case, "retract", reason=describe_edition("cases.csv", "0a1b2c3", is_undone=True))
     assert held_state(KARIMOV, case, "retract", reason="mistake") == ""
     KARIMOV.step(case, "retract", reason="mistake")
     target = KARIMOV.load(case)

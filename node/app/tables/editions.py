@@ -1,0 +1,110 @@
+"""Lists the editions that an agency has imported, and takes one back."""
+
+from dataclasses import dataclass
+
+from keys.errors import UsageError
+from keys.translatable import translatable
+from ledger.records.imported import describe_edition
+from node.api.calls.imports import EditionRow
+from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
+from node.app.core.session import Session
+from node.app.tables.importing.guards import import_turn
+from node.app.tables.importing.record_facts import RecordReader
+from node.app.tables.importing.undo import UndoPlan
+from node.text.i18n import _
+from node.text.notices import Notice
+
+
+@dataclass(frozen=True, slots=True)
+class Edition:
+    """One import. `file` is "" if all its records are marked, and the reader has given no purpose."""
+
+    id: str
+    time_ms: int
+    author: str
+    file: str
+    new: int
+    corrected: int
+    retracted: int
+    restored: int
+    is_undone: bool
+    later: tuple[str, ...]  # the editions of its register that must be undone first, the latest last
+
+    def describe_counts(self) -> str:
+        counts = {
+            _("new: {count}"): self.new,
+            _("corrected: {count}"): self.corrected,
+            _("retracted: {count}"): self.retracted,
+            _("restored: {count}"): self.restored,
+        }
+        return ", ".join(text.format(count=count) for text, count in counts.items() if count)
+
+
+@dataclass(frozen=True, slots=True)
+class UndoneEdition:
+    file: str
+    retracted: int
+    reverted: int
+    restored: int
+
+    def describe(self, *, is_dry_run: bool = False) -> str:
+        text = _("{count} records from {file} were retracted")
+        if is_dry_run:
+            text = _("{count} records from {file} would be retracted; nothing was signed")
+        others = {_("corrections taken back: {count}"): self.reverted, _("restored: {count}"): self.restored}
+        counts = (words.format(count=count) for words, count in others.items() if count)
+        return "; ".join([text.format(count=self.retracted, file=self.file), *counts])
+
+
+def list_editions(session: Session) -> list[Edition]:
+    """Return the editions of the officer's agency that the officer can read, the latest first."""
+    return _to_editions(RecordReader(session).list_editions(session.purpose()))
+
+
+def _to_editions(rows: list[EditionRow]) -> list[Edition]:
+    editions, later_by_register = [], dict[int, list[str]]()
+    for row in reversed(rows):
+        counts, is_undone = row["counts"], "undone" in row["counts"]
+        later = dict.fromkeys(id_ for key in row["registers"] for id_ in later_by_register.get(key, ())[:3])
+        numbers = (counts.get(action, 0) for action in ("new", "corrected", "gone", "restored"))
+        new, corrected, gone, restored = numbers
+        head = row["edition"], row["time_ms"], row["author"], row["file"]
+        editions.append(Edition(*head, new, corrected, gone, restored, is_undone, tuple(later)[::-1]))
+        for key in row["registers"] * (not is_undone):
+            later_by_register.setdefault(key, []).append(row["edition"])
+    return editions
+
+
+def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> UndoneEdition | None:
+    """Show what taking back the latest edition with this file name or id does, and sign that. None if declined.
+
+    Raises UsageError if its register has a later edition.
+    """
+    reader = RecordReader(session)
+    editions = _to_editions(reader.list_editions(session.purpose()))
+    if not any(name in (edition.id, edition.file) for edition in editions):  # its records may be marked
+        editions = _to_editions(reader.list_editions(reader.purpose))
+    by_id = {edition.id: edition for edition in editions}
+    plans = ((one, _plan(session, reader, one)) for one in editions if name in (one.id, one.file) and not one.is_undone)
+    edition, plan = next(((edition, plan) for edition, plan in plans if plan), (None, None))
+    if edition is None or plan is None:
+        notify(Notice(_("there is nothing to take back from {file}").format(file=name), command="hamkor import --list"))
+        return None
+    if later := next((by_id[id_] for id_ in reversed(edition.later) if _plan(session, reader, by_id[id_])), None):
+        hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
+        raise UsageError("{file} is a later edition of the same register", hint=hint, file=later.file or later.id)
+    plan.show()
+    question = YesOrNo(_("Take back the import of {file}?").format(file=edition.file or name), _("Take it back"))
+    if not is_dry_run:
+        if not accepts(session, QuestionKind.CONFIRMATION, question):
+            return None
+        with import_turn(session):
+            plan.sign()
+    return UndoneEdition(edition.file or name, len(plan.retracted), len(plan.reverted), len(plan.restored))
+
+
+def _plan(session: Session, reader: RecordReader, edition: Edition) -> UndoPlan:
+    rows = reader.list_editions(reader.purpose, edition.id)
+    entries = [(record, entry) for row in rows for record, entry in row["entries"]]
+    sentence = describe_edition(next((row["file"] for row in rows), ""), edition.id, is_undone=True)
+    return UndoPlan(session, reader, entries, sentence)
