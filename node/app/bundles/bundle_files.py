@@ -42,7 +42,7 @@ class BundleExport:
 def admit_bundle(session: Session, file: Path) -> ImportAnswer:
     """Have the node admit the entries in a bundle. If the node's store was lost, a new one is created first."""
     if not file.is_file():
-        raise LocalError("there is no bundle {file}", file=file)
+        raise LocalError("there is no file {path}", path=file)
     home = session.home
     check_own(home)
     renew(home)

@@ -51,7 +51,7 @@ def field_of_column(name: str) -> str:
 
 def read_status(text: str) -> str:
     """Return "wanted" or "ended", or "" for a word that is not known."""
-    return _by_phrase(tuple(_STATUSES.items())).get(normalize(text), "") if text else "wanted"
+    return _by_phrase(tuple(_STATUSES.items())).get(normalize(text.lower().replace("ё", "е")), "") if text else "wanted"
 
 
 @cache

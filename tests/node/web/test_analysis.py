@@ -257,8 +257,8 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     assert "5 written" in window.get(window.send(address, form | {"confirmed": confirmed}))
     (match,) = units.run("karimov", "find", "plate:10A555AA")["hits"]
     assert (match["fields"]["items"][0]["mass_g"], "suspects" in match["fields"]) == ("900000", False)
-    assert "5 records from april.csv" in window.get(window.send("/import/undo", {"name": "april.csv"}, press=[AGREE]))
-    assert "from a file named apil.csv; check the name" in window.get(window.send("/import/undo", {"name": "apil.csv"}))
+    edition = re.search('name="edition" value="([^"]*)"', window.get("/import"))[1]
+    assert "5 records from april.csv" in window.get(window.send("/import/undo", {"edition": edition}, press=[AGREE]))
 
 
 @pytest.mark.slow

@@ -72,8 +72,10 @@ def compare_row(
     """
     row = _with_unread_values(row, facts, sources)
     values, disputed = _merge(row, facts, is_edit=False)
-    values |= {"import_id": ids.import_id} if values else {}  # that field tells an import's step from an officer's
-    return Correction(row, ids, facts, values, _merge_tags(facts, tags), disputed)
+    change = Correction(row, ids, facts, values, _merge_tags(facts, tags), disputed)
+    if values or change.fields:
+        values["import_id"] = ids.import_id  # that field tells an import's step from an officer's
+    return change
 
 
 def compare_exported(

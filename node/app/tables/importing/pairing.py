@@ -31,7 +31,7 @@ class Pairing:
         if not reader.rows:  # as for the first table of its type
             return
         waiting = [row for row in rows if not self._pair_at_once(row) and self._has_candidate(row)]
-        waiting.sort(key=lambda row: row.has_ended)  # a list may have one man twice, and want him now
+        waiting.sort(key=_comes_last)
         for find_candidates in (self._list_with_content, self._list_with_key):
             for row in waiting:
                 self._take_first(row, find_candidates(row))
@@ -52,7 +52,7 @@ class Pairing:
         if row.ids.record in self._reader.rows:
             self.records[row.index_] = row.ids.record
             self._taken.add(row.ids.record)
-        elif row.checked and not row.has_ended:
+        elif row.checked and not _comes_last(row):
             equal = (record for record in self._list_with_content(row) if record in self._members)
             self._take_first(row, (record for record in equal if row.key in ("", self._key_of(record))))
         return row.index_ in self.records
@@ -119,3 +119,8 @@ class Pairing:
             return False
         has_ended = status == "retracted" or facts.target.end_cause == "cancelled"
         return targets <= earlier if has_ended else not targets.isdisjoint(earlier)
+
+
+def _comes_last(row: ReadRow) -> bool:
+    """A list may have one man twice and want him now, and an export may have a seizure and its second report."""
+    return row.has_ended or bool(row.unless_known)

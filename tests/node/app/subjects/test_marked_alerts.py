@@ -73,7 +73,8 @@ def test_other_agencies_see_no_reading_that_would_give_a_secret_away():
 
         for line in (f"add vehicle plate={PLATE} --to mia --yes", f"hit {PLATE} --why patrol", f"find {PLATE}"):
             assert alert[:7] in "".join(run(net, "mia", *line.split())[1:]), line
-        until(lambda: count_readings("mia") == 3, 10, "the readings are written")
+        run(net, "mia", "add", "vehicle", f"plate={PLATE}", "--to=mia", "--why=patrol", "--yes")
+        until(lambda: count_readings("mia") == 4, 10, "the readings are written")
         net.settle()
         assert count_readings("scc") == 1
 

@@ -129,3 +129,10 @@ def test_copy_of_a_refused_row_is_a_row_of_its_own_and_a_later_change_is_reporte
     for _edition in range(2):
         town.ok("import --undo r.csv --yes", "Karimov")
     assert "retracted" in town.run("find трамадол")[1].lower()
+
+
+def test_sealed_table_is_not_published_when_it_gains_a_column(town):
+    Path("a.csv").write_text(f"{HEADER}\n{GOOD}\n")
+    town.ok("import a.csv --yes --to scc", "Karimov")
+    Path("b.csv").write_text(f"{HEADER};Место\n{GOOD};\n02.02.2026;Навои;героин;7;Кармана\n")
+    assert "--publish" in town.refused("import b.csv --yes", "Karimov")

@@ -1,6 +1,8 @@
 """A limit that a writer states is obeyed or refused, and is never ignored."""
 
+import json
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 
@@ -64,3 +66,39 @@ def test_photo_without_a_position_is_attached_unasked_and_a_damaged_one_is_not(t
 def test_mark_that_would_only_be_a_word_of_a_text_is_refused(town, line):
     line = line.format(town.report("Oq"))
     assert "protect nothing" in town.refused(f"{line} handling.tlp=AMBER --yes", "Karimov")
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        lambda photo: b"RIFF\0\0\0\0WEBPEXIF" + photo[12:],
+        lambda _photo: b'\xff\xd8<x:xmpmeta exif:GPSLatitude="41,18.6N"/>',
+        lambda _photo: b"\0\0\0\x18ftypmp42\xa9xyz+41.3111+069.2797/",
+    ],
+)
+def test_position_is_found_in_any_wrapping(town, wrap):
+    Path("file.bin").write_bytes(wrap(Path(write_photo("p.jpg")).read_bytes()))
+    record = town.json("add case title=T", "Karimov")["ids"][0]
+    assert "holds the position" in town.refused(f"attach {record} file.bin --yes", "Karimov")
+
+
+def test_amount_with_two_readings_is_refused_on_every_way_in(town):
+    seizure = {
+        "seized_at": "2026-02-04",
+        "region": "UZ-SU",
+        "items": [{"substance": "opium", "unit": "g", "form": "powder"}],
+    }
+    seizure["items"][0]["amount"] = "1.250"
+    Path("s.json").write_text(json.dumps(seizure))
+    for line in ("add seizure --file s.json", "add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=1.250"):
+        assert "--allow amount" in town.refused(f"{line} --yes", "Karimov")
+    with pytest.raises(hamkor.RefusedError, match="1.250"):
+        hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE).add("seizure", seizure)
+    Path("s.json").write_text(json.dumps(seizure).replace('"1.250"', "1.250"))
+    town.ok("add seizure --file s.json --yes", "Karimov")  # a number has one reading
+
+
+def test_feed_with_an_empty_list_of_recipients_publishes_nothing(town):
+    rows = {1: {"plate": "85B310KA", "handling": {"tlp": "AMBER", "recipients": []}}}
+    with pytest.raises(hamkor.RefusedError):
+        hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE).feed("vehicle", rows, source="cars")
