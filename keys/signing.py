@@ -6,7 +6,7 @@ accepts is pinned in tests/keys/test_signing.py, and the decisive ones are tried
 (`sodium.py`).
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from functools import cache
 from types import ModuleType
 from typing import NewType
@@ -47,10 +47,6 @@ class SigningKey:
     def sign(self, message: bytes) -> Signature:
         """Return the signature of `message`, 64 bytes, deterministic. Cost: about 20 us."""
         return Signature(_load_sodium().crypto_sign(message, self._secret)[:SIGNATURE_BYTES])
-
-    def signing(self) -> Callable[[bytes], Signature]:
-        """Return `sign`, for the callers of version 0.1."""
-        return self.sign
 
     def unseal(self, box: bytes) -> bytes | None:
         """Open a libsodium sealed box with this key's X25519 pair; None if it does not open."""

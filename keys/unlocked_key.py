@@ -48,7 +48,7 @@ class OpenedKey(SigningKey):
         self.path = Path(about["path"])  # the key file; the mark is next to it
         self.left_s = float(about["left_s"])
         self.why = tuple(map(str, about["why"]))  # the protections that this machine refused
-        # whether the agent caches what it has decrypted; that of a released program does not
+        # whether the agent caches what it has decrypted
         self.keeps = about.get("keeps") is True
 
     def close(self) -> None:

@@ -65,15 +65,6 @@ settings.load_profile("seeded")
 collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.py"]  # they import all of libp2p
 
 
-def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark each case that has one of the middle releases among its parameters."""
-    from tests.support.released import MIDDLE_RELEASES  # not above: pytest must rewrite tests.support
-
-    parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
-    if any(isinstance(parameter, str) and parameter in MIDDLE_RELEASES for parameter in parameters):
-        item.add_marker(pytest.mark.middle_release)
-
-
 def pytest_collection_finish() -> None:
     from tests.support.repeated_work import remember_repeated_work  # not above: pytest must rewrite tests.support
 

@@ -16,20 +16,21 @@ from ledger.entries.rows import log_of, seqs_back
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE
 from protocol.codec import unpack_row
-from protocol.version import RELEASED, THIS, UNKNOWN, Version, parse_version
+from protocol.version import FIRST_RELEASE, THIS, UNKNOWN, Version, parse_version
 
 
 def versions(ledger: Ledger) -> dict[PublicKey, Version]:
     """Return the version that each certified node last stated, by key.
 
-    It is UNKNOWN if the node's log is empty here, and RELEASED if the log has entries but states no version.
+    It is UNKNOWN if the node's log is empty here, and FIRST_RELEASE if the log has entries but states no version.
     Cost: O(addresses that each has published since), because a `version` entry directly precedes an address.
     """
     authority = ledger.authority
     with ledger.storage.read() as view:
         sizes = {key: ledger.heads.get(key).size for key in sorted(authority.standings) if authority.is_node(key)}
         return {
-            key: (_read_last_version(view, key, size) or RELEASED) if size else UNKNOWN for key, size in sizes.items()
+            key: (_read_last_version(view, key, size) or FIRST_RELEASE) if size else UNKNOWN
+            for key, size in sizes.items()
         }
 
 

@@ -42,11 +42,10 @@ def entries_of(ledger: Ledger, moved: LogChange) -> Iterator[Entry]:
         seq += len(page)
 
 
-def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tuple[list[Change], bool]:
+def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> list[Change]:
     """Return the records that would change if the entries `lost` did not count.
 
-    The second value is for released programs: it says that the list is not truncated. Cost: O(steps) of each record
-    that the entries touch.
+    Cost: O(steps) of each record that the entries touch.
     """
     created: dict[EntryId, str] = {}
     touched: dict[EntryId, set[EntryId]] = {}
@@ -66,7 +65,7 @@ def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> tup
         steps = touched[creation.id]
         fields = _diff_fields(document, fold_without(ledger, search, creation, steps))
         changes.append(Change(creation.id, type_name, gone=False, fields=fields, steps=len(steps)))
-    return changes, False
+    return changes
 
 
 def _diff_fields(now: Document, then: Document) -> dict[str, tuple[Value, Value]]:

@@ -1,8 +1,8 @@
 """The ledger's interface to the disk: a few sorted key-value tables, with transactions.
 
 `lmdb_store.py` is the real implementation. The simulator has one in memory that loses whatever was not committed. Both
-pass the test suite in `tests/storage_suite.py`. There is one writer at a time, and a reader sees the tables as they
-were when its view was opened. `layout.py` describes what the tables contain.
+pass the tests in `tests/support/storage_suite.py`. There is one writer at a time, and a reader sees the tables as
+they were when its view was opened. `layout.py` describes what the tables contain.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -70,12 +70,8 @@ def have_name_in_common(first: Iterable[str], second: Iterable[str]) -> bool:
 
 
 def holders(registrar: Author, moves: Sequence[CustodyMove]) -> list[Author]:
-    """Return the people through whom a unit holds an exhibit now. `ledger/records/exhibits.py` has decided that.
-
-    A node of an older release does not say it, and the last taker is assumed.
-    """
-    takes = [(take, move) for move in moves if (take := move["take"]) is not None]
-    return [take["author"] for take, move in takes if move.get("taker_holds", move is takes[-1][1])] or [registrar]
+    """Return the people through whom a unit holds an exhibit now. `ledger/records/exhibits.py` has decided that."""
+    return [take["author"] for move in moves if (take := move["take"]) and move.get("taker_holds")] or [registrar]
 
 
 def holding_units(row: ExhibitRow) -> list[str]:

@@ -17,33 +17,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from node.api.calls.changes import Page, Unchanged, Wanted
-    from node.api.calls.records import ShowAnswer
-    from node.api.calls.search import FindAnswer
     from node.api.calls.status import StatusAnswer
     from node.api.request import Purpose
     from node.client.connection import Node
 
 _POLL_S: Final = 0.25
 _Answer = TypeVar("_Answer", "Page", "Wanted | Unchanged")
-
-
-def find(node: Node, words: str, *, limit: int = 50, why: str = "") -> FindAnswer:
-    """Return up to `limit` records that match a query, newest first. "total" counts up to 10,000 matches."""
-    from node.api.calls.search import FindRequest
-    from node.client.queries import read_query
-    from node.client.searches import find_either, find_phrase_query
-
-    purpose = _purpose(why, "find")
-    query = read_query(node, words, purpose)
-    request = FindRequest(words=query, limit=limit, total=True, **purpose)
-    return find_either(node, request, find_phrase_query(node, query, purpose))
-
-
-def show(node: Node, record: str, *, history: bool = False, why: str = "") -> ShowAnswer | None:
-    """Return a record as it stands now, or None if no id begins with `record`."""
-    from node.api.calls.records import ShowRequest
-
-    return send(node, ShowRequest(prefix=record, history=history, **_purpose(why, "show")))
 
 
 def status(node: Node) -> StatusAnswer:

@@ -4,13 +4,13 @@ from typing import Final
 
 from keys.errors import HamkorError
 from node.api.calls.program import ProgramRequest
-from node.api.errors import UnknownRequestError
 from node.api.request import send
 from node.client.connection import running_node
 from node.home import Home
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.release import RELEASE
+from protocol.version import is_before
 
 _ANSWER_S: Final = 0.5  # a node that hangs must not delay the command that reports it
 
@@ -26,12 +26,6 @@ def warn_if_not_restarted(home: Home) -> list[Notice]:
 def _runs_older_program(home: Home) -> bool:
     try:
         program = send(running_node(home, wait_s=_ANSWER_S), ProgramRequest())
-    except UnknownRequestError:
-        return True
     except HamkorError:  # it is stopped, or has a fault that the command's own request reports
         return False
-    return program["replaced"] or _as_numbers(program["release"]) < _as_numbers(RELEASE)
-
-
-def _as_numbers(release: str) -> list[int]:
-    return [int(part) for part in release.split(".") if part.isdecimal()]
+    return program["replaced"] or is_before(program["release"], RELEASE)

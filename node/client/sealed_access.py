@@ -291,8 +291,6 @@ def fetch_keys(home: Home, node: Node, author: PublicKey | None = None, ids: Ite
     samples: list[list[_RawRow]] = []
     logs, request = _PlainFacts(), SealedRequest(ids=sorted(ids), samples_for=author or b"")
     rows = [*_fetch_rows(node, (), named_entries, logs, request, samples)]
-    if not samples:  # the node has not been restarted since the upgrade
-        return fetch(home, node, with_hits=True)
     catalogue = empty_catalogue(charter.network_id, fetch_people(charter, node))
     sampled = _add_verified_rows(Sealed(charter_file, charter, catalogue, (), logs), chain(*samples), ())
     return _add_verified_rows(replace(sampled, rows=(), samples=sampled.rows), rows, named_entries)
@@ -409,7 +407,7 @@ def _fetch_rows(
 ) -> Iterator[_RawRow]:
     """Yield every entry about compartments from the cursor of `request` on.
 
-    The entries at the log positions that `keys` entries name are appended to `named_entries`; an older node sends none.
+    The entries at the log positions that `keys` entries name are appended to `named_entries`.
     `logs` gets what the node says of unsealed entries, and `samples` the samples of each page. The caller may add
     to the request's `but` while iterating.
     """

@@ -32,8 +32,6 @@ def fetch_threads(home: Home, node: Node, key: PublicKey, ids: Collection[EntryI
     if len(wanted) > ITEMS_MAX:
         return fetch(home, node, with_hits=True)
     sealed = fetch_keys(home, node, key, wanted)
-    if sealed.samples is None:  # an older node has sent everything
-        return sealed
     spaces = answer.get("spaces") if answer else None
     return replace(sealed, unsearched=[*sealed.held.epochs] if spaces is None else spaces)
 

@@ -37,7 +37,6 @@ class Disagreement:
     last_ns: int  # mono: when they were last compared
     times: int = 1
     logs: dict[PublicKey, None] = field(default_factory=dict)  # the logs known to differ
-    released: bool = False  # the only difference is that the peer reads the acts as version 0.1 does
 
 
 class Disagreements:

@@ -34,15 +34,13 @@ _SETTLED_MS: Final = 20_000  # a younger link may not have sent its routes yet
 class FleetSummary:
     """The certified nodes, as their logs describe them.
 
-    running: how many have ever written. dialable: those that publish addresses. has_older: one of those that have
-    written runs a program that does not support large fleets.
+    running: how many have ever written. dialable: those that publish addresses.
     """
 
     nodes: frozenset[PublicKey] = frozenset()
     running: int = 0
     dialable: frozenset[PublicKey] = frozenset()
     metered: frozenset[PublicKey] = frozenset()
-    has_older: bool = False
 
     @property
     def is_sparse(self) -> bool:
@@ -117,7 +115,7 @@ class LinkChoice:
             wait_s = _METERED_PROBE_S if self._is_metered else max(_PROBE_S, _PROBE_S_A_NODE * len(self.census.nodes))
             self._probe_ns = now.mono_ns + wait_s * _SECOND_NS
         if not is_due or (self._is_metered and all(engine.routes.links_of(peer) is None for peer in engine.peers)):
-            return []  # older peers send no routes, so a metered node would end up with a link to everybody
+            return []  # until routes have come, a metered node would dial everybody
         unreachable = due - engine.routes.far() - (self.census.metered if self._is_metered else set())
         chosen = sorted(unreachable, key=lambda key: (self._probed.get(key, 0), self._tie_breaker(key)))[:1]
         self._probed |= dict.fromkeys(chosen, now.mono_ns)
@@ -139,8 +137,6 @@ class LinkChoice:
             return False
         if abs(now.wall_ms - peer.since_ms) < _SETTLED_MS:
             return False
-        if peer.inbound and routes.links_of(key) is None:
-            return False  # an older node would dial again at once
         return not peer.to_send and routes.through(key) is not None
 
     def request_link(self, node: PublicKey, now: Now) -> bool:

@@ -1,7 +1,7 @@
 """Decides which logs wait for all others on a link: long stretches of nodes' logs, which are mostly checkpoints.
 
 Both ends apply the rule. The sender puts such a log last in its queue, which also helps a receiver of an earlier
-release. The receiver asks for it last, which also works with a sender of an earlier release, and with several senders.
+release. The receiver asks for it last, which also works with several senders.
 
 This is only about order. A node's log may hold anything, so answers stay incomplete until it is here: see
 `node/api/incomplete.py`.

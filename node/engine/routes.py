@@ -17,7 +17,6 @@ from node.engine.settings import MS, EngineSettings
 from protocol.limits import HEADS_MAX, HOPS_MAX
 from protocol.message import Routes
 from protocol.reconcile import TAG_BYTES
-from protocol.version import FLEETS
 
 _ROUTES_MAX: Final = 16_384  # routes stored per peer
 _METERED_BURST: Final = 4  # messages that a metered peer gets without the long wait
@@ -153,7 +152,7 @@ class RouteTable:
         links = len(self._peers)
         for key, link in self._links.items():
             peer, is_metered = self._peers[key], key in self._metered
-            if peer.runs is None or FLEETS not in peer.runs.can or (is_metered and link.pace.due_ns() > mono_ns):
+            if peer.runs is None or (is_metered and link.pace.due_ns() > mono_ns):
                 continue
             changes = self._take_changes(link, key, is_metered=is_metered)
             if changes or link.sent_links is None or (link.sent_links != links and not is_metered):

@@ -3,7 +3,7 @@
 A cut loses the message that is on its way, and a throttled link passes its first bytes at full speed, so neither the
 handshake nor the kernel can say how large a message may be. Each link therefore begins with small messages and a small
 window. After every half window the sender adds a numbered `ping`, called a marker. Its `pong` confirms all bytes before
-it, and its delay says how fast they moved. Every released version answers a ping at once, whereas an `ack` may wait two
+it, and its delay says how fast they moved. A node answers a ping at once, whereas an `ack` may wait two
 seconds and covers no files.
 
 The window grows by what was confirmed, so it doubles with each round trip of a fast link, and a cut loses no more than

@@ -427,7 +427,7 @@ class Exchange:
 
     `received` returns the total bytes from a peer; while that grows, its answer may be on its way over a slow link.
     `rng` shuffles a file's chunks, so that nodes that fetch it at the same time have something for each other. `queues`
-    says whether a peer keeps requests that it cannot answer at once; version 0.1 drops them.
+    says whether a peer keeps requests that it cannot answer at once.
     """
 
     def __init__(

@@ -17,7 +17,6 @@ def write_bundle(
     put: Callable[[bytes], object],
     logs: Mapping[PublicKey, int],
     *,
-    whole: bool = False,
     ends: Mapping[PublicKey, int] | None = None,
     withholds: bool = False,
     compresses: bool = False,
@@ -26,7 +25,7 @@ def write_bundle(
 
     `logs` has the first seq to write for each log. `ends` has the seq before which a log stops, if it is cut. The logs
     of keys that certify come first, and fork proofs last. With `withholds`, every body that may be left out is left
-    out. For `whole`, see `Ledger.run`. Memory: one frame.
+    out. Memory: one frame.
     """
     writer = BundleWriter(put, ledger.network_id)
 
@@ -37,7 +36,7 @@ def write_bundle(
     count = frame_number = 0
     for key in sorted(logs, key=certifiers_first):
         first, end = logs[key], (ends or {}).get(key, ledger.heads.get(key).size)
-        while run := ledger.run(key, first, end, whole=whole):
+        while run := ledger.run(key, first, end):
             if withholds:
                 run = replace(run, rows=tuple(row if needs_body(row) else without_body(row) for row in run.rows))
             writer.add(Frame(frame_number, encode_frame([run], compress=compresses)))

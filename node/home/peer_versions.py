@@ -1,6 +1,6 @@
 """Saves in the home what each node said about itself when it was last connected.
 
-A node's log cannot say that its disk is full, or that it went back to version 0.1, which writes no `version` entry.
+A node's log cannot say that its disk is full, or that it went back to an older program.
 """
 
 import json

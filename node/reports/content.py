@@ -89,7 +89,7 @@ class DoubleCounts(UncountedDrugs):
 
     same: int  # second reports, which are not counted
     possibly: int  # pairs of reports that may be of one seizure, and are both counted
-    compared: int  # how many reports were compared, if that was not all; else 0
+    compared: int  # always 0, as all reports are compared; it is a key of `--json`
 
 
 class ReportContent(TypedDict):

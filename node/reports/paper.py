@@ -238,7 +238,6 @@ def _notes(report: ReportContent) -> list[str]:
     counts = (
         (_("Second reports of a joint seizure, not counted: {count}."), double["same"]),
         (_("Seizures that may be counted twice: {count}."), double["possibly"]),
-        (_("Only the latest {count} seizures were checked for duplicate reports."), double["compared"]),
         (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
     notes = qualified_lines((row["name"], row) for row in report["substances"])

@@ -89,7 +89,7 @@ def render_proof(view: Mapping[str, Any], file: str, translate: Translate, lang:
         *(f'<p class="note">{escaped(line)}</p>' for line in sealed_lines(view, _)),
         section(
             _("How to check this"),
-            _check_instructions(file, _, sealed=bool(view["sealed"]), erased=bool(view["erased"])),
+            _check_instructions(file, _),
         ),
         section(_("Why the text is missing"), _erasures_table(view, _))
         if view["erased"]
@@ -250,7 +250,7 @@ def attested_by(view: Mapping[str, Any], _: Translate) -> str:
     return message.format(count=len(agencies), names=", ".join(agencies), needed=needed)
 
 
-def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) -> str:
+def _check_instructions(file: str, _: Translate) -> str:
     """Return HTML that explains how to verify the proof in `file`."""
     introduction = _(
         "Get the network's charter from a source that you trust, and compare its network id. Then run hamkor, or the "
@@ -265,10 +265,6 @@ def _check_instructions(file: str, _: Translate, *, sealed: bool, erased: bool) 
         "Each command writes a text file with the verdict, the signers and all that they signed. Nobody signs this "
         "page, and an edited page can pass the check. Compare it with that file; where they differ, the file holds."
     )
-    if sealed:
-        message += " " + _("hamkor 0.1 cannot check proofs of sealed texts: use a newer version.")
-    if erased:
-        message += " " + _("hamkor 0.1 cannot check proofs of erased texts: use a newer version.")
     return f"<p>{escaped(introduction)}</p><ul>{commands}</ul><p>{escaped(message)}</p>"
 
 

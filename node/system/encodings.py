@@ -1,76 +1,38 @@
-"""Detects the encodings in which people save text: UTF-8, UTF-16 from Notepad, and Windows' Cyrillic code page."""
+"""Finds the encoding of a text that people have saved, with charset-normalizer."""
 
 import codecs
 import re
 from collections.abc import Iterable
 from typing import Final
 
-_MARKS: Final = (  # longer marks first, because UTF-32 begins like UTF-16
-    (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-_SAMPLE_BYTES: Final = 4096
-CYRILLIC: Final = "cp1251"
-# what Windows-1251 is used for here
-_EXPECTED_CYRILLIC: Final = r"[А-Яа-яЁёЎўЄєІіЇїҐґ№«»“”„‘’–—…°§±·\u00a0]"
-_EXPECTED_SHARE_MIN: Final = 0.9  # of the letters beyond ASCII
+# The list must stay this short: with a Western code page in it, the library misreads Uzbek texts in Windows-1251.
+_ENCODINGS: Final = ["utf_16", "utf_16_le", "utf_16_be", "cp1251", "cp866", "koi8_r", "kz1048"]
+_CHAOS_MAX: Final = 0.9  # the usual 0.2 refuses short lists of plates, whose words mix digits and letters
+_SAMPLE_BYTES: Final = 1 << 16
+_ASCII_LINE: Final = re.compile(rb"[\t\r\n -~]*")
 
 
-def encoding_of(parts: Iterable[bytes]) -> str | None:
-    """Detect the encoding of a text given in parts; None if it is unknown. Reads the text at most once.
+def encoding_of(blocks: Iterable[bytes]) -> str | None:
+    """Return the encoding of a text that is given in blocks; None if it is no text in an encoding of this region."""
+    sample = bytearray()
+    for line in (line for block in blocks for line in block.splitlines(keepends=True)):
+        sample += b"" if _ASCII_LINE.fullmatch(line) else line  # such lines would only dilute the evidence
+        if len(sample) > _SAMPLE_BYTES and len(sample) % 2 == 0 and line.endswith(b"\n"):  # no character is cut here
+            break
+    # The library takes some lists of Cyrillic plates in UTF-8 for a code page, so it is not asked about UTF-8.
+    text = sample.decode("utf-8", "replace")
+    if "\0" not in text and 3 * text.count("\ufffd") <= sum(not letter.isascii() for letter in text):
+        return "utf-8-sig"  # reading it reports a damaged place
+    from charset_normalizer import from_bytes  # imported late: few files need it
 
-    Valid UTF-8 is taken as UTF-8, since hardly any other text is. Otherwise a text that reads as Cyrillic is
-    Windows-1251.
-    """
-    decoder = codecs.getincrementaldecoder("utf-8")()
-    first, non_ascii_count = True, 0
-    cyrillic_count = 0
-    valid = True
-    for part in parts:
-        if first:
-            first = False
-            marked = next((name for mark, name in _MARKS if part.startswith(mark)), None) or _detect_unmarked_utf16(
-                part[:_SAMPLE_BYTES]
-            )
-            if marked:
-                return marked
-        if b"\x00" in part:
-            return None
-        if valid:
-            try:
-                decoder.decode(part)
-                continue
-            except UnicodeDecodeError:
-                valid = False
-        non_ascii = re.sub(rb"[\x00-\x7f]+", b"", part).decode(CYRILLIC, "replace")
-        non_ascii_count += len(non_ascii)
-        cyrillic_count += len(re.findall(_EXPECTED_CYRILLIC, non_ascii))
-    if valid:
-        try:
-            decoder.decode(b"", final=True)
-        except UnicodeDecodeError:
-            return None
-        return "utf-8"
-    return CYRILLIC if cyrillic_count >= _EXPECTED_SHARE_MIN * non_ascii_count else None
-
-
-def _detect_unmarked_utf16(start: bytes) -> str | None:
-    """Return the UTF-16 variant if every other byte is mostly zero, as for ASCII letters, and otherwise None."""
-    pairs = len(start) // 2
-    if pairs and start[1::2].count(0) > pairs // 3 and not start[::2].count(0):
-        return "utf-16-le"
-    if pairs and start[::2].count(0) > pairs // 3 and not start[1::2].count(0):
-        return "utf-16-be"
-    return None
+    match = from_bytes(sample, threshold=_CHAOS_MAX, cp_isolation=_ENCODINGS, preemptive_behaviour=False).best()
+    return None if match is None or "\0" in str(match) else codecs.lookup(match.encoding).name
 
 
 def decoded(raw: bytes) -> str | None:
-    """Decode bytes in their detected encoding, or return None if they are not text."""
+    """Return a text that people have saved, or None if the bytes are none."""
     encoding = encoding_of([raw])
     try:
-        return None if encoding is None else raw.decode(encoding, "replace" if encoding == CYRILLIC else "strict")
-    except UnicodeDecodeError:  # it only begins like that encoding
+        return None if encoding is None else raw.decode(encoding)
+    except UnicodeDecodeError:
         return None

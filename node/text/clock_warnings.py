@@ -41,7 +41,7 @@ def _describe_doubt(doubt: "ClockDoubt", now_ms: int) -> str:
 def check_clock(doubt: "ClockDoubt | None", now_ms: int, *, insisted: bool) -> None:
     """Check the clock before a person signs, and warn them if it is merely suspicious.
 
-    `doubt` is None if the node has none or runs an older version. `insisted` means that the person vouches for
+    `doubt` is None if the node has none. `insisted` means that the person vouches for
     the clock.
 
     Raises:
@@ -81,7 +81,7 @@ def is_clock_wrong(clock: "ClockStatus") -> bool:
 
 
 def clock_rows(answer: "StatusAnswer") -> Iterator[tuple[str, str]]:
-    """Yield the label and text of each line of `status` about a wrong clock. Older nodes report none."""
+    """Yield the label and text of each line of `status` about a wrong clock."""
     clock = answer.get("clock")
     if not clock:
         return

@@ -421,7 +421,7 @@ def describe_account(account: Mapping[str, Any]) -> str:
     """Return what the holder of an exhibit says has happened to it, with its seal, mass, document and text."""
     seal = _("seal {seal}").format(seal=or_not_stated(account.get("seal_no")))
     parts = [code_label("what", account.get("what") or "?")]
-    if account.get("what") not in MISSING:  # its mass of 0 is only there for older nodes
+    if account.get("what") not in MISSING:  # its mass of 0 only stands for that
         parts += [seal] if account.get("net_mass_g") is None else [seal, _describe_mass(account["net_mass_g"])]
     if account.get("document_no"):
         parts.append(f"{label('document_no')} {value_text(account['document_no'])}")

@@ -31,7 +31,6 @@ class Up:
     peer: PublicKey
     inbound: bool
     address: str
-    version: int = field(default=1, compare=False)  # of the protocol that both speak
 
 
 @dataclass(frozen=True, slots=True)

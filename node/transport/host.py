@@ -448,9 +448,7 @@ class Transport:
                     await older.done.wait()
                 link.told = True
                 try:
-                    await self._event_sender.send(
-                        Up(link.wire.peer, link.wire.inbound, link.wire.address, link.wire.version)
-                    )
+                    await self._event_sender.send(Up(link.wire.peer, link.wire.inbound, link.wire.address))
                 except trio.Cancelled:
                     link.told = False
                     raise

@@ -22,7 +22,6 @@ _SHARED: Final = (
     (store, "verify"),
     (measure, "read_row"),
     (ingest, "decode_frame"),
-    (engine, "decode_message"),
     (engine, "read_message"),
     (store, "open_row"),
     (store, "decode_log"),

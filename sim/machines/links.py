@@ -91,9 +91,8 @@ class SimulatedLinks:
             return
         self._links_made += 1
         self._links_of[machine.number][other.number] = self._links_of[other.number][machine.number] = self._links_made
-        version = 1 if min(machine.number, other.number) < self._stage.weather.released else 2
-        self._stage.feed(machine, PeerUp(other.key.public, inbound=False, version=version))
-        self._stage.feed(other, PeerUp(machine.key.public, inbound=True, version=version))
+        self._stage.feed(machine, PeerUp(other.key.public, inbound=False))
+        self._stage.feed(other, PeerUp(machine.key.public, inbound=True))
 
     def _unlink(self, machine: Machine, other: Machine, reason: str) -> None:
         """End the link between two machines, if there is one. Each engine learns of it after a short delay."""

@@ -70,10 +70,9 @@ class Weather:
     away_every_s: int = 0  # a machine is off
     away_for_s: int = 120
     attest_every_s: int = 0  # a machine attests what counts there, where that has changed
-    released: int = 0  # machines that speak the first version of the link only, the first so many
     hostile_every_s: int = 0  # three more agencies, which are hostile, write any act; see `sim/actors/hostile.py`
     sealed_every_s: int = 0  # somebody writes for some and not for others; see `sim/actors/sealed_writers.py`
-    erase_every_s: int = 0  # an agency erases a text (`sim/actors/erasures.py`); released nodes stop before the hole
+    erase_every_s: int = 0  # an agency erases a text (`sim/actors/erasures.py`)
     replace_every_s: int = 0  # a machine gets a new disk that holds only the founding entries
     lists_every_s: int = 0  # with `sealed_every_s`: two officers change a named list at the same moment
     edit_every_s: int = 0  # an officer corrects the items of a shared seizure; see `sim/actors/list_editors.py`

@@ -477,7 +477,7 @@ def messages() -> tuple[str, list[Case], list[Case]]:
     first, second = fork_of(OFFICER)
     frame = encode_frame((Run(key, 0, None, (b"\xc0",)),), compress=False)
     one_of_each: tuple[Message, ...] = (
-        Hello(NETWORK, filler("digest"), 12345),
+        Hello(NETWORK, filler("digest"), 12345, speaker=Version("a peer")),
         Digest(filler("digest")),
         Same(filler("digest")),
         Ranges(
@@ -522,19 +522,19 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         name = type(message).__name__.lower()
         valid.append({"name": name, "hex": raw.hex(), "value": plain(decode(raw, size_max=1 << 20))})
     hello = ["hello", 2, NETWORK, filler("digest"), 12345]
-    version_2_messages: dict[str, list[object]] = {
-        "hello, link of version 2": [*hello, {"can": [], "program": "hamkor 0.2.0"}],
+    link_messages: dict[str, list[object]] = {
+        "hello, on a link": [*hello, {"can": [], "program": "hamkor 0.2.0"}],
         "hello of a newer program": [*hello, {"can": ["sing"], "mood": 1, "program": "hamkor 7.0.0"}, None],
-        "unknown name, link of version 2": ["sing", 1],
-        "an item more, link of version 2": ["ping", 7, 8],
-        "get from a byte on, link of version 2": ["get", filler("chunk"), 65536],
-        "routes, link of version 2": ["routes", 3, filler("near", 8) + b"\x06" + filler("gone", 8) + b"\x00"],
-        "call, link of version 2": ["call", "attest", filler("caller"), filler("subject")],
+        "unknown name, on a link": ["sing", 1],
+        "an item more, on a link": ["ping", 7, 8],
+        "get from a byte on, on a link": ["get", filler("chunk"), 65536],
+        "routes, on a link": ["routes", 3, filler("near", 8) + b"\x06" + filler("gone", 8) + b"\x00"],
+        "call, on a link": ["call", "attest", filler("caller"), filler("subject")],
     }
-    for name, items in version_2_messages.items():
+    for name, items in link_messages.items():
         raw = encode(items)
         decoded = plain(decode(raw, size_max=1 << 20))
-        valid.append({"name": name, "link": 2, "hex": raw.hex(), "value": decoded})
+        valid.append({"name": name, "link": True, "hex": raw.hex(), "value": decoded})
     h32 = bytes(32)
 
     def ranges(*parts: object) -> list[object]:
@@ -545,8 +545,8 @@ def messages() -> tuple[str, list[Case], list[Case]]:
         "empty": ([], "the first item is the name"),
         "name is a number": ([1], "the first item is the name"),
         "unknown name": (["shout", 1], "a known name"),
-        "hello without count": (["hello", 1, h32, h32], "4 fields"),
-        "hello, short network": (["hello", 1, h32[1:], h32, 0], "32 bytes"),
+        "hello without count": (["hello", 2, h32, h32], "5 fields"),
+        "hello, short network": (["hello", 2, h32[1:], h32, 0, {"can": [], "program": "a peer"}], "32 bytes"),
         "digest too long": (["digest", h32 + b"0"], "32 bytes"),
         "count below 0": (["ack", -1], "0 to 2^53-1"),
         "count is true": (["ack", True], "an integer"),
@@ -606,11 +606,15 @@ def messages() -> tuple[str, list[Case], list[Case]]:
             case["build"] = 'canonical bytes of ["frame", 0, 1,048,577 zero bytes]'
         refused.append(case)
     refused += [
-        bad("hello without a map, link of version 2", encode(hello), "5 fields", link=2),
-        bad("hello without program, link of version 2", encode([*hello, {"can": []}]), "program is text", link=2),
-        bad("an item less, link of version 2", encode(["ping"]), "at least 1 field", link=2),
+        bad("hello without a map, on a link", encode(hello), "5 fields", link=True),
+        bad("hello without program, on a link", encode([*hello, {"can": []}]), "program is text", link=True),
+        bad("an item less, on a link", encode(["ping"]), "at least 1 field", link=True),
     ]
-    return "SPEC.md 6. `value` is the array. `link` is the version of the link, 1 where none stands.", valid, refused
+    return (
+        "SPEC.md 6. `value` is the array. With `link` it came on a link; else it is read as in a bundle.",
+        valid,
+        refused,
+    )
 
 
 def fork_of(key: SigningKey) -> tuple[tuple[bytes, bytes], tuple[bytes, bytes]]:

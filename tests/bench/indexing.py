@@ -13,7 +13,6 @@ from tests.support.cluster import Cluster
 from tests.support.paths import ROOT
 from tests.support.released import released_program
 
-_RELEASE = "9ccbe448"
 _GOAL = 0.8
 # It runs under either program, and prints its processor seconds.
 _BUILDER = """
@@ -35,7 +34,7 @@ def indexing(bench: Bench) -> None:
     """Eight nodes have written a tenth of `--size` records, with their steps and checkpoints."""
     [node], record_count = Cluster.found(bench.folder / "indexing", nodes=1).nodes, bench.size // 10
     write_fleet_history(node, 8, record_count)
-    programs = {"today": ROOT, "release": released_program(bench.folder, _RELEASE)}
+    programs = {"today": ROOT, "release": released_program(bench.folder)}
     works = {name: partial(_time_building, program, node.home.store_path) for name, program in programs.items()}
     today, release = rounds(bench.rounds, **works).values()
     title, is_met = f"index {record_count:,} records", today <= _GOAL * release

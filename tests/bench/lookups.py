@@ -26,7 +26,7 @@ from tests.bench.work import admit
 from tests.support.cluster import Cluster, seeded, sign_run
 from tests.support.page_world import Units
 from tests.support.paths import ROOT
-from tests.support.released import released_program
+from tests.support.released import LAST_RELEASE, released_program
 
 EMPTY_RATIO_MAX: Final = 1.0
 RATIO_MAX: Final = 1.5
@@ -153,7 +153,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--records", type=int, default=20_000)
     parser.add_argument("--turns", type=int, default=5)
-    parser.add_argument("--release", default="3ac64ff4")
+    parser.add_argument("--release", default=LAST_RELEASE)
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as name:
         folder, now_s = Path(name), int(time.time())

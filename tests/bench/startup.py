@@ -12,13 +12,12 @@ from tests.bench.table import Row
 from tests.support.paths import ROOT
 from tests.support.released import released_program
 
-_RELEASE = "9ccbe448"
 _GOALS = {"look-up": 7.5, "first screen": 8, "add": 14}  # as multiples of `python -c pass`
 
 
 def startup(bench: Bench) -> None:
     """Times are the command's own processor time. The two programs take turns."""
-    programs = {"today": ROOT, "release": released_program(bench.folder, _RELEASE)}
+    programs = {"today": ROOT, "release": released_program(bench.folder)}
     turns = [{name: measure(program, 5) for name, program in programs.items()} for _ in range(bench.rounds)]
     for command, goal in _GOALS.items():
         today, release = (median(turn[name][command]["multiple"] for turn in turns) for name in programs)

@@ -13,7 +13,6 @@ from tests.support.paths import ROOT
 from tests.support.released import released_program
 from tests.support.wanted_names import make_people
 
-_RELEASE = "9ccbe448"
 _TARGETS = 1000
 _ROWS = 10_000
 # It runs under either program, and prints the seconds of the import.
@@ -36,7 +35,7 @@ with hamkor.testing.network("mia", "scc") as net:
 def wanted(bench: Bench) -> None:
     """Each row has a plate and an owner. Half of the targets are plates, and 1 row in 200 has something wanted."""
     _write_files(bench.folder)
-    programs = {"today": ROOT, "release": released_program(bench.folder, _RELEASE)}
+    programs = {"today": ROOT, "release": released_program(bench.folder)}
     seconds = rounds(
         bench.rounds, **{name: lambda at=at: _time_import(at, bench.folder) for name, at in programs.items()}
     )

@@ -19,7 +19,7 @@ def units(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Units]:
             "tosheva", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=geroin 24.35 kg kukun"
         )
         until(running.cluster.converged, 60, "both nodes hold the same")
-        running.write("karimov", "amend", seizure, "items=geroin 24.04 kg kukun")
+        running.write("karimov", "fix", seizure, "items=geroin 24.04 kg kukun")
         running.write("karimov", "alert", "send", "--to=imt-4", "--target=01A777BC", "Stop and search the fuel tank.")
         running.write("karimov", "ask", "imt-4", "Did 30K923EN pass Sariosiyo this week?")
         exhibit = running.write("karimov", "add", "evidence", "exhibit_no=E-09", "object=7 slabs of resin")

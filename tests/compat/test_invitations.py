@@ -15,7 +15,7 @@ from tests.support.cluster import until
 from tests.support.paths import ROOT
 from tests.support.ports import lasting_port
 from tests.support.raw_writing import write_as_admin
-from tests.support.released import RELEASES, released_program
+from tests.support.released import LAST_RELEASE, released_program
 from tests.support.sealed_town import NODE
 from tests.support.sealed_town import town as town
 
@@ -66,29 +66,15 @@ def check_that_the_newcomer_gets_everything(town, newcomer, line):
             until(lambda: "120" in run(newcomer, "post", line)[1], 60, "the desk is known")
 
 
-@pytest.mark.parametrize("commit", [*RELEASES[1:], None])
-def test_a_newcomer_of_any_release_gets_what_the_invitation_withheld(town, tmp_path_factory, commit):
+@pytest.mark.parametrize("commit", [LAST_RELEASE, None])
+def test_a_newcomer_of_this_release_or_the_last_gets_what_the_invitation_withheld(town, tmp_path_factory, commit):
     newcomer = released_program(tmp_path_factory.getbasetemp(), commit) if commit else ROOT
     write_around_an_act(town)
     town.ok("invite -o new.inv")
-    check_that_the_newcomer_gets_everything(town, newcomer, "" if commit == RELEASES[1] else "desk")
+    check_that_the_newcomer_gets_everything(town, newcomer, "desk")
 
 
 def test_the_invitation_of_the_last_release_sets_up_a_node(town, tmp_path_factory):
     write_around_an_act(town)
-    assert run(released_program(tmp_path_factory.getbasetemp(), RELEASES[-1]), "mia-hq", "invite -o new.inv")[0] == 0
+    assert run(released_program(tmp_path_factory.getbasetemp()), "mia-hq", "invite -o new.inv")[0] == 0
     check_that_the_newcomer_gets_everything(town, ROOT, "desk")
-
-
-def test_version_0_1_takes_an_invitation_only_if_nothing_is_withheld(town, tmp_path_factory):
-    first = released_program(tmp_path_factory.getbasetemp())
-    town.ok("invite -o new.inv")
-    assert run(first, "post", f"init --charter charter --name post --agency mia --unit post {NODE}")[0] == 0
-    assert run(first, "post", "join new.inv")[0] == 0
-    write_around_an_act(town)
-    town.ok("invite -o new.inv")
-    status, refusal = run(first, "post", "join new.inv")
-    assert status != 0
-    assert "body" in refusal
-    town.ok("export whole.bundle --released")
-    assert run(first, "post", "import whole.bundle")[0] == 0

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests.support.paths import ROOT
-from tests.support.released import RELEASES, released_program
+from tests.support.released import released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
 
@@ -131,14 +131,15 @@ def test_a_lost_key_is_found_at_any_depth() -> None:
     assert [*find_lost_keys(then, today)] == ["/rows/a/gone/by", "/rows/b/tags", "/total"]
 
 
-@pytest.mark.parametrize("commit", [*RELEASES[:-1], pytest.param(RELEASES[-1], marks=pytest.mark.ci)])
-def test_no_key_of_a_release_is_lost(commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
-    release = released_program(tmp_path_factory.getbasetemp(), commit)
-    ids = run(release, tmp_path, WRITE, "sealing" if commit != RELEASES[0] else "plain")
+@pytest.mark.ci
+def test_no_key_of_the_last_release_is_lost(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
+    release = released_program(tmp_path_factory.getbasetemp())
+    ids = run(release, tmp_path, WRITE, "sealing")
     then = {line: pages for line, pages in run(release, tmp_path, READ, given=list_lines(ids)).items() if pages}
     shown = {name: then.get(f"show {record} ", [None])[0] for name, record in ids.items()}
     assert shown["void seizure"]["status"] == "void"
-    assert commit == RELEASES[0] or (shown["erased seizure"]["gone"] and shown["sealed seizure"]["sealed"])
+    assert shown["erased seizure"]["gone"]
+    assert shown["sealed seizure"]["sealed"]
     lost = "\n".join(find_lost_keys(then, run(ROOT, tmp_path, READ, given=[*then])))
     for name, record in ids.items():
         lost = lost.replace(record, f"<{name}>")

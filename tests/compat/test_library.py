@@ -8,9 +8,7 @@ import sys
 import pytest
 
 from tests.support.public_names import accepts
-from tests.support.released import RELEASES, ROOT, released_program, without_additions
-
-WITH_LIBRARY = RELEASES[RELEASES.index("3ac64ff4") :]
+from tests.support.released import ROOT, released_program, without_additions
 
 LIST_NAMES = """
 import dataclasses, inspect, json
@@ -78,9 +76,9 @@ def run(source, program):
     return json.loads(done.stdout)
 
 
-@pytest.fixture(params=WITH_LIBRARY)
-def release(request, tmp_path_factory):
-    return released_program(tmp_path_factory.getbasetemp(), request.param)
+@pytest.fixture
+def release(tmp_path_factory):
+    return released_program(tmp_path_factory.getbasetemp())
 
 
 @pytest.mark.slow

@@ -10,22 +10,19 @@ from pathlib import Path
 
 import pytest
 
-from keys.signing import SigningKey
 from ledger.entries.checkpoint_store import latest
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.home import Home
 from node.home.layout import write_settings
-from protocol.acts import Act, Certify, Revoke, encode_act
 from protocol.body import with_salt
-from protocol.card import consent_bytes
 from protocol.entry import NetworkId, Place, sign_row
 from protocol.frame import Run
-from protocol.version import RELEASED, THIS
+from protocol.version import THIS
 from sim.actors.hostile import without_body
-from tests.support.cluster import Cluster, Node, seeded, seizure, sign_run, until
+from tests.support.cluster import Cluster, Node, seizure, until
 from tests.support.ledgers import ids_of
-from tests.support.released import RELEASES, released_program, released_store
+from tests.support.released import released_program, released_store
 from tests.support.released_bundles import bundle, certified
 from tests.support.typed_commands import typed
 
@@ -47,38 +44,17 @@ def two(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cl
 @pytest.mark.slow
 @pytest.mark.ci
 def test_released_node_and_todays_hold_the_same(two: Cluster) -> None:
-    new, old = two.nodes
-    released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))
+    new = two.nodes[0]
     two.start()
     for number, node in enumerate(two.nodes):
         salted = [with_salt(seizure(one), bytes(range(16))) for one in (number, number + 2)]
         two.write(node, two.officers[number], salted)
-    assert "disagreements" not in old.status()  # it is the released one
     until(lambda: {node.status()["records"] for node in two.nodes} == {4} and two.converged(), 30, "one ledger")
     status, out, _ = typed(new, "status")
     assert status == 0, out
     until(lambda: new.ask("sent")["unsent"] == 0, 30, "the released node confirms")
     (known,) = two.write_ids(new, two.officers[0], [seizure(9)])
     until(lambda: new.ask("sent", id=known)["linked"][0]["holds"], 30, "it says that it holds the entry")
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-@pytest.mark.parametrize("commit", RELEASES[1:])
-def test_node_of_a_later_release_and_todays_hold_the_same(two: Cluster, tmp_path_factory, commit) -> None:
-    new, old = two.nodes
-    old.program = released_program(tmp_path_factory.getbasetemp(), commit)
-    released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))
-    two.start()
-    for number, node in enumerate(two.nodes):
-        two.write(node, two.officers[number], [seizure(number)])
-    until(lambda: {node.status()["records"] for node in two.nodes} == {2} and two.converged(), 30, "one ledger")
-    assert [typed(old, command)[0] for command in ("news", "handover")] == [0, 0], "before it is started again"
-    for node in two.nodes:
-        (peer,) = node.ask("peers")["peers"]
-        assert peer["up"]
-        assert not peer["refused"]
-        assert typed(node, "status")[0] == 0
 
 
 @pytest.mark.slow
@@ -110,43 +86,10 @@ def test_released_node_gives_the_body_that_a_relay_kept_back(two: Cluster) -> No
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_released_node_gets_what_stands_before_a_text_that_is_gone(two: Cluster, tmp_path: Path) -> None:
-    """It refuses a plain row without its body, the whole frame or bundle with it, and bans who sends one."""
-    new, old = two.nodes
-    network_id, acts = certified(new)
-    gone, other = (
-        sign_run(network_id, officer, Place(officer.public, 0, None), [("record", seizure(n)) for n in range(3)], 2)
-        for officer in two.officers
-    )
-    gone = replace(gone, rows=(gone.rows[0], without_body(gone.rows[1], plain=True), gone.rows[2]))
-    with closing(open_lmdb(new.home.store_path)) as storage:
-        ledger = load(storage)
-        ledger.apply(ledger.commit([(gone,), (other,)]))
-        assert ledger.entries == acts.end + 6
-    for name, words in (("all", ()), ("some", ("--released",))):
-        assert typed(new, "export", str(tmp_path / name), *words)[0] == 0
-    with pytest.raises(AssertionError, match="comes without its body"):
-        released_store(old.program, old.home, tmp_path / "all")
-    released_store(old.program, old.home, tmp_path / "some")
-    with closing(open_lmdb(old.home.store_path)) as storage:
-        assert load(storage).entries == acts.end + 4
-
-    released_store(old.program, old.home, bundle(old.home.path / "acts", network_id, acts))
-    two.start()
-    until(lambda: old.status()["records"] == 4, 30, "all of one log, and the beginning of the other")
-    two.write(new, two.officers[1], [seizure(7)])
-    until(lambda: old.status()["records"] == 5, 30, "what is new")
-    told = [row for node in two.nodes for row in node.ask("peers")["peers"]]
-    assert [(row["up"], row["banned"], row["refused"]) for row in told] == [(True, False, {})] * 2
-
-
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("dialler", [0, 1])
 def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int) -> None:
     """Who dials cannot be dialled, and who is dialled knows no address. Then the released node is upgraded."""
     new, old = two.nodes
-    released_store(old.program, old.home, bundle(old.home.path / "acts", *certified(new)))
     for number, node in enumerate(two.nodes):
         settings = node.home.settings
         settings = replace(settings, listen=()) if number == dialler else replace(settings, peers=())
@@ -163,10 +106,8 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
         ]
         assert told["strangers"] == []
     [peer] = new.ask("peers")["peers"]
-    keys = [bytes.fromhex(peer["key"])]
-    assert peer["program"] == RELEASED.program
-    assert [row["name"] for row in new.ask("cannot", can="sealed", keys=keys)] == [old.name]
-    until(lambda: new.status()["programs"] == {RELEASED.program: 1, THIS.program: 1}, 30, "its own version")
+    assert peer["program"].startswith("hamkor 0.9.0")
+    until(lambda: new.status()["programs"] == {peer["program"]: 1, THIS.program: 1}, 30, "its own version")
     until(lambda: "version" in [row["kind"] for row in old.ask("log", limit=1000)["entries"]], 30, "it is carried")
 
     old.stop()
@@ -174,43 +115,6 @@ def test_either_dials_the_other_and_nobody_is_blamed(two: Cluster, dialler: int)
     two.start([old])
     until(lambda: new.status()["programs"] == {THIS.program: 2}, 30, "its word has come")
     assert [row["program"] for row in new.ask("peers")["peers"]] == [THIS.program]
-    assert new.ask("cannot", can="sealed", keys=keys) == []
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_released_node_that_reads_void_certificates_is_to_be_upgraded(two: Cluster) -> None:
-    """It holds one that came before the revocation of its signer; the new one was never shown it."""
-    new, old = two.nodes
-    network_id, acts = certified(new)
-    root, admin, officer = seeded("test", "mia"), seeded("stolen admin"), two.officers[0]
-
-    def act(signer: SigningKey, act: Act, before: Run | None = None) -> Run:
-        place = (
-            Place(signer.public, 0, None) if before is None else Place(signer.public, before.end, ids_of(before)[-1])
-        )
-        return sign_run(network_id, signer, place, [("act", encode_act(act))], 1)
-
-    raised = act(root, Certify(admin.public, "admin", "admin", "mia", "", ()), acts)
-    consent = officer.sign(consent_bytes("scc"))
-    void = act(admin, Certify(officer.public, "officer", "officer 0", "scc", "unit-0", (), consent))
-    revoked = act(root, Revoke(admin.public, 0, None, "stolen"), raised)
-    bundles = [
-        bundle(old.home.path / "1", network_id, acts, raised, void),
-        bundle(old.home.path / "2", network_id, revoked),
-    ]
-    released_store(old.program, old.home, *bundles)
-    with closing(open_lmdb(new.home.store_path)) as storage:
-        ledger = load(storage)
-        ledger.apply(ledger.commit([(raised,), (revoked,)]))
-    two.start()
-    two.write(new, officer, [seizure(1)])
-    until(lambda: bool(new.status()["disagreements"]), 60, "the new node notices")
-    status, out, _ = typed(new, "status")
-    assert status == 1
-    assert "node-0 and node-1" in out
-    assert "the logs that differ: officer 0" in out
-    assert "node-1 runs hamkor 0.1, which accepts void certificates: upgrade it" in out
 
 
 @pytest.mark.slow
@@ -218,7 +122,7 @@ def test_released_node_that_reads_void_certificates_is_to_be_upgraded(two: Clust
 def test_released_node_agrees_with_checkpoints_that_leave_logs_behind(tmp_path: Path, tmp_path_factory) -> None:
     cluster = Cluster.found(tmp_path, nodes=5, checkpoint_s=1)
     new, old = cluster.nodes[0], cluster.nodes[-1]
-    old.program = released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])
+    old.program = released_program(tmp_path_factory.getbasetemp())
 
     def is_receipted_by_all(node: Node, record: bytes) -> bool:
         (row,) = node.ask("receipts", prefix=record.hex()) or [{"nodes": [{"checkpoint": None}]}]

@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 
 import hamkor
-from keys.errors import NewOptionError
 from keys.keyfile import read_owner
 from ledger.search.sqlite.projection import SCHEMA_VERSION
 from node.api.calls.inquiries import KnowledgeRequest
@@ -23,7 +22,7 @@ from node.home.layout import is_alive
 from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
-from tests.support.released import RELEASES, released_program
+from tests.support.released import released_program
 from tests.support.sealed_town import PASSPHRASE, Town
 from tests.support.sealed_town import town as town
 
@@ -69,7 +68,7 @@ def check_new_alert_is_listed(town: Town):
 
 @pytest.fixture
 def previous(tmp_path_factory):
-    return released_program(tmp_path_factory.getbasetemp(), "3ac64ff4")  # it has another index and fewer requests
+    return released_program(tmp_path_factory.getbasetemp())
 
 
 def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_release(town, previous):
@@ -80,7 +79,6 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
     with node_of(previous):
         assert town.json("find Denov " + WHY)["hits"]
         index = identify_index()
-        assert index[0] != (SCHEMA_VERSION,)
         lines = [f"{name} {words}" for name in sorted(READING) for words in ARGUMENTS.get(name, [""])]
         for line in (*lines, *ALSO_READING):
             _status, _answer, notes = town.run(line.format(case=case), "Karimov" if line.startswith("find") else "")
@@ -90,11 +88,6 @@ def test_every_reading_command_and_the_library_leave_the_index_of_the_previous_r
         assert "01A777BC" in Path("all.csv").read_text()
         assert Path("proof").exists()
         assert "a bundle; marked records in it: 1" in town.run(f"consultations {case} {WHY} --limit 50")[1]
-        assert town.json(f"consultations {case} --limit 50")["coverage"]["unanswered"] == ["consultations"]
-        assert "review" in town.json("news")["coverage"]["unanswered"]
-
-        with open_node(open_home(Path("mia-hq"))) as node, pytest.raises(NewOptionError, match="restart the node"):
-            send(node, KnowledgeRequest(words="Karimov", is_name=True, person="Karimov 1979"))
 
         client = hamkor.Client("mia-hq", why="case 7")
         assert client.find("01A777BC")
@@ -118,23 +111,8 @@ def test_node_rebuilds_the_index_that_a_released_command_has_replaced(town, prev
         assert len(town.json("find 01A777BC")["hits"]) == 1
 
 
-def test_an_answer_that_the_older_node_cannot_give_is_incomplete_and_not_empty(town, previous):
-    case = town.json("add case title=Burgut", "Tosheva")["ids"][0]
-    town.ok(f"step {case} transfer to=mia-hq reason=Investigation", "Tosheva")
+def test_writing_commands_and_every_screen_say_that_the_last_release_still_runs(town, previous):
     with node_of(previous):
-        town.run("news", "Karimov")
-        status, _answer, notes = town.run("news", "Karimov")
-        assert (status, "missing until the node is restarted" in notes) == (9, True)
-        assert "transfers" in town.json("news", "Karimov")["coverage"]["unanswered"]
-        assert "missing until" not in town.ok("find Burgut")
-    with node_of(ROOT):
-        news = town.ok("news", "Karimov")
-        assert case[:7] in news
-        assert "restart" not in news
-
-
-def test_writing_commands_and_every_screen_say_that_the_last_release_still_runs(town, tmp_path_factory):
-    with node_of(released_program(tmp_path_factory.getbasetemp(), RELEASES[-1])):
         assert NOT_RESTARTED in town.ok("add vehicle plate=01A777BC", "Karimov")
         assert NOT_RESTARTED in town.ok("revoke Saidov --reason left --yes", "mia")
         assert NOT_RESTARTED in town.refused("revoke Nobody --reason left --yes", "mia")

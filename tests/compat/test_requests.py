@@ -16,10 +16,9 @@ import pytest
 
 from tests.support.cluster import until
 from tests.support.paths import ROOT
-from tests.support.released import RELEASES, released_program, without_additions
+from tests.support.released import released_program, without_additions
 
 pytestmark = pytest.mark.live
-_ONLY_IN_CI = [pytest.mark.slow, pytest.mark.ci]
 
 TYPE_COMMANDS = """
 import contextlib, io, json, os, shlex, sys
@@ -53,7 +52,7 @@ HISTORY = [  # {0} is the id that the line before has written, {1} that of the o
     "desk --phone '+998 71 120 76 00' --yes --key scc.key",
     "add seizure seized_at=2026-03-14T22:40 region=Surxondaryo 'items=geroin 2 kg kukun' vehicles=01A777BC --key t.key",
     "comment {0} Denov --key t.key",
-    "amend {1} place=Sariosiyo --key t.key",
+    "fix {1} place=Sariosiyo --key t.key",
     "add evidence exhibit_no=E-17 object=packets seal_no=A1 net_mass_g=100 --key t.key",
     "evidence give {0} --to imt-4 --seal A1 --mass 100 --key t.key",
     "alert send --to imt-4 --target 01A777BC Stop --key t.key",
@@ -143,11 +142,9 @@ def with_reworded_notes(answer):
     return json.loads(text)
 
 
-@pytest.fixture(
-    scope="module", params=[*(pytest.param(commit, marks=_ONLY_IN_CI) for commit in RELEASES[2:-1]), RELEASES[-1]]
-)
-def release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return released_program(tmp_path_factory.getbasetemp(), request.param)
+@pytest.fixture(scope="module")
+def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return released_program(tmp_path_factory.getbasetemp())
 
 
 @pytest.fixture(scope="module")
@@ -180,7 +177,6 @@ def test_every_request_gets_the_answer_that_the_release_gave(release: Path, home
 
 @pytest.mark.slow
 @pytest.mark.ci
-@pytest.mark.parametrize("release", RELEASES[3:], indirect=True)  # those with a feed
 def test_cursor_of_the_release_starts_the_feed_again_and_skips_nothing(release: Path, homes: Path) -> None:
     (then,) = type_commands(release, homes, "changes")
     (today,) = type_commands(ROOT, homes, f"changes --since {then['cursor']}")

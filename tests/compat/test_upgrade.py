@@ -24,7 +24,7 @@ from tests.support.cluster import HANGS_S, Cluster, Node, seeded, until
 from tests.support.erasures import chunks
 from tests.support.file_replicas import keep_files
 from tests.support.ports import free_ports
-from tests.support.released import RELEASES, ROOT, released_program
+from tests.support.released import ROOT, released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
 AGENCIES = ("mia", "scc", "sss")
@@ -198,12 +198,10 @@ def founded(folder: Path, program: Path) -> Iterator[Fleet]:
         fleet.stop()
 
 
-@pytest.mark.parametrize("commit", RELEASES)
-def test_from_a_release_to_today(commit: str, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
-    with founded(tmp_path / "net", released_program(tmp_path_factory.getbasetemp(), commit)) as fleet:
+def test_from_the_last_release_to_today(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
+    with founded(tmp_path / "net", released_program(tmp_path_factory.getbasetemp())) as fleet:
         first, keeper = fleet.nodes[:2]
-        sealed = ("--to", "unit0", "--yes") if commit != RELEASES[0] else ()
-        record = fleet.write(first, "add", "case", "title=with a file", *sealed, key="officer-mia")
+        record = fleet.write(first, "add", "case", "title=with a file", "--to", "unit0", "--yes", key="officer-mia")
         fleet.ok(first, "attach", record, "charter", key="officer-mia")
         with fleet.people_write():
             for at in ORDER:

@@ -138,7 +138,7 @@ def check_bundle(case: Case, folder: Path) -> None:
     raw, home = bundle_of(case), new_home(folder)
     take_in(home, raw.hex())
     session = TerminalSession(command="export", home_option=home.path)
-    export(session, file=folder / "all.bundle", words=[], format_="bundle", peer=None, released=False)
+    export(session, file=folder / "all.bundle", words=[], format_="bundle", peer=None)
     answer: Any = session.ask("consultations")
     [read] = answer["pending"]
     written = [entry for entry, _ in entries_in(raw) if entry.key == seeded("ali").public]

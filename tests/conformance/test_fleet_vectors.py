@@ -21,7 +21,7 @@ from node.engine.link_choice import FleetSummary, LinkChoice
 from node.files.store import FileStore
 from node.home.addresses import whole_address
 from protocol.message import FULL, Bye, Hello, Message, NodeCall, Routes, encode_message, read_message
-from protocol.version import FLEETS, Version
+from protocol.version import Version
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, valid
 from tests.support.vector_links import CASES, KEYS, MS, NAMES, UPTIME_NS
 
@@ -54,10 +54,10 @@ class Node:
     def hears(self, peer: PublicKey, message: Message) -> None:
         self.handle(events.Received(peer, encode_message(message)))
 
-    def links(self, peer: PublicKey, can: tuple[str, ...] = (FLEETS,), *, inbound: bool = False) -> None:
+    def links(self, peer: PublicKey, *, inbound: bool = False) -> None:
         ledger = self.engine.ledger
-        self.handle(events.PeerUp(peer, inbound, 2))
-        self.hears(peer, Hello(ledger.network_id, ledger.heads.fingerprint(), 0, 2, Version("a peer", can)))
+        self.handle(events.PeerUp(peer, inbound))
+        self.hears(peer, Hello(ledger.network_id, ledger.heads.fingerprint(), 0, 2, Version("a peer")))
 
     def hears_routes(self, peer: PublicKey, reached: str) -> None:
         self.hears(peer, Routes(2, tuple((KEYS[name][:8], 1) for name in reached)))
@@ -83,7 +83,7 @@ def with_all_links(case: Case, routes: str | None) -> Node:
     node = Node(case.get("metered", "") + "N" * (case["links"] <= 2), case["links"])
     node.choice.census = replace(node.choice.census, nodes=NODES.union(MORE.values()))
     for name in "BCD"[: case["links"]]:
-        node.links(KEYS[name], () if routes is None else (FLEETS,))
+        node.links(KEYS[name])
     if routes is not None:
         node.hears_routes(KEYS["B"], routes)
     return node
@@ -133,9 +133,8 @@ def test_which_link_a_metered_node_ends(case: Case) -> None:
     node = Node("N", case["links"])
     node.links(KEYS["B"])
     node.hears_routes(KEYS["B"], case["routes"])
-    node.links(KEYS["C"], () if case["older"] else (FLEETS,), inbound=case["inbound"])
-    if not case["older"]:
-        node.hears_routes(KEYS["C"], "")
+    node.links(KEYS["C"], inbound=case["inbound"])
+    node.hears_routes(KEYS["C"], "")
     assert node.ends(60_000) == case["ends"]
 
 
@@ -177,8 +176,6 @@ def test_what_follows_from_a_call(case: Case, tmp_path: Path, monkeypatch: pytes
     for peer, hops in case["routes"].items():
         node.links(KEYS[peer])
         node.hears(KEYS[peer], Routes(1, tuple((KEYS[name][:8], count) for name, count in hops.items())))
-    for peer in case["older"]:
-        node.links(KEYS[peer], ())
 
     def send(peer: PublicKey, raw: bytes) -> None:
         call: Any = read_message(raw)[0]
@@ -208,6 +205,6 @@ def test_what_follows_from_a_call(case: Case, tmp_path: Path, monkeypatch: pytes
 
 @cases("interval")
 def test_interval_of_checkpoints(case: Case) -> None:
-    census = FleetSummary(running=case["nodes"], has_older=case["older"])
+    census = FleetSummary(running=case["nodes"])
     assert checkpoint_interval_s(case["setting_s"], census) == case["interval_s"]
     assert stated_interval_s(case["setting_s"], census) == case["stated_s"]

@@ -238,7 +238,7 @@ async def test_who_is_let_in(case: Case, tmp_path: Path) -> None:
         nursery.start_soon(driver.timers)
         for count, run in enumerate(runs_in(case)):
             if count == case["linked_at"]:
-                driver.feed(PeerUp(PublicKey(key), True, 2))
+                driver.feed(PeerUp(PublicKey(key), True))
             await driver.ask(lambda request, run=run: submitted(run, request))  # type: ignore[misc]
         nursery.cancel_scope.cancel()
     assert driver.allowed(PublicKey(key)) == case["links"]

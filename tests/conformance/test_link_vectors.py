@@ -73,7 +73,7 @@ class Stage:
         peer = event.get("peer", "")
         if "opens" in event:
             self._links[peer] = {"answers": event["answers"], "frames": 0, "heard": self._ms}
-            self._handle(events.PeerUp(KEYS[peer], event["inbound"], event["opens"]))
+            self._handle(events.PeerUp(KEYS[peer], event["inbound"]))
         elif "write" in event:
             self._handle(events.Submitted(0, decode_frame(bytes.fromhex(event["write"]))))
         elif "fleet" in event:

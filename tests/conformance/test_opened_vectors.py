@@ -20,7 +20,8 @@ from node.app.records.erase import _group_into_orders
 from node.app.sealing.sealed_writing import seal
 from node.app.writing.exhibit_protection import share_records
 from node.client.sealed_access import fetch
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
+from node.requests.readings.journal_lines import JournalLine
 from node.requests.sealed.hit_desk import HitDesk
 from node.requests.sealed.reader import SealedReader
 from protocol.body import Consultation, encode_step, parse_step

@@ -13,6 +13,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.search.sqlite.projection import Projection
+from node.api.calls.checkpoints import ReceiptsRequest
 from node.app.admin.council import deciding_acts, why_not_propose
 from node.client import writing
 from node.requests.handlers.router import RequestRouter
@@ -47,7 +48,7 @@ def test_what_a_node_runs(case: Case) -> None:
     found = versions(ledger)[key]
     assert case == case | {
         "known": found is not version.UNKNOWN,
-        "program": None if found in (version.RELEASED, version.UNKNOWN) else found.program,
+        "program": None if found in (version.FIRST_RELEASE, version.UNKNOWN) else found.program,
         "checkpoint_s": found.checkpoint_s,
         "addresses": [*ledger.addresses().get(key, ())],
     }  # fmt: skip
@@ -112,7 +113,11 @@ def row_of(case: Case, folder: Path) -> Any:
         while index.catch_up(ledger) or index.compare(ledger, 0):
             continue
         requests: Any = CheckpointRequests(ledger, index, NODE)
-        answer = requests.receipts({"prefix": case["entry"]})[0] if "entry" in case else requests.status()
+        answer = (
+            requests.list_receipts(ReceiptsRequest.parse({"prefix": case["entry"]}))[0]
+            if "entry" in case
+            else requests.status()
+        )
     return next(row for row in answer["nodes"] if row["key"] == case["key"])
 
 

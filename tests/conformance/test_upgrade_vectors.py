@@ -16,6 +16,7 @@ from node.home.layout import create_home
 from node.home.lost_store import load_or_renew
 from node.home.settings import Settings
 from node.requests.handlers.router import RequestRouter
+from node.requests.status.handler import ledger_status
 from node.text.i18n import use
 from protocol.version import Version, encode_version
 from sim.machines.disk import MemoryStorage
@@ -62,7 +63,7 @@ def test_what_a_node_counts_and_tells_as_programs_change(case: Case, tmp_path: P
                 ledger.apply(ledger.commit([(run,)]))
             while index.catch_up(ledger) or index.compare(ledger, 0):
                 continue
-            status: Any = RequestRouter(ledger, index, signer("N").public).ledger_status()
+            status: Any = ledger_status(RequestRouter(ledger, index, signer("N").public))
             labels = {label for label, _ in troubles(status)}
             assert start == start | {
                 "counts": ledger.heads.get(ALI).size, "upgrade": "UPGRADE" in labels,

@@ -40,7 +40,7 @@ ERRORS = {"format": FormatError, "admission": AdmissionError, "network": Network
 PARTLY_READ = {  # a newer program wrote them, and part of what they say is ignored, by SPEC.md 9.1 and 6
     "record with a name this version does not know", "version with a name this version does not know",
     "reading with a name this version does not know", "hello of a newer program",
-    "unknown name, link of version 2", "an item more, link of version 2",
+    "unknown name, on a link", "an item more, on a link",
 }  # fmt: skip
 
 
@@ -92,7 +92,7 @@ def read_frame(raw: bytes, _case: Case) -> tuple[Run, ...]:
 
 
 def read_message(raw: bytes, case: Case) -> Message | None:
-    return read_later_message(raw)[0] if case.get("link") == 2 else decode_message(raw)
+    return read_later_message(raw)[0] if "link" in case else decode_message(raw)
 
 
 def read_charter(raw: bytes, _case: Case) -> Charter:

@@ -205,14 +205,11 @@ def check_find(outputs):
         if len(names := sorted(record.slot("list").value)) > 1:
             mixed_name = f"{names[0].split()[0]} {names[1].split()[1]}"
             assert not outputs.ask("find", words=mixed_name)["hits"], f"{mixed_name} is two people"
-    sealed = outputs.ask("sealed_records")["rows"]
-    assert {row["id"] for row in sealed} == {record.id for record in view.present if record.is_sealed}
-    plain = {row["id"] for row in outputs.ask("plain_records")["rows"]}
-    assert not plain & {row["id"] for row in sealed}
-    assert plain >= {record.id for record in view.present if not record.is_sealed}
     selected = outputs.ask("select")
-    assert {record.hex() for record in selected["sealed_ids"]} == {row["id"] for row in sealed}
-    assert {record.hex() for record in selected["plain_ids"]} >= plain
+    sealed, plain = ({record.hex() for record in selected[name]} for name in ("sealed_ids", "plain_ids"))
+    assert sealed == {record.id for record in view.present if record.is_sealed}
+    assert not plain & sealed
+    assert plain >= {record.id for record in view.present if not record.is_sealed}
 
 
 def _is_cancelled(hit):
@@ -441,7 +438,7 @@ def check_watch(outputs):
 CHECKS = {
     **dict.fromkeys(["show", "history", "record", "erasure"], check_show),
     **dict.fromkeys(["states", "plain_states", "marks"], check_states),
-    **dict.fromkeys(["find", "select", "sealed_records", "plain_records"], check_find),
+    **dict.fromkeys(["find", "select"], check_find),
     "match_table": check_match_table,
     "stats": check_stats,
     **dict.fromkeys(["same", "seizure_facts", "seizure_briefs", "seizure_questions"], check_seizure_comparisons),

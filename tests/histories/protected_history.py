@@ -9,8 +9,8 @@ OTHER = {"Karimov": "Tosheva", "Tosheva": "Karimov"}
 PLAIN, MARKED, FOR_NODE, FOR_OFFICER = LEVELS = range(4)  # Karimov reads all four
 _SYLLABLES = ["".join(pair) for pair in product("bdlmnrst", "aiu")]
 _STEPS = (  # whether the record is the officer's own, its type, and the command
-    (True, "seizure", "amend {id} place={word}"),
-    (False, "seizure", "amend {id} place={word}"),  # a proposal
+    (True, "seizure", "fix {id} place={word}"),
+    (False, "seizure", "fix {id} place={word}"),  # a proposal
     (True, "seizure", "tag {id} {word}"),
     (True, "seizure", "attach {id} photo.txt --name {word}.txt"),
     (True, "person", "retract {id} {word} --keep-text"),

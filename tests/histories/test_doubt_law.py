@@ -31,8 +31,6 @@ from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
 from node.api.calls.readings import ConsultationsRequest
 from node.api.incomplete import REASONS
-from node.api.known_arguments import explain_refusal
-from node.api.released_arguments import list_released_arguments
 from node.api.request import send
 from node.cli.parsing.reading_commands import READING
 from node.client import offline, open_node
@@ -257,20 +255,6 @@ def download(world: World, _patch: Patch) -> None:
     save_holdings(world.home, [PeerHolding(world.witness.public, world.office.cluster.officers[COLLEAGUE].public, 999)])
 
 
-def run_older_node(_world: World, patch: Patch) -> None:
-    """Refuse the requests that 0.7.0 added, as the socket of an older node does."""
-    answer = offline.StoppedNode.answer
-
-    def answer_or_refuse(node, request, coverage=None):
-        if list_released_arguments(request["op"]) is not None:
-            return answer(node, request, coverage)
-        error = explain_refusal(request)
-        coverage.add_refusal(request["op"], error)
-        raise error
-
-    patch.setattr(offline.StoppedNode, "answer", answer_or_refuse)
-
-
 def move_clock(world: World, patch: Patch) -> None:
     patch.setattr(time, "time_ns", lambda: world.now_ns + 400 * DAY_MS * 10**6)
 
@@ -331,7 +315,6 @@ CASES = {
     "withheld": Case("plain", withhold_texts, 'without their texts|texts still to come|"withheld"'),
     "coming": Case("plain", download, 'incomplete search|"coming"'),
     "behind": Case("plain", stop_index, 'index lacks|"behind"|disk has failed|index is catching up'),
-    "unanswered": Case("plain", run_older_node, "restart|unanswered"),
     "clock": Case("plain", move_clock, "clock"),
     "stale": Case(
         "plain", cut_off, "not heard from|not_heard|NO CONNECTION|stopped|may be missing", only_if_empty=True
@@ -421,7 +404,7 @@ def test_an_answer_is_equal_or_names_the_reason(
         answers = ask(world)
     changed = {name: answer for name, answer in answers.items() if answer.shown != expected.get(name, answer).shown}
     is_unlocked = front_end == "page" and reason in ("locked", "must_run")  # by signing in
-    is_harmless = is_unlocked or reason in ("clock", "unanswered")
+    is_harmless = is_unlocked or reason == "clock"
     probe = "/found/{token}: /found/{word}" if front_end == "page" else f"find: {HIDDEN}"
     assert "heroin" in expected[probe].shown
     assert is_harmless or "heroin" not in answers[probe].shown, "the impairment hides nothing"

@@ -91,20 +91,18 @@ CASES = {
         Case("sop", "fix {id} to=scc-hq"),
         Case("seizure", "add evidence exhibit_no=1 object=bag; fix {last} record={id} object={word}"),
         Case("seizure", f"T:add evidence {EXHIBIT} record={{id}}; T:fix {{last}} --unset handling {WHY}"),
-    ],
-    "amend": [
-        Case("rfi", "amend {id} to=scc-hq"),
-        Case("case", "T:amend {plain} 'title=See {id:.7}'"),
-        Case("case", f"amend {{id}} {ONLY_DATE}"),
+        Case("rfi", "fix {id} to=scc-hq"),
+        Case("case", "T:fix {plain} 'title=See {id:.7}'"),
+        Case("case", f"fix {{id}} {ONLY_DATE}"),
         Case(
             "seizure",
-            f"T:add evidence {EXHIBIT} record={{id}}; T:amend {{last}} record={{plain}}; "
-            "T:amend {last} handling.tlp=GREEN handling.codes:=[]",
+            f"T:add evidence {EXHIBIT} record={{id}}; T:fix {{last}} record={{plain}} {WHY}; "
+            f"T:fix {{last}} handling.tlp=GREEN handling.codes:=[] {WHY}",
         ),
     ],
     "accept": [
-        Case("rfi", "T:amend {id} to=scc-hq question={word}; accept {id}"),
-        Case("case", f"T:amend {{id}} {ONLY_DATE}; accept {{id}}"),
+        Case("rfi", "T:fix {id} to=scc-hq question={word}; accept {id}"),
+        Case("case", f"T:fix {{id}} {ONLY_DATE}; accept {{id}}"),
     ],
     "conflicts": [Case("rfi", "conflicts {id} --take to=1", is_refused=True)],
     "comment": [

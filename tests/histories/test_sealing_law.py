@@ -96,8 +96,7 @@ SCREENS = (
 )  # fmt: skip
 SCREENS_WITHOUT_SEALED = ("/picture/preview", "/picture/report")  # they are `report` without --sealed
 # Readings differ by design, erasures have their own laws, and only some histories have a case that needs the last.
-# "sealed_records" is sent only to a node of an earlier release.
-UNREAD_REQUESTS = {"consultations", "erasure", "sealed_records", "progress"}
+UNREAD_REQUESTS = {"consultations", "erasure", "progress"}
 
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz", re.IGNORECASE)
 _STRING = re.compile(r'"(?:[^"\\]|\\.)*"')

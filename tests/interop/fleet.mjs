@@ -30,7 +30,7 @@ function lookedFor({ links, routes, metered, full }) {
 }
 
 /** Whether a metered node that is linked with B and C ends the link with C. */
-const isSpare = ({ links, routes, older, inbound }) => links < 2 && routes.includes("C") && !(older && inbound);
+const isSpare = ({ links, routes }) => links < 2 && routes.includes("C");
 
 /** The callers for a file with which a node is still linked. */
 function linkedForFiles({ links, callers, used_s: usedS, at_s: atS }) {
@@ -52,12 +52,12 @@ function turnedAway(groups) {
 
 /** Each method returns what the node does. Times are milliseconds. */
 class Calls {
-  constructor({ routes, older, holds }) {
-    Object.assign(this, { routes, older, holds, peers: [...Object.keys(routes), ...older], seen: new Map(), shares: new Map() });
+  constructor({ routes, holds }) {
+    Object.assign(this, { routes, holds, peers: Object.keys(routes), seen: new Map(), shares: new Map() });
   }
 
   tell(peers, call) {
-    return peers.filter((peer) => !this.older.includes(peer)).map((peer) => `${peer}: ${call.join(" ")}`);
+    return peers.map((peer) => `${peer}: ${call.join(" ")}`);
   }
 
   passOn(call) {
@@ -96,8 +96,8 @@ class Calls {
 }
 
 /** The seconds between the node's checkpoints, and those that it states. */
-function intervals({ setting_s: setting, nodes, older }) {
-  const interval = Math.max(setting, Math.min(Math.floor(setting * nodes / 8), older ? 540 : DAY_S));
+function intervals({ setting_s: setting, nodes }) {
+  const interval = Math.max(setting, Math.min(Math.floor(setting * nodes / 8), DAY_S));
   let stated = setting;
   while (stated < interval) stated *= 2;
   return [interval, Math.min(stated, DAY_S)];

@@ -2,7 +2,7 @@
 
 import { check } from "./codec.mjs";
 
-const SPOKEN = [["/noise"], ["/yamux/1.0.0"], ["/hamkor/2", "/hamkor/1"]]; // security, multiplexer, stream
+const SPOKEN = [["/noise"], ["/yamux/1.0.0"], ["/hamkor/2"]]; // security, multiplexer, stream
 const EMPTY = "00000000";
 const BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
 

@@ -46,11 +46,11 @@ export class LinkedNode {
 
   // -- 6.1, 6.7: opening and ending ---------------------------------------------------------------------
 
-  opened(peer, version, inbound) {
+  opened(peer, inbound) {
     if (this.banned.get(peer) > this.world.now) return this.world.end(peer);
     const eager = [...this.links.values()].filter((link) => link.eager).length < 2;
     const link = {
-      peer, version, inbound, eager, heard: this.world.now, arrived: 0, toldClock: -Infinity, refusals: 0, spent: [],
+      peer, inbound, eager, heard: this.world.now, arrived: 0, toldClock: -Infinity, refusals: 0, spent: [],
       sent: 0, unacked: [], owed: new Map(), done: 0, doneBytes: 0, waiting: 0, waitingBytes: 0,
       holds: new Map(), announceOnly: new Set(), announced: new Set(),
     };
@@ -59,8 +59,8 @@ export class LinkedNode {
   }
 
   greet(link) {
-    const runs = link.version === 2 ? [{ can: this.words, program: "the second implementation" }] : [];
-    return this.send(link, "hello", link.version, this.network, this.store.digest(), this.store.entries(), ...runs);
+    const runs = { can: this.words, program: "the second implementation" };
+    return this.send(link, "hello", 2, this.network, this.store.digest(), this.store.entries(), runs);
   }
 
   /** These parts need somebody, and the disk has room or none. */
@@ -68,7 +68,7 @@ export class LinkedNode {
     const before = this.words;
     this.words = [...(room ? [] : ["crowded"]), "health", ...unwell.map((part) => `unwell-${part}`)];
     if (this.words.join() === before.join()) return;
-    for (const link of this.links.values()) if (link.version > 1) this.greet(link);
+    for (const link of this.links.values()) this.greet(link);
   }
 
   ended(peer) {
@@ -111,9 +111,9 @@ export class LinkedNode {
     this.spend(link, "messages", 1);
     attempt(() => {
       const [name, ...items] = decode(bytes, { max: MIB + 4096 });
-      const count = ITEMS[name] + (name === "hello" && link.version === 2 ? 1 : 0);
-      if (link.version === 2 && !(name in ITEMS)) return this.spend(link, "unknown", bytes.length);
-      check(link.version === 2 ? items.length >= count : items.length === count, "no such message");
+      const count = ITEMS[name] + (name === "hello" ? 1 : 0);
+      if (!(name in ITEMS)) return this.spend(link, "unknown", bytes.length);
+      check(items.length >= count, "no such message");
       if (!link.greeted && name !== "hello") return undefined;
       if (REQUESTS.includes(name)) this.spend(link, "requests", 1);
       return this.isUp(link) && HANDLERS[name]?.call(this, link, ...items);
@@ -176,7 +176,7 @@ export class LinkedNode {
     for (const [log, [first, end]] of link.owed) {
       if (link.unacked.reduce((sum, { size }) => sum + size, 0) >= 4 * MIB) return;
       link.owed.delete(log);
-      const run = this.store.run(log, first, end, link.version === 1);
+      const run = this.store.run(log, first, end);
       if (run === null) continue;
       const frame = Buffer.concat([Buffer.from([0]), encode([run])]);
       link.holds.set(log, first + run[3].length);
@@ -291,10 +291,10 @@ export class LinkedNode {
 
 /** What a node does with each message; `this` is the node. */
 const HANDLERS = {
-  hello(link, version, network, digest, _entries, runs) {
+  hello(link, version, network, digest, _entries) {
     if (!same(network, this.network)) return this.ban(link, "another network");
-    if (version !== link.version) return this.ban(link, "another version");
-    Object.assign(link, { greeted: true, can: runs?.can });
+    if (version !== 2) return this.ban(link, "another version");
+    Object.assign(link, { greeted: true });
     this.routes?.changed();
     if (same(digest, this.store.digest())) return this.agree(link);
     return this.key < link.peer && this.send(link, ...this.store.opening());

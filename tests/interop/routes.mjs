@@ -29,7 +29,7 @@ export class Routes {
     this.isGathering = true;
     this.node.world.after(2000, () => {
       this.isGathering = false;
-      for (const link of this.node.links.values()) if (link.can?.includes("fleets")) this.tell(link);
+      for (const link of this.node.links.values()) if (link.greeted) this.tell(link);
     });
   }
 

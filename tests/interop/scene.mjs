@@ -76,7 +76,7 @@ class World {
     const link = this.links.get(peer);
     if (event.opens) {
       this.links.set(peer, { answers: event.answers, frames: 0, heard: this.now });
-      node.opened(peer, event.opens, event.inbound);
+      node.opened(peer, event.inbound);
     } else if (event.write) node.admit(undefined, unhex(event.write));
     else if (event.fleet) node.routes = new Routes(node, ...[event.fleet, event.metered].map((names) => [...names].map((name) => this.keys[name])));
     else if (event.unwell || "room" in event) node.feels(event);

@@ -67,12 +67,11 @@ export class Store {
     return ["ranges", salt, [listOf(salt, this.heads())]];
   }
 
-  /** The first run to send for a want, at most a frame's; null if there is none. whole: it ends before the first row without a body. */
-  run(log, first, end, whole) {
+  /** The first run to send for a want, at most a frame's; null if there is none. */
+  run(log, first, end) {
     let entries = (this.logs.get(log) ?? []).slice(first, end).slice(0, 4096);
     let bytes = 0;
     entries = entries.filter((entry) => (bytes += rowOf(entry).length) <= FRAME_BYTES);
-    if (whole && entries.some(({ body }) => body === null)) entries = entries.slice(0, entries.findIndex(({ body }) => body === null));
     entries = entries.slice(0, entries.findLastIndex((entry) => isSigned(entry, this.network)) + 1);
     return entries.length ? [entries[0].key, first, entries[0].prev, entries.map(rowOf)] : null;
   }

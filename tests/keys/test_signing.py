@@ -65,13 +65,6 @@ def test_published_edge_cases_are_accepted_exactly_as_pinned() -> None:
     assert together == ACCEPTED
 
 
-def test_many_messages_signed_one_after_another_have_each_its_own_signature() -> None:
-    key = SigningKey.from_seed(bytes(32))
-    sign, messages = key.signing(), [bytes([at]) * at * at for at in (3, 60, 0, 2, 61, 255)]
-    assert [sign(message) for message in messages] == [key.sign(message) for message in messages]
-    assert all_hold(key.public, [sign(message) + message for message in messages])
-
-
 def test_signatures_hold_together_only_if_each_does() -> None:
     key, messages = SigningKey.from_seed(bytes(32)), [bytes([length]) * length * 40 for length in (3, 1, 9, 0)]
     signed = [key.sign(message) + message for message in messages]

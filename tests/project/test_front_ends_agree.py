@@ -137,7 +137,7 @@ TASKS = {
         ("accept", "{1}"),
         "/r/{1}/step/accept",
         {":back": "/r/{0}", "no": "0"},
-        given=[CASE, ("karimov", "amend", "{0}", "title=Burgut-2")],
+        given=[CASE, ("karimov", "fix", "{0}", "title=Burgut-2")],
     ),
     "share a sealed record": Task(
         ("tell", "{0}", "--to=oct"),

@@ -191,7 +191,6 @@ def test_sizes_are_met_exactly() -> None:
 
 def test_a_hello_carries_its_version_first() -> None:
     """So that a node of a later version can be told apart before its other fields are looked at."""
-    assert encode_message(Hello(bytes(32), bytes(32), 0, version=9))[:8] == b"\x95\xa5hello\x09"
     assert encode_message(Hello(bytes(32), bytes(32), 0, 2, THIS))[:8] == b"\x96\xa5hello\x02"
 
 

@@ -14,7 +14,7 @@ from protocol.card import consent_bytes
 from protocol.codec import encode
 from protocol.message import Hello, Ping, Same, encode_message
 from protocol.release import RELEASE
-from protocol.version import LINKED, RELEASED, THIS, UNKNOWN, Version, encode_version, parse_version, troubles_of
+from protocol.version import FIRST_RELEASE, LINKED, THIS, UNKNOWN, Version, encode_version, parse_version, troubles_of
 from tests.support.ledgers import World
 from tests.support.wired_engines import NODES, OFFICERS, Wire, new_ledger, records
 
@@ -22,38 +22,36 @@ OTHER = NODES[1].public
 LATER = Version("hamkor 7.0.0", ("sealed", "singing"))
 
 
-def link(wire: Wire, version: int) -> None:
-    wire.feed(0, PeerUp(OTHER, inbound=False, version=version))
-    wire.feed(1, PeerUp(NODES[0].public, inbound=True, version=version))
+def link(wire: Wire) -> None:
+    wire.feed(0, PeerUp(OTHER, inbound=False))
+    wire.feed(1, PeerUp(NODES[0].public, inbound=True))
 
 
-@pytest.mark.parametrize(("version", "program"), [(1, RELEASED), (2, LINKED)])
-def test_hello_tells_the_program_and_both_come_together(version: int, program: Version) -> None:
+def test_hello_tells_the_program_and_both_come_together() -> None:
     wire = Wire()
     wire.ledgers[0].apply(wire.ledgers[0].commit([(records(wire.ledgers[0], OFFICERS[0], 3),)]))
-    link(wire, version)
+    link(wire)
     wire.pump()
     assert {engine.peers[peer].runs for engine, peer in zip(wire.engines, (OTHER, NODES[0].public), strict=True)} == {
-        program
+        LINKED
     }
     assert wire.ledgers[0].root() == wire.ledgers[1].root()
     assert not any(peer.counted() for engine in wire.engines for peer in engine.peers.values())
 
 
-@pytest.mark.parametrize(("version", "told"), [(1, None), (2, ["disk", "of-a-later-day"])])
-def test_troubles_are_told_once_and_never_to_the_first_release(version: int, told: list[str] | None) -> None:
+def test_troubles_are_told_once() -> None:
     wire = Wire()
-    link(wire, version)
+    link(wire)
     wire.pump()
     peer, troubles = wire.engines[1].peers[NODES[0].public], FaultsChanged(frozenset({"disk", "of-a-later-day"}))
-    assert len(wire.feed(0, troubles)) == version - 1
+    assert len(wire.feed(0, troubles)) == 1
     assert wire.feed(0, troubles) == []
     wire.pump()
     assert peer.runs is not None
-    assert troubles_of(peer.runs) == told
+    assert troubles_of(peer.runs) == ["disk", "of-a-later-day"]
     wire.feed(0, FaultsChanged(frozenset()))
     wire.pump()
-    assert troubles_of(peer.runs) == (told and [])
+    assert troubles_of(peer.runs) == []
     assert not peer.counted()
 
 
@@ -64,7 +62,7 @@ def test_second_release_tells_only_of_a_crowded_disk() -> None:
 
 def test_what_a_newer_program_adds_is_passed_over_and_counted() -> None:
     wire = Wire()
-    link(wire, 2)
+    link(wire)
     wire.pump()
     digest = wire.ledgers[0].heads.fingerprint()
     hello = ["hello", 2, wire.ledgers[0].network_id, digest, 0, LATER.value() | {"mood": "good"}, "more"]
@@ -81,7 +79,7 @@ def test_what_a_newer_program_adds_is_passed_over_and_counted() -> None:
 
 def test_only_its_volume_is_held_against_a_peer() -> None:
     wire = Wire(unknown_bytes_max=1000)
-    link(wire, 2)
+    link(wire)
     wire.pump()
     large = encode(["sing", bytes(400)])
     assert [wire.feed(0, Received(OTHER, large)) for _ in range(2)] == [[], []]
@@ -89,19 +87,10 @@ def test_only_its_volume_is_held_against_a_peer() -> None:
     assert wire.engines[0].is_banned(OTHER, wire.now)
 
 
-@pytest.mark.parametrize(
-    ("version", "message"),
-    [
-        (1, encode(["sing"])),
-        (1, encode(["ping", 1, 2])),
-        (1, encode_message(Hello(new_ledger().network_id, bytes(32), 0, 2, THIS))),
-        (2, encode(["ping", "now"])),
-        (2, encode_message(Hello(new_ledger().network_id, bytes(32), 0))),
-    ],
-)
-def test_what_is_not_in_the_form_of_the_link_is_refused(version: int, message: bytes) -> None:
+@pytest.mark.parametrize("message", [encode(["ping", "now"]), encode(["hello", 2, bytes(32), bytes(32), 0])])
+def test_what_is_not_in_the_form_of_the_link_is_refused(message: bytes) -> None:
     wire = Wire()
-    link(wire, version)
+    link(wire)
     wire.pump()
     wire.feed(0, Received(OTHER, message))
     assert wire.engines[0].peers[OTHER].refusals.total() == 1
@@ -110,7 +99,7 @@ def test_what_is_not_in_the_form_of_the_link_is_refused(version: int, message: b
 
 def test_hello_of_another_version_than_the_link_ends_it() -> None:
     wire = Wire()
-    link(wire, 2)
+    link(wire)
     wire.pump()
     said = wire.feed(0, Received(OTHER, encode_message(Hello(new_ledger().network_id, bytes(32), 0, 3, THIS))))
     assert any(isinstance(output, Disconnect) for output in said)
@@ -140,7 +129,7 @@ def test_what_a_node_runs_is_what_it_said_last() -> None:
     says(world, upgraded, LATER)
     world.write(upgraded, [("address", encode_address(["/ip4/192.0.2.1/tcp/1"]), ())])
     world.write(silent, [("address", encode_address([]), ())])
-    assert versions(world.ledger) == {silent.public: RELEASED, upgraded.public: LATER}
+    assert versions(world.ledger) == {silent.public: FIRST_RELEASE, upgraded.public: LATER}
 
 
 def test_version_of_a_node_is_unknown_until_its_log_has_an_entry() -> None:
@@ -148,7 +137,7 @@ def test_version_of_a_node_is_unknown_until_its_log_has_an_entry() -> None:
     node = certified(world, "mia", "node", "imt-1")
     assert versions(world.ledger) == {node.public: UNKNOWN}
     world.write(node, [("address", encode_address([]), ())])
-    assert versions(world.ledger) == {node.public: RELEASED}
+    assert versions(world.ledger) == {node.public: FIRST_RELEASE}
 
 
 def test_what_does_not_count_or_cannot_be_read_says_nothing() -> None:
@@ -168,8 +157,8 @@ def test_who_cannot_is_named_by_the_nodes_where_people_serve() -> None:
     says(world, new, LATER)
     world.write(old, [("address", encode_address([]), ())])
     guests = [certified(world, "scc", "officer", unit).public for unit in ("imt-1", "imt-2")]
-    assert lacking(world.ledger, "sealed", guests) == {old.public: RELEASED}
-    assert lacking(world.ledger, "sealed", [new.public, old.public]) == {old.public: RELEASED}
+    assert lacking(world.ledger, "sealed", guests) == {old.public: FIRST_RELEASE}
+    assert lacking(world.ledger, "sealed", [new.public, old.public]) == {old.public: FIRST_RELEASE}
     assert lacking(world.ledger, "sealed", [new.public]) == {}
     assert lacking(world.ledger, "dancing", [new.public]) == {new.public: LATER}
     assert lacking(world.ledger, "sealed", [certified(world, "scc", "officer", "").public]) == {central.public: UNKNOWN}

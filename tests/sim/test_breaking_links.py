@@ -11,10 +11,9 @@ RATES = (300, 2400, 8000, 20_000, 10_000_000)  # bytes a second; the last one is
 
 @pytest.mark.slow
 @pytest.mark.ci
-@pytest.mark.parametrize("version", [1, 2])
 @pytest.mark.parametrize("bytes_per_s", RATES)
-def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s: int, version: int) -> None:
-    link = BreakingLink(600, bytes_per_s=bytes_per_s, break_after_bytes=18_000, version=version)
+def test_every_connection_brings_records_and_the_first_one_the_alert(bytes_per_s: int) -> None:
+    link = BreakingLink(600, bytes_per_s=bytes_per_s, break_after_bytes=18_000)
     has_alert = link.write_alert()
     link.connect()
     while missing := link.missing:

@@ -5,7 +5,7 @@ from hypothesis import settings
 
 from keys.errors import StorageError
 from sim.machines.disk import MemoryStorage
-from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
+from tests.support.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 
 
 class TestMemoryStorage(StorageSuite):

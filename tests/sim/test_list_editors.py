@@ -19,7 +19,6 @@ EDITED: Final = Weather(
     cut_every_s=10,
     crash_every_s=120,
     away_every_s=90,
-    released=1,
 )
 
 

@@ -17,8 +17,8 @@ from sim.world import World
 class BreakingLink:
     """`here` has records that `there` lacks. They are apart until `connect` is called."""
 
-    def __init__(self, records: int, *, bytes_per_s: int, break_after_bytes: int, version: int = 2) -> None:
-        weather = Weather(delay_ms=100, jitter_ms=0, write_every_s=10**7, released=2 if version == 1 else 0)
+    def __init__(self, records: int, *, bytes_per_s: int, break_after_bytes: int) -> None:
+        weather = Weather(delay_ms=100, jitter_ms=0, write_every_s=10**7)
         self.world = World(5, 2, weather)
         self.here, self.there = self.world.machines
         self.world.run(MINUTE)

@@ -29,7 +29,6 @@ class Fleet:
         self.engines = [Engine(key, ledger, Random(key), EngineSettings(**settings)) for key in self.keys]
         self.choices = [LinkChoice(engine, links.get(at, 0), (), ()) for at, engine in enumerate(self.engines)]
         self.reaches: Callable[[int, int], bool] = lambda _one, _other: True
-        self.older: set[int] = set()  # speak the first version of the link
         self.now = Now(0, 0)
         self.made = 0  # links
         self.received: Counter[int] = Counter()  # messages
@@ -55,9 +54,8 @@ class Fleet:
     def link(self, one: int, other: int) -> None:
         """The first dials the second."""
         self.made += 1
-        version = 1 if self.older & {one, other} else 2
-        self.feed(one, PeerUp(self.keys[other], inbound=False, version=version))
-        self.feed(other, PeerUp(self.keys[one], inbound=True, version=version))
+        self.feed(one, PeerUp(self.keys[other], inbound=False))
+        self.feed(other, PeerUp(self.keys[one], inbound=True))
 
     def unlink(self, one: int, other: int) -> None:
         """Both notice that their link is gone."""

@@ -1,7 +1,7 @@
 """A ledger with two node keys, and lines for the journal of readings."""
 
 from ledger.entries.ledger import Ledger, create
-from node.requests.readings.journal import JournalLine
+from node.requests.readings.journal_lines import JournalLine
 from protocol.acts import Certify, encode_act
 from protocol.body import Consultation
 from protocol.entry import EntryId, Place

@@ -25,7 +25,7 @@ class Past:
         self.early = self.office.write(0, *SEIZURE, "place=Early yard", by=0)
         self.secret = self.office.write(0, *SEIZURE, "place=Secret yard", "handling.tlp=AMBER", by=0)
         self.first = self.attest(FIRST_MS)
-        self.office.ok(0, "amend", self.early, "place=Moved yard", by=0)
+        self.office.ok(0, "fix", self.early, "place=Moved yard", by=0)
         self.late = self.office.write(0, *SEIZURE, "place=Late yard", by=0)
         self.second = self.attest(FIRST_MS + DAY_MS)
 

@@ -1,4 +1,4 @@
-"""A released program (one of RELEASES), from the repository's history, for tests that run it beside today's.
+"""The last release, from the repository's history, for tests that run it beside today's program.
 
 released = released_program(tmp_path_factory.getbasetemp())     # skips the test where there is no git, no history
 cluster.nodes[1].program = released                             # a node of a cluster that runs it
@@ -18,23 +18,22 @@ import pytest
 from node.home import Home
 from tests.support.paths import ROOT
 
-RELEASES = (
-    "b68b5eb",
-    "3799082",
-    "7219bace",
-    "e7bafbae",
-    "70a128e7",
-    "38131e16",
-    "3ac64ff4",
-    "77da6ddc",
-    "9ccbe448",
-    "f52945c3",
-)
-RELEASED = RELEASES[0]
-MIDDLE_RELEASES = RELEASES[1:-2]  # `make medium` leaves their cases to `make long`, to keep its time
+RELEASES = {
+    "0.1.0": "b68b5eb",
+    "0.1.9": "3799082",  # a preview that calls itself 0.2.0
+    "0.2.0": "7219bace",
+    "0.3.0": "e7bafbae",
+    "0.4.0": "70a128e7",
+    "0.5.0": "38131e16",
+    "0.6.0": "3ac64ff4",
+    "0.7.0": "77da6ddc",
+    "0.8.0": "9ccbe448",
+    "0.9.0": "f52945c3",
+}
+LAST_RELEASE = [*RELEASES.values()][-1]
 
 
-def released_program(folder: Path, commit: str = RELEASED) -> Path:
+def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
     """A folder that holds the released program's source, made in `folder` when it is first asked for.
 
     To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
@@ -86,8 +85,8 @@ def _run(program: Path, *words: str) -> None:
 _CREATE = """
 import sys
 from pathlib import Path
-from ledger.lmdb_store import open_lmdb
-from ledger.store import create
+from ledger.storage.lmdb_store import open_lmdb
+from ledger.entries.store import create
 home = Path(sys.argv[1])
 storage = open_lmdb(home / "store")
 create(storage, (home / "charter").read_bytes())

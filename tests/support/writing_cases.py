@@ -74,9 +74,7 @@ CASES = {
             has("holder_unit", "imt-4"),
             first=("asset move {id} --unit scc-hq", "Karimov"),
         ),
-    ],
-    "amend": [
-        Case("operation", "amend {id} window.to=07:30", lambda record: "07:30" in record["fields"]["window"]["to"])
+        Case("operation", "fix {id} window.to=07:30", lambda record: "07:30" in record["fields"]["window"]["to"]),
     ],
     "accept": [
         Case("alert", "accept {id}", first=PROPOSE),

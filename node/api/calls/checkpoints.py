@@ -40,7 +40,6 @@ class CountMismatch(TypedDict):
 
     logs: list[Author]  # the first few
     differing: int
-    released: bool  # that node runs version 0.1, which reads some acts differently
 
 
 class NodeCheckpoints(Author):

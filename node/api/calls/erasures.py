@@ -26,7 +26,7 @@ class PastReading(TypedDict):
 class NodeErasureState(TypedDict):
     node: Author
     program: str
-    state: str  # "gone", "unheard", or "keeps" if its program is too old to erase
+    state: str  # "gone" or "unheard"
     last_ms: int | None  # when it last wrote an entry
 
 

@@ -75,7 +75,7 @@ class HitTargetRow(Maskable):
     answers: list[HitAgencyRow]
     askers: list[HitAskerRow]
     renewed: NotRequired[bool]  # it has ended, and other targets keep all its selectors
-    kept_here: NotRequired[list[HitKeeperRow]]  # older nodes leave out this and "marked"
+    kept_here: NotRequired[list[HitKeeperRow]]
 
 
 class MisreadRow(TypedDict):

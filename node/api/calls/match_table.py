@@ -24,9 +24,7 @@ class SortedMatch(TypedDict):
 class MatchTableAnswer(SealedCoverage):
     matches: list[SortedMatch]  # the first `limit`
     total: int
-    is_cut: bool  # False; an earlier release sorted and counted only the matches that arrived last
     counts: dict[str, dict[str, int]]  # by "type", "month", "substance", "region" and "unit": matches for each value
-    has_all_counts: bool  # True, likewise
     has_steps: bool  # `find` may show more: a listed record has steps, or a step matches whose record is not here
     rows: list[SealedRecordRow]  # with a purpose: the marked records whose content was sorted and counted
     closed: NotRequired[int]  # records left out because their review is overdue
@@ -50,6 +48,4 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False
     limit: int = 50
-    matches_max: int | None = None  # ignored; an earlier release sends it
-    counts_max: int | None = None  # likewise
     heaviest: bool = False  # list only the heaviest seizures that statistics count, and count nothing

@@ -73,7 +73,6 @@ class UnitRow(TypedDict):
     unit: str
     title: str
     agencies: list[str]  # whose people serve there
-    programs: NotRequired[list[str]]  # that its nodes run, except the node that answers
 
 
 class UnitsRequest(NodeRequest[list[UnitRow]]):
@@ -81,7 +80,7 @@ class UnitsRequest(NodeRequest[list[UnitRow]]):
 
     op = "units"
     former: Truthy = False  # also those at which nobody serves any more
-    with_programs: bool = False
+    with_programs: bool = False  # 0.9.0 sends it, and does without an answer
 
 
 class OutdatedNode(Author):

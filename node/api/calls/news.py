@@ -93,7 +93,6 @@ class NewsRequest(NodeRequest[NewsAnswer]):
     by: bytes | None = None  # the caller's key
     limit: int | None = None  # rows that concern the caller are listed beyond it
     brief: bool = False  # count all other records in "groups"
-    latest: int | None = None  # ignored; an earlier release counted only so many records by kind
     also: Sequence[bytes] = ()  # with `brief`: list these records instead of counting them
     author: bytes | None = None  # with `brief`: leave out the new records of all other keys
     closed: Sequence[int] = ()  # arrivals of sealed entries that are to be counted

@@ -11,6 +11,6 @@ class ProgramAnswer(TypedDict):
 
 
 class ProgramRequest(NodeRequest[ProgramAnswer]):
-    """Ask a running node for its release. Nodes before 0.8.0 do not know this request."""
+    """Ask a running node for its release."""
 
     op = "program"

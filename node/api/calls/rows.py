@@ -280,7 +280,7 @@ class OverlappingOperation(TypedDict):
     id: str
     short: str
     lead_unit: str
-    author: NotRequired[Author]  # a node of an older release leaves it out
+    author: NotRequired[Author]
 
 
 class KeysAwaited(TypedDict):

@@ -91,7 +91,6 @@ class FindRequest(NodeRequest[FindAnswer]):
     # Only within the node, for "watch": search one batch after `after`, and the unexpired alerts after this arrival.
     alerts_after: int | None = None
     total: bool = False  # also count the matches beyond the limit
-    total_max: int | None = None  # ignored; an earlier release stopped that count here
     of_records: Sequence[bytes] = ()  # if any are given: search for any of these ids instead of the query's words
     any_words: Queries = ()  # likewise: search for the words of any of these queries
     partly: bool = False  # fill the list with records that match only some of the words

@@ -67,7 +67,7 @@ class CreditedRow(TypedDict):
 class StatsAnswer(SealedCoverage):
     by: str
     rows: list[StatsRow]
-    tables: NotRequired[dict[str, list[StatsRow]]]  # for each grouping in `also_by`; older nodes do not send it
+    tables: NotRequired[dict[str, list[StatsRow]]]  # for each grouping in `also_by`
     same: int  # reports that are not counted, because another report of the same seizure is
     possibly: list[list[str]]  # pairs of short ids that only one side calls the same seizure
     marked_left_out: int
@@ -83,7 +83,6 @@ class StatsAnswer(SealedCoverage):
     clock: NotRequired[WrongClock]
     # Only with `twins`:
     alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
-    compared: NotRequired[int]  # 0; an earlier release compared only so many of the reports
     repeated: NotRequired[list[str]]  # the ids of the reports in "same"
     uncounted: NotRequired[list[UncountedItems]]
     differing: NotRequired[list[DifferingAmounts]]

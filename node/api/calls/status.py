@@ -1,4 +1,4 @@
-"""The request for the state of a node. A node that runs an older version may lack any key."""
+"""The request for the state of a node."""
 
 from typing import Final, NotRequired, TypedDict
 
@@ -23,7 +23,6 @@ class DisagreeingNode(Author):
     since_ms: int
     logs: list[Author]  # the first few that differ
     differing: int
-    released: bool  # it runs version 0.1, which reads some acts differently
 
 
 class WrongClockNode(TypedDict):
@@ -137,7 +136,7 @@ class StatusAnswer(LedgerStatus):
     peers: int
     unwell: list[FailedPart]
     disagreements: list[DisagreeingNode]
-    clock: NotRequired[ClockStatus]  # older nodes do not report it
+    clock: NotRequired[ClockStatus]
     # Only if the node holds sealed entries:
     sole_readers: NotRequired[list[SoleReader]]
     crossed_lists: NotRequired[list[CrossedListChange]]

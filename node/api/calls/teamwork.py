@@ -66,7 +66,6 @@ class RfiRow(BoardRow):
 
     question: FieldValue
     urgency: FieldValue
-    # A node of an older release leaves out the next three keys.
     kind: NotRequired[str]  # "question" or "task"
     officer: NotRequired[str]  # for whom it is meant, as the sender wrote it; "" if it is for the whole unit
     officer_keys: NotRequired[list[str]]  # of the officers whom that name calls in its units now
@@ -209,7 +208,6 @@ class CustodyMove(TypedDict):
     take: CustodyStep | None  # None while it is pending, and if it was called off
     difference_g: str | None  # between the two masses, as a decimal number
     seal_differs: bool
-    # A node of an older release leaves out the following keys.
     calls: NotRequired[list[str]]  # while it is pending on a board: "to", and the full names of the officers it means
     obstacle: NotRequired[str]  # with that: as in `RfiUnit`
     others: NotRequired[list[UnauthorisedStep]]  # further steps that take it, which complete nothing
@@ -244,7 +242,6 @@ class StatementRow(TypedDict):
     is_withdrawn: bool
     give: str  # the id of the step by which the unit handed the exhibit on; "" if it has not
     timing: str  # with that: the statement was signed "before" that step or "later", or it is "unknown"
-    # A node of an older release leaves out the following keys.
     seal_no: NotRequired[FieldValue]
     analysed_g: NotRequired[FieldValue]
     kept_g: NotRequired[FieldValue]

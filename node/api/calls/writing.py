@@ -26,7 +26,7 @@ class PrepareAnswer(TypedDict):
     time_ms_min: int
     name: str  # of the key's owner
     acts: list[bytes]  # that the entry should refer to
-    certificate: NotRequired[bytes | None]  # that each record and step should refer to; an older node leaves it out
+    certificate: NotRequired[bytes | None]  # that each record and step should refer to
     whole: bool  # this node has everything that another node holds
     awaited: str  # why to wait, if this node is still getting a lost store back
     clock: ClockDoubt | None

@@ -52,6 +52,13 @@ def find_left_behind(node: Node, before: Authority, after: Authority, leavers: I
     ]
 
 
+def list_silent_workplaces(node: Node, authority: Authority, career: Sequence[Standing]) -> list[str]:
+    """Return the silent nodes of all units in which an officer has served. What she wrote there may still wait."""
+    units = {(authority.unit_under(certificate) or certificate.agency, certificate.agency) for certificate in career}
+    silent = send(node, RfisRequest(due=True, limit=0))["not_heard"]
+    return [row["name"] for row in silent if any(_may_serve(row, unit, agency) for unit, agency in units)]
+
+
 def _describe_unit(
     node: Node, unit: str, leavers: Sequence[Standing], silent: Sequence[SilentNode], *, is_dissolved: bool
 ) -> LeftBehind:

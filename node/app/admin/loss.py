@@ -142,7 +142,7 @@ class LossReport(SignedSummary, _OtherKeys):
     void: list[ChangedLogRow]
     would_return: list[Author]
     records: list[ChangedRecordRow]
-    more_records: bool
+    more_records: bool  # always False; it is a key of `--json`
 
 
 @dataclass(frozen=True, slots=True)
@@ -271,7 +271,7 @@ def report_loss(
         new_authority = _simulate_revocation(ledger, subject, seq, last_id)
         changed_logs = moved(ledger, new_authority)
         void_entries = [entry for log in changed_logs for entry in entries_of(ledger, log)]
-        changes, has_more = changed_records(ledger, search, void_entries)
+        changes = changed_records(ledger, search, void_entries)
         chain = [standing_row(ledger, step) for step in ledger.authority.chain(subject.key)]
         other_keys = [standing_row(ledger, standing) for standing in keys[1:]]
         cutoff_seq = seq if last_id is not None else None
@@ -287,7 +287,7 @@ def report_loss(
             "void": [moved_view(ledger, log) for log in changed_logs],
             "would_return": returning_view(ledger, new_authority),
             "records": [_describe_change(ledger, change) for change in changes],
-            "more_records": has_more,
+            "more_records": False,
         }
         entries = [entry for entry in answer["newest"] if entry["kind"] in ("record", "step")]
         rows: list[tuple[bytes, EntryView | ChangedRecordRow]] = [  # each with the id of its record

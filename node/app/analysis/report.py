@@ -29,7 +29,6 @@ from node.app.reading.doubts import claim_all_records
 from node.app.reading.reader import agency_titles, open_reading
 from node.app.records.contradicted import count_contradicted
 from node.app.records.find import read_search
-from node.app.records.stats import fetch_stats
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
 from node.client import Node
 from node.reports.content import (
@@ -225,7 +224,7 @@ def _load_findings(
     find = partial(_find, node, scope, brief=lists_seizures, preview_rows=preview_rows)
     search = find(f"type:seizure {words}" if is_narrowed else words or "since:1970")
     is_preview = preview_rows is not None and len(search["hits"]) > preview_rows
-    stats = fetch_stats(
+    stats = send(
         node, StatsRequest(words=words, by=COUNTED_BY[0], also_by=(*COUNTED_BY[1:], "unit"), twins=True, **scope)
     )
     if not lists_seizures:  # only a seizure has drugs; any other record mentions them
@@ -234,7 +233,7 @@ def _load_findings(
         search = _with_matches(search, [match for match in others if match["type"] != "seizure"])
     conflicts, rfis = _fetch_open_matters(node, scope) if full else ([], [])
 
-    repeated_ids = set(stats.get("repeated", ()))  # an older node sends none of the keys that `twins` adds
+    repeated_ids = set(stats.get("repeated", ()))
     match_count = len(search["hits"] if full else _counted_matches(search["hits"], repeated_ids))
     match_count += max(0, search.get("total", 0) - MATCHES_MAX)
 
@@ -280,7 +279,7 @@ def _count_double_reports(stats: StatsAnswer) -> DoubleCounts:
     return {
         "same": len(set(stats.get("repeated", ()))),
         "possibly": len(_list_doubtful_pairs(stats)),
-        "compared": stats.get("compared", 0),
+        "compared": 0,
         "uncounted": stats.get("uncounted", []),
         "differing": stats.get("differing", []),
         "uncompared": stats.get("uncompared", 0),
@@ -288,7 +287,7 @@ def _count_double_reports(stats: StatsAnswer) -> DoubleCounts:
 
 
 def _load_earlier(node: Node, scope: _Scope, words: str, titles: Mapping[str, str]) -> EarlierTotals:
-    stats = fetch_stats(node, StatsRequest(words=words, by="substance", also_by=("agency", "unit"), **scope))
+    stats = send(node, StatsRequest(words=words, by="substance", also_by=("agency", "unit"), **scope))
     query, tables = parse_query(words, wall_ms()), {"substance": stats["rows"], **stats["tables"]}
     return {
         "since_ms": query.since_ms or 0,

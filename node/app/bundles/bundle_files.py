@@ -50,17 +50,14 @@ def admit_bundle(session: Session, file: Path) -> ImportAnswer:
         return send(node, ImportRequest(path=str(file.resolve())))
 
 
-def export_bundle(session: Session, file: Path, *, heads_file: Path | None, is_for_0_1: bool) -> BundleExport:
-    """Write the ledger to a bundle; with a heads file, only the entries that its node lacks.
-
-    With `is_for_0_1`, each log ends before the first entry whose text is missing, which version 0.1 would refuse.
-    """
+def export_bundle(session: Session, file: Path, *, heads_file: Path | None) -> BundleExport:
+    """Write the ledger to a bundle; with a heads file, only the entries that its node lacks."""
     home = session.home
     with open_reader(home) as ledger:
         peer_sizes = read_heads(heads_file, ledger.network_id) if heads_file else {}
         first_seqs = {head.key: peer_sizes.get(head.key, 0) for head in ledger.heads}
     with logged_export(session, first_seqs), open_reader(home, settled=True) as ledger:
-        count = write_bundle_file(ledger, file, first_seqs, whole=is_for_0_1)
+        count = write_bundle_file(ledger, file, first_seqs)
         warnings = (*damage_notices(ledger.damage, file), *warn_of_missing(count_missing_from(ledger, home)))
         return BundleExport(count, file.stat().st_size, ledger.root(), ledger.damage, warnings)
 

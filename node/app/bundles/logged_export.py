@@ -43,7 +43,7 @@ def log_marked_export(session: Session, logs: Mapping[PublicKey, int], logged_co
             why = session.purpose().get("why")
             purpose = session.purpose(f"{summary}: {why}" if why else summary)
             purpose["command"] = name_export(purpose["command"], latest_ms)
-            # Released nodes accept no reading without a record, and show this one for the latest.
+            # A reading needs a record (SPEC.md), and this one is shown for the latest.
             request = ConsultRequest(records=marked[:1], is_export=True, **purpose)
             with open_node(home) as node:
                 ask(session, node, request.op, request.fields())

@@ -42,7 +42,7 @@ def damage_notices(damage: str, file: Path | None) -> list[Notice]:
     return [Notice(text.format(file=file, why=translate(damage)))] if damage else []
 
 
-def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int], *, whole: bool = False) -> int:
+def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int]) -> int:
     """Write a bundle to a file with mode 0600, atomically and durably. Return the number of its entries.
 
     The arguments are those of `write_bundle`. Only an older bundle may be replaced.
@@ -54,7 +54,7 @@ def write_bundle_file(ledger: Ledger, path: Path, logs: Mapping[PublicKey, int],
     check_target(path, "bundle")
     try:
         with written_file(path) as file:
-            count = write_bundle(ledger, file.write, logs, whole=whole)
+            count = write_bundle(ledger, file.write, logs)
             if ledger.damage and path.exists():
                 raise StorageError(
                     "{path} was not overwritten, because part of the store cannot be read; choose another name. "

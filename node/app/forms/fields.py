@@ -14,7 +14,6 @@ from keys.errors import FormatError, LocalError, UsageError
 from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.records.qualifiers import AS_WRITTEN, qualifiers_of_item, with_qualifiers
-from node.system.encodings import encoding_of
 from protocol.codec import Value
 from protocol.own_fields import OWN, OWN_PREFIX
 
@@ -67,15 +66,12 @@ def _read_text(source: str, stream: BinaryIO | None) -> str:
         if stream is None and Path(source).stat().st_size > INPUT_BYTES_MAX:
             raise _too_large(source)
         with Path(source).open("rb") if stream is None else nullcontext(stream) as file:
-            blocks = list(_read_blocks(file, source))
-        encoding = encoding_of(blocks)
-        text = b"".join(blocks).decode(encoding) if encoding and encoding.startswith("utf") else None
+            raw = b"".join(_read_blocks(file, source))
+        text = raw.decode(json.detect_encoding(raw))
     except UnicodeDecodeError:
-        text = None
+        raise FormatError("{source} is not UTF-8 text", source=source) from None
     except OSError as error:
         raise LocalError("{source} cannot be read: {strerror}", source=source, strerror=error) from None
-    if text is None:
-        raise FormatError("{source} is not UTF-8 text", source=source)
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 

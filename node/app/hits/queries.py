@@ -154,7 +154,7 @@ def open_targets(session: Session, node: Node, entries: str = "targets") -> Open
     """Open the officer's targets with their own key; None if their agency has no desk. See `HitsRequest.entries`."""
     signer = session.signer(session.key[0])[0]
     answer = send(node, HitsRequest(key=signer.public, limit=0, settle=True, entries=entries))
-    sealed = fetch(session.home, node, answer.get("arrivals"), with_hits=True)  # all, if an older node lists none
+    sealed = fetch(session.home, node, answer.get("arrivals"), with_hits=True)
     return _open_entries(session, node, signer, sealed)
 
 

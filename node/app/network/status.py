@@ -92,7 +92,7 @@ def troubles(answer: StatusAnswer) -> Iterator[tuple[str, str]]:
 def trouble_notices(answer: StatusAnswer) -> Iterator[Notice]:
     """Yield `troubles` as alarms, each beginning with its label."""
     for label, notice in _list_problems(answer):
-        text, advice = split_advice(notice.text)  # `clock_rows` is released as plain text, so it joins the two
+        text, advice = split_advice(notice.text)  # `clock_rows` is plain text in `--json`, so it joins the two
         yield Notice(f"{label}: {text}", advice or notice.advice, notice.command, is_alarm=True)
 
 

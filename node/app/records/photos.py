@@ -3,9 +3,12 @@
 import logging
 import os
 import re
+from collections.abc import Iterator
 from io import BytesIO
+from itertools import islice
 from pathlib import Path
 from typing import Final
+from zipfile import ZipFile, is_zipfile
 
 import exifread
 
@@ -19,6 +22,9 @@ from protocol.limits import FILE_BYTES_MAX
 _EXIF_START: Final = re.compile(rb"II\*\0\x08\0\0\0|MM\0\*\0\0\0\x08|\AII\*\0|\AMM\0\*")
 _EXIF_BLOCKS_MAX: Final = 200
 _EXIF_BYTES_MAX: Final = 1 << 20
+_MEMBERS_MAX: Final = 2000
+_MEMBER_BYTES_MAX: Final = 1 << 18  # cameras put the metadata first
+_ENCRYPTED: Final = 1  # the flag of such a file in an archive
 _POSITION_AS_TEXT: Final = re.compile(
     rb"GPSLatitude(?:=[\"']|>)[+-]?0*[1-9]|[+-]\d\d\.\d{3,}[+-]\d{3}\.\d{3,}"
 )  # XMP, videos
@@ -38,16 +44,29 @@ def _find_position(path: Path) -> str:
     """Return a sentence if a file has coordinates among its metadata, or may have."""
     if not (path.is_file() and os.access(path, os.R_OK)) or path.stat().st_size > FILE_BYTES_MAX:
         return ""  # attaching it will say what is wrong
-    content = path.read_bytes()
-    starts = [block.start() for block in _EXIF_START.finditer(content)][:_EXIF_BLOCKS_MAX]
     try:
-        has_position = any(
-            _has_coordinates(content[start : start + _EXIF_BYTES_MAX if start else None]) for start in starts
-        )
-    except Exception:  # the library raises all kinds of error for a damaged block
+        has_position = any(map(_has_position, _read_with_members(path)))
+    except Exception:  # the libraries raise all kinds of error for a damaged block
         return _("{name} is damaged, and may hold the position at which it was taken.")
-    is_in_text = (b"GPSLatitude" in content or content[4:8] == b"ftyp") and _POSITION_AS_TEXT.search(content)
-    return _("{name} holds the position at which it was taken.") if has_position or is_in_text else ""
+    return _("{name} holds the position at which it was taken.") if has_position else ""
+
+
+def _read_with_members(path: Path) -> Iterator[bytes]:
+    """Yield a file's content, and then the start of each file in it if it is an archive, as office documents are."""
+    yield path.read_bytes()
+    if is_zipfile(path):
+        with ZipFile(path) as archive:
+            readable = (member for member in archive.infolist() if not member.flag_bits & _ENCRYPTED)
+            for member in islice(readable, _MEMBERS_MAX):
+                with archive.open(member) as file:
+                    yield file.read(_MEMBER_BYTES_MAX)
+
+
+def _has_position(content: bytes) -> bool:
+    starts = [block.start() for block in _EXIF_START.finditer(content)][:_EXIF_BLOCKS_MAX]
+    if any(_has_coordinates(content[start : start + _EXIF_BYTES_MAX if start else None]) for start in starts):
+        return True
+    return (b"GPSLatitude" in content or content[4:8] == b"ftyp") and _POSITION_AS_TEXT.search(content) is not None
 
 
 def _has_coordinates(exif: bytes) -> bool:

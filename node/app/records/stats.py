@@ -39,7 +39,7 @@ class StatsResult:
 def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by: Sequence[str] = ()) -> StatsResult:
     """Count the seizures that match a query and add up their masses, by substance, region, month, agency or unit."""
     query = read_search(session, node, words, for_figures=True)
-    answer = fetch_stats(node, StatsRequest(words=query, by=by, also_by=also_by, twins=True, **session.purpose()))
+    answer = send(node, StatsRequest(words=query, by=by, also_by=also_by, twins=True, **session.purpose()))
     answer.pop("repeated", None)
     claim_all_records(session, answer["marked_left_out"])
     gap_notices = []
@@ -53,22 +53,6 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by
         text = _("seizures that are counted as reported, although a laboratory has found something else: {count}")
         notices.append(Notice(text.format(count=contradicted_count), command="hamkor evidence list", kind="differs"))
     return StatsResult(query, answer, gap_notices, notices, contradicted_count)
-
-
-def fetch_stats(node: Node, request: StatsRequest) -> StatsAnswer:
-    """Send a request for statistics. The answer has all of its "tables", even from a node of an older version."""
-    answer = send(node, request)
-    if request.also_by and "tables" not in answer:
-        answer["tables"] = {}
-        for by in request.also_by:
-            if by == "unit":  # such a node cannot group by unit
-                answer["tables"][by] = []
-                continue
-            single = send(node, StatsRequest.parse(request.fields() | {"by": by, "also_by": [], "twins": False}))
-            answer["tables"][by] = single["rows"]
-            if "credited" in single:
-                answer["credited"] = single["credited"]
-    return answer
 
 
 def double_count_notices(answer: StatsAnswer) -> list[Notice]:
@@ -86,9 +70,6 @@ def double_count_notices(answer: StatsAnswer) -> list[Notice]:
     text = _("possibly the same seizure, counted twice: {one} and {other}")
     listed = cut_list(pairs, list_limits.DOUBLE_REPORTS, "--json")
     notices += [*(Notice(text.format(one=first, other=second)) for first, second in listed.rows), *listed.notices()]
-    if count := answer.get("compared", 0):
-        text = _("Only the latest {count} seizures were checked for duplicate reports.")
-        notices.append(Notice(text.format(count=count)))
     if pairs:
         notices.append(Notice(_("They are counted twice until both units answer"), command="hamkor same"))
     return notices

@@ -1,17 +1,13 @@
 """Says in sentences what an exchange with a USB drive took in, what it left, and what went wrong."""
 
 from collections.abc import Iterator, Mapping
-from typing import Final
 
 from node.app.core.store import damage_notices
 from node.app.stick.sync import ExchangeReport
 from node.system.clock import wall_ms
-from node.system.suggested_commands import for_this_node
 from node.text.formatting import abbreviate_list, moment
 from node.text.i18n import _, translate
 from protocol import list_limits
-
-_EXPORT_FOR_0_1: Final = "hamkor export FILE --released"
 
 
 def describe_imported(report: ExchangeReport) -> str:
@@ -49,16 +45,6 @@ def exchange_notes(report: ExchangeReport) -> Iterator[str]:
     if report.load.files_elsewhere:
         text = _("attached files that other nodes need but this node does not have: {count}")
         yield text.format(count=report.load.files_elsewhere)
-    if report.older:
-        text = _("{nodes}: an older version runs there and cannot read this file. Give them a bundle: {command}")
-        yield text.format(
-            nodes=abbreviate_list(report.older, list_limits.STICK_NODES), command=for_this_node(_EXPORT_FOR_0_1)
-        )
-    if report.unheard:
-        text = _("{nodes}: not heard from yet. An older version cannot read this file and needs a bundle: {command}")
-        yield text.format(
-            nodes=abbreviate_list(report.unheard, list_limits.STICK_NODES), command=for_this_node(_EXPORT_FOR_0_1)
-        )
 
 
 def exchange_warnings(report: ExchangeReport) -> Iterator[str]:

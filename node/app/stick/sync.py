@@ -12,7 +12,7 @@ them.
 import errno
 import fcntl
 import os
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from functools import partial
@@ -20,13 +20,12 @@ from pathlib import Path
 from typing import BinaryIO, Final
 
 from keys.entropy import system_entropy
-from keys.errors import BusyError, HamkorError, LocalError, StorageError, UsageError
+from keys.errors import BusyError, HamkorError, LocalError, StorageError
 from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
 from node.api.calls.imports import StickKeyRequest, StickRequest
-from node.api.calls.writing import SentRequest
 from node.api.errors import not_understood
 from node.api.request import send
 from node.app.core.store import open_reader
@@ -43,7 +42,6 @@ from node.files.store import FileStore
 from node.home import Home
 from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
-from node.home.peer_versions import load_hellos, programs
 from node.home.sureness import mark_sure
 from node.requests.handlers.stick import has_met_note
 from node.requests.views.boards import RECEIPTED, URGENT_AGE_MS
@@ -51,7 +49,6 @@ from node.system.clock import wall_ms
 from protocol.limits import STICK_BYTES_MIN
 from protocol.stick import PartKind, StickWriter, box_pad, open_stick
 from protocol.stick_word import sign_word
-from protocol.version import STICK
 
 _FILES_MAX: Final = 256  # open at once; more wait for the next stop
 
@@ -75,8 +72,6 @@ class ExchangeReport:
     size_bytes: int = 0
     load: WrittenCounts = field(default_factory=WrittenCounts)
     lacking: list[str] = field(default_factory=list)
-    older: list[str] = field(default_factory=list)  # they lack entries, have no link, and cannot read a stick
-    unheard: list[str] = field(default_factory=list)  # they may be such nodes, too: they have written nothing yet
     store_damage: str = ""
     failure: HamkorError | None = None  # why there is no new file
 
@@ -99,7 +94,6 @@ class StickExchange:
         self._store = FileStore(home.files_path)
         self._report = ExchangeReport()
         self._obsolete: list[Path] = []  # files to delete
-        self._linked: set[str] = set()  # names of nodes
 
     def run(self) -> ExchangeReport:
         """Carry out the stop. Raises HamkorError if stick or node cannot be read; see `ExchangeReport.failure`."""
@@ -224,13 +218,10 @@ class StickExchange:
         home, report = self._home, self._report
         try:
             with open_node(home) as node:
-                self._linked = {peer["name"] for peer in send(node, SentRequest())["linked"]}
                 send(node, request)
             may_sign = request.met or (has_met_note(home) and not (report.is_behind or is_awaited(home)))
             if may_sign and not node.running and self._key is not None:
                 write_receipts(home, self._key)
-        except UsageError:
-            report.no_receipts = translatable("the running node is an older version: restart it")
         except HamkorError as error:
             report.no_receipts = error.told
         except OSError as error:
@@ -264,17 +255,7 @@ class StickExchange:
             report.store_damage = ledger.damage
 
     def _report_recipients(self, ledger: Ledger, needs: MissingEntries) -> None:
-        """Report which nodes the file is for, and which of them may not be able to read it."""
-        report, node_programs = self._report, programs(ledger, load_hellos(self._home))
-
-        def names(nodes: Iterable[PublicKey]) -> set[str]:
-            return {ledger.authority.standings[node].name for node in nodes}
-
-        doubtful = {node for node in needs.lacking if node not in needs.words and STICK not in node_programs[node].can}
-        silent = {node for node in doubtful if not ledger.heads.get(node).size}  # no node writes before it has met one
-        report.lacking = sorted(names(report.load.lacking))
-        report.older = sorted(names(doubtful - silent) - self._linked)
-        report.unheard = sorted(names(silent) - self._linked)
+        self._report.lacking = sorted({ledger.authority.standings[node].name for node in self._report.load.lacking})
 
     def _write_file(
         self,

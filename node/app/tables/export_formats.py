@@ -17,14 +17,11 @@ from ledger.records.field_values import position
 from ledger.records.handling import strictest
 from node.app.tables.cells import cell_text
 from node.app.tables.export_i2 import write_i2
-from node.app.tables.export_rows import CASE_HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
 from node.app.tables.export_unodc import write_unodc
 from node.app.tables.write_workbook import Rows, text_into, write_excel, write_fields, write_xlsx
 from node.text.formatting import bytes_as_hex
 from node.text.i18n import _
 from node.text.notices import Notice
-
-_NEWER_FIELDS: Final = ("import_key", "import_source")  # versions 0.1 and 0.2 do not know them
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +30,6 @@ class ExportOptions:
 
     folder: Path  # for temporary files: the one that the export goes to, so that no record lands on another disk
     is_workbook: bool = False  # the file's name ends in .xlsx
-    with_state: bool = True  # False leaves out the columns that versions 0.1 and 0.2 do not know
     substances: Sequence[str] = ()  # those that the query names
     look_up: Callable[[Iterable[str]], Rows] = lambda _ids: iter(())  # the rows of other records, by id
 
@@ -65,7 +61,6 @@ def format_of(file: Path) -> str:
 
 def _write_csv(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenTable:
     """Write CSV with a dotted column name for each field."""
-    rows = _select_columns(rows, options)
     with text_into(out) as file:
         writer = csv.writer(file)
         count = write_fields(rows, options.folder, lambda cells: writer.writerow(map(cell_text, cells)), sheet=False)
@@ -75,7 +70,7 @@ def _write_csv(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenTab
 def _write_jsonl(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenTable:
     count = 0
     with text_into(out) as file:
-        for row in _select_columns(rows, options):
+        for row in rows:
             count += 1
             file.write(_to_json(row) + "\n")
     return WrittenTable(count)
@@ -90,7 +85,7 @@ def _write_geojson(rows: Rows, out: IO[bytes], options: ExportOptions) -> Writte
     mark = ""
     with text_into(out) as file:
         file.write('{"type": "FeatureCollection", "features": [')
-        for row in _select_columns(rows, options):
+        for row in rows:
             if (feature := _make_feature(row)) is None:
                 left_out += 1
                 masked += bool(row.get("masked"))
@@ -98,8 +93,7 @@ def _write_geojson(rows: Rows, out: IO[bytes], options: ExportOptions) -> Writte
             file.write((",\n" if count else "\n") + _to_json(feature))
             count += 1
             mark = strictest(mark, row["marked"])
-        left_out_member = f', "left_out": {left_out}' if options.with_state else ""
-        file.write(f'\n], "marked": {json.dumps(mark)}{left_out_member}}}\n')
+        file.write(f'\n], "marked": {json.dumps(mark)}, "left_out": {left_out}}}\n')
     notices = []
     if left_out > masked:
         text = _("{count} records without a position are not on the map")
@@ -129,7 +123,7 @@ def _make_feature(row: Mapping[str, Any]) -> dict[str, Any] | None:
 def _write_sheet(
     write: Callable[..., tuple[int, int]], rows: Rows, out: IO[bytes], options: ExportOptions
 ) -> WrittenTable:
-    return WrittenTable(*write(_select_columns(rows, options), out, options.folder))
+    return WrittenTable(*write(rows, out, options.folder))
 
 
 def _write_i2(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenTable:
@@ -138,7 +132,6 @@ def _write_i2(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenTabl
         out,
         options.folder,
         look_up=options.look_up,
-        with_state=options.with_state,
         is_workbook=options.is_workbook,
     )
     notice = Notice(_("retracted records left out: {count}").format(count=retracted))
@@ -149,17 +142,6 @@ def _write_unodc(rows: Rows, out: IO[bytes], options: ExportOptions) -> WrittenT
     count, repeated = write_unodc(rows, out, options.folder, options.substances, is_workbook=options.is_workbook)
     notice = Notice(_("{count} reports left out: the same event is counted once").format(count=repeated))
     return WrittenTable(count, notices=(notice,) if repeated else ())
-
-
-def _select_columns(rows: Rows, options: ExportOptions) -> Rows:
-    """Return the rows; for a released version, without the columns that it would refuse to import."""
-    return rows if options.with_state else map(_without_state, rows)
-
-
-def _without_state(row: Mapping[str, Any]) -> dict[str, Any]:
-    fields = {name: value for name, value in row["fields"].items() if name not in _NEWER_FIELDS}
-    newer_columns = (*STATE_COLUMNS, RESULTS_COLUMN, CASE_HANDOVER_COLUMN)
-    return {name: value for name, value in row.items() if name not in newer_columns} | {"fields": fields}
 
 
 def _to_json(document: Mapping[str, Any]) -> str:

@@ -55,20 +55,18 @@ def write_i2(
     _folder: Path,
     *,
     look_up: _LookUp | None = None,
-    with_state: bool = False,
     is_workbook: bool = False,
 ) -> tuple[int, int]:
     """Write CSV or xlsx. Return the number of records written, and of retracted ones that were left out.
 
-    `look_up` yields the rows of linked records that are not among `rows`. `with_state` adds the last three columns.
+    `look_up` yields the rows of linked records that are not among `rows`.
     In a workbook, the rest of a long text follows the last column. Warns if a spreadsheet would change a cell of CSV.
     """
     chart, at_risk = _Chart(), ""
-    width = len(_COLUMNS) + (len(_STATE_COLUMNS) if with_state else 0)
     with open_table_writer(out, _folder, is_workbook=is_workbook) as append:
-        append((*_COLUMNS, *_STATE_COLUMNS)[:width])
+        append((*_COLUMNS, *_STATE_COLUMNS))
         for cells in chart.links(rows, _folder, look_up):
-            texts = [list(split_long("", cell).values()) if is_workbook else [cell] for cell in cells[:width]]
+            texts = [list(split_long("", cell).values()) if is_workbook else [cell] for cell in cells]
             append([parts[0] for parts in texts] + [part for parts in texts for part in parts[1:]])
             at_risk = at_risk or next(filter(would_change, (cells[1], cells[4], cells[6])), "")
     if at_risk and not is_workbook:  # i2 would take ="…" for a part of the name, so these cells stay bare

@@ -27,7 +27,7 @@ from node.requests.views.states import state_row
 if TYPE_CHECKING:
     from protocol.codec import Value
 
-# These keys of a row are the last columns of a table. Exports of versions 0.1 and 0.2 do not have them.
+# These keys of a row are the last columns of a table. Those of versions 0.1 and 0.2 lack them, and are still read.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
 RESULTS_COLUMN: Final = "results"  # only in the rows of exhibits that a laboratory has examined. An import skips it
 CASE_HANDOVER_COLUMN: Final = "handover"  # likewise, of cases that were transferred or continue another

@@ -59,14 +59,13 @@ def export_records(
     format_: str,
     *,
     sealed: bool = False,
-    released: bool = False,
     only: Sequence[EntryId] | None = None,
 ) -> TableExport:
     """Write the current state of the records that a query selects, or of all records if it is empty.
 
-    `format_` is a key of `FORMATS`. `sealed` includes the sealed records that can be read here. `released` leaves out
-    the columns that versions 0.1 and 0.2 cannot import. Marked records have no content unless a purpose is given. With
-    one, the node first logs the reading. `only` names unsealed records to export in place of those that match.
+    `format_` is a key of `FORMATS`. `sealed` includes the sealed records that can be read here. Marked records have
+    no content unless a purpose is given. With one, the node first logs the reading.
+    `only` names unsealed records to export in place of those that match.
     """
     session.memory.purpose_use.is_about_sealed |= sealed
     check_target(file)
@@ -93,7 +92,6 @@ def export_records(
         options = ExportOptions(
             folder=file.resolve().parent,
             is_workbook=file.suffix.lower() == ".xlsx",
-            with_state=not released,
             substances=parse_query(words, wall_ms()).substances,
             look_up=lambda ids: make_rows(read_states(map(bytes.fromhex, ids), False), RowRemarks()),  # noqa: FBT003
         )

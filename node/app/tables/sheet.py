@@ -20,9 +20,9 @@ from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
 from node.app.tables.limits import CELL_CHARS_MAX, COLUMNS_MAX, HTML_BYTES_MAX, ROW_CHARS_MAX
 from node.app.tables.read_workbook import chosen_sheet, layout_of, rows_of
-from node.app.tables.text_encoding import table_encoding
 from node.app.tables.workbooks.layout import BeyondLimitError, SheetLayout, long_cell_message, unreadable_error
 from node.app.tables.workbooks.scan import COMPOUND_MAGIC, ZIP_MAGIC
+from node.system.encodings import encoding_of
 from node.text.i18n import _, noted, translate
 
 _BLOCK_BYTES: Final = 1 << 20
@@ -114,7 +114,7 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
         return _html_sheet(path, name, encoding, start)
     try:
         with path.open("rb") as file:
-            detected = encoding or table_encoding(_blocks(file, name))
+            detected = encoding or encoding_of(_blocks(file, name))
     except OSError as error:
         raise LocalError("{file} cannot be read: {why}", file=name, why=error) from None
     if detected is None:
@@ -143,7 +143,7 @@ def _html_sheet(path: Path, name: str, encoding: str, start: bytes) -> Sheet:
     if len(content) > HTML_BYTES_MAX:
         why = translatable("it is a web page of over {size} MiB; save it as xlsx or CSV", size=HTML_BYTES_MAX >> 20)
         raise unreadable_error(name, why)
-    detected, declared = table_encoding([content]) or "utf-8", _CHARSET.search(start)
+    detected, declared = encoding_of([content]) or "utf-8", _CHARSET.search(start)
     is_declared = declared and not detected.startswith("utf") and not declared[1].lower().startswith(b"utf")
     encoding = encoding or (declared[1].decode() if declared and is_declared else detected)
     try:

@@ -26,7 +26,7 @@ from protocol.codec import Value
 def write_statement(session: Session, id_: str, step: str, fields: Mapping[str, Value]) -> WriteResult:
     """Sign a step "result" or "account" on an exhibit."""
     exhibit, stated = target_of(session, id_, "evidence"), dict(fields)
-    if says_missing(step, stated):  # nobody can read its seal now, and a mass of 0 is an alarm at older nodes too
+    if says_missing(step, stated):  # nobody can read its seal now, and a mass of 0 is an alarm
         seal_no = last_condition(load_exhibit(session, exhibit)).seal_no
         stated = {"seal_no": seal_no or "-", "net_mass_g": "0", **stated}
     if stated.get("what") == DRIED and "used_g" in stated and "dried_g" not in stated:

@@ -26,8 +26,6 @@ from node.app.teamwork.waiting import (
     ScreenLimits,
     brevity_of,
     count_older_news,
-    count_uncounted_work,
-    load_waiting,
     own_unit,
     receiver_names,
     unlisted_work,
@@ -96,14 +94,10 @@ def load_shift_summary(
     owed_max, own_max = (limits.owed, limits.own) if limits else (None, None)
     news = send(node, NewsRequest(since=since, **brevity_of(limits), **purpose))
     request = WaitingRequest(unit=unit, exhibits=True, given=receivers, owed_max=owed_max, own_max=own_max, **purpose)
-    waiting = load_waiting(node, request)
+    waiting = send(node, request)
     operations = send(node, OperationsRequest(all=False, **purpose))
     exhibits = [row for row in waiting["rows"] if "moves" in row]
-    uncounted_count = count_uncounted_work(waiting)  # only a node of an earlier release cuts these two lists
-    cuts = [
-        cut_list(waiting["rows"], None, unlisted=uncounted_count).sentence if uncounted_count else "",
-        CutList(operations["rows"], operations.get("total", 0)).sentence,
-    ]
+    cuts = [CutList(operations["rows"], operations.get("total", 0)).sentence]
     alerts = [row for row in waiting["rows"] if "instruction" in row and units_owing(row)]
     questions = [row for row in waiting["rows"] if "question" in row and units_owing(row)]
     held_exhibits = [row for row in exhibits if is_held_by(row, unit)]

@@ -42,7 +42,7 @@ def _find_units_of(session: Session, officer: str, units: Sequence[str]) -> Sequ
 
 
 def report_done(session: Session, id_: str, remark: str = "", *, seen: str | None = None) -> WriteResult:
-    """Say that a task is done. It is an ordinary reply, so that earlier releases stop its clock too.
+    """Say that a task is done. It is an ordinary reply, which stops its clock.
 
     `seen` is as for `check_unchanged`. Raises UsageError for a question, and for another unit's task.
     """

@@ -6,7 +6,7 @@ from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
-from node.app.teamwork.waiting import load_waiting, own_unit
+from node.app.teamwork.waiting import own_unit
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_step
 from node.app.writing.target import target_of
@@ -20,7 +20,7 @@ def find_owed_list(session: Session, id_: str) -> OwedList | None:
     with open_reading(session) as node:
         unit = own_unit(session, send(node, StatusRequest()))
         request = WaitingRequest(unit=unit, owed_max=0, own_max=0, also=[record], is_unshown=True, **session.purpose())
-        rows = load_waiting(node, request)["rows"]
+        rows = send(node, request)["rows"]
     lists = (row["wanted_list"] for row in rows if "message" in row and "wanted_list" in row)
     return next((owed for owed in lists if "ids" in owed), None)
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar, cast
+from typing import TypeVar
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -10,9 +10,8 @@ from keys.translatable import translatable
 from keys.workplace import workplace_of
 from ledger.records.exhibit_accounts import MISSING
 from node.api.calls.members import TeamsRequest, WhoRequest
-from node.api.calls.records import ShowRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, MovesRequest
+from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow
 from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending
@@ -38,17 +37,10 @@ def load_exhibit(session: Session, target: Target) -> ExhibitRow:
         caller = public_key_of(officer_of(session))
         rows = _ask_about(session, target, CustodyRequest(only=[target.record], by=caller, with_retracted=True))["rows"]
         row = next((row for row in rows if row["id"] == target.record.hex()), None)
-        target.loaded_exhibits[target.record] = row or _load_unlisted(session, target, caller)
+        if row is None:
+            raise not_understood()
+        target.loaded_exhibits[target.record] = row
     return target.loaded_exhibits[target.record]
-
-
-def _load_unlisted(session: Session, target: Target, caller: bytes | None) -> ExhibitRow:
-    """Return what a node of an earlier release can say of a retracted exhibit."""
-    record = send(session, ShowRequest(prefix=target.record.hex()))
-    if record is None:
-        raise not_understood()
-    moves = _ask_about(session, target, MovesRequest(record=target.record, by=caller))
-    return cast("ExhibitRow", {**target.values, "id": record["id"], "author": record["author"], "moves": moves})
 
 
 def load_moves(session: Session, target: Target) -> list[CustodyMove]:
@@ -222,8 +214,6 @@ def check_calling_off(session: Session, target: Target, step: str, give_id: str)
         )
     if move is None or not is_pending(move):
         raise UsageError("no handover is pending")
-    if "called_off" not in move:
-        raise UsageError("the node runs an earlier version, which cannot call off a handover; restart it")
     if not may_call_off(move, step):
         giver, taker = workplace_in(move["give"]["author"]), str(move["give"].get("to", "-"))
         raise UsageError(

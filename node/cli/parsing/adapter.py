@@ -5,12 +5,11 @@
 A function gets the session if its first parameter asks for it, and each keyword-only parameter gets the option of its
 name (less a `_` at the end). A parameter whose type is a dataclass gets the options that its fields name.
 It returns an exit status, or a `WriteResult`, which is printed here.
-Released functions that took `args` are reached the same way: `keys/moved.txt` marks them with `(args)`.
 """
 
 from argparse import Namespace
 from dataclasses import fields, is_dataclass
-from inspect import Parameter, Signature, signature
+from inspect import Parameter, signature
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -31,18 +30,6 @@ class Adapter:
         self.takes_session = bool(parameters) and parameters[0].name in ("session", "self")
         self._parameters = parameters[self.takes_session :]
         self.options = [parameter for parameter in self._parameters if parameter.kind is parameter.KEYWORD_ONLY]
-
-    @property
-    def __signature__(self) -> Signature:
-        rest = (
-            parameter.replace(default=None) if parameter in self.options else parameter
-            for parameter in self._parameters
-        )
-        return Signature([Parameter("args", Parameter.POSITIONAL_OR_KEYWORD), *rest])
-
-    def __call__(self, args: Namespace, *more: Any, **named: Any) -> Any:
-        """Call the function in the session that `args` describe."""
-        return self.call(session_of(args) if self.takes_session else None, args, *more, **named)
 
     def call(self, session: "TerminalSession | None", args: Namespace, /, *more: Any, **named: Any) -> Any:
         """Call the function in this session. Its changes to a dataclass of options are copied back to `args`."""

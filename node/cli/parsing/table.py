@@ -255,12 +255,6 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     ),
     "exercise": CommandRow("more", "", noted("run a training exercise on a separate network, with a debrief")),
     "step": CommandRow("more", "commands.write.step", noted("add any step that a record's type allows")),
-    "amend": CommandRow(
-        "more",
-        "commands.write.amend",
-        noted("change a record's fields; for another agency's record, propose the change"),
-        main_way="fix",
-    ),
     "demo": CommandRow("more", "", noted("run a demo case with real nodes on this machine")),
     "help": CommandRow("more", "toplevel.help", noted("show help for a command or a group of commands")),
     "version": CommandRow("more", "commands.admin.version", noted("print the version of this program")),

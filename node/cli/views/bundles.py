@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 def print_admitted(answer: ImportAnswer) -> None:
     duplicates_text = _("{count} were already on this node").format(count=answer["duplicates"])
     say(_("{count} entries are new, {known}").format(count=answer["admitted"], known=duplicates_text))
-    if answer.get("bodies"):  # a node of version 0.1 does not send this key
+    if answer["bodies"]:
         say(
             _("{count} of these were stored without their text, which has now been added").format(
                 count=answer["bodies"]

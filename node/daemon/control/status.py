@@ -98,7 +98,6 @@ def disagreements(driver: Driver) -> list[DisagreeingNode]:
             "since_ms": disagreement.since_ms,
             "logs": [author_row(authority, key) for key in sorted(disagreement.logs)[:_LOGS_MAX]],
             "differing": len(disagreement.logs),
-            "released": disagreement.released,
         }
         for node, disagreement in sorted(driver.engine.disagreements.found.items())
     ]

@@ -1,6 +1,6 @@
 """Asks connected nodes whether they have stored what was written here.
 
-Every released version answers a `probe` (SPEC.md 6) from its store. An `ack` is not enough, because it is also sent for
+A node answers a `probe` (SPEC.md 6) from its store. An `ack` is not enough, because it is also sent for
 deferred entries, and only after some seconds.
 """
 

@@ -7,10 +7,9 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from node.engine.link_choice import FleetSummary, is_metered
-from protocol.version import CHECKPOINT_S_MAX, FLEETS, METERED, RELEASED
+from protocol.version import CHECKPOINT_S_MAX, METERED, UNKNOWN
 
 _SMALL_FLEET: Final = 8  # up to this many nodes, each writes checkpoints as often as its settings say
-_OLDER_WAIT_S: Final = 540  # version 0.2.0 reports a node as behind after 600 s, whatever interval it has stated
 
 
 def take_census(ledger: Ledger, me: PublicKey, links: int) -> FleetSummary:
@@ -20,8 +19,8 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> FleetSummary:
     """
     try:
         stated = versions(ledger)
-    except StorageError:  # `status` reports the damage; meanwhile all nodes count as older ones
-        stated = dict.fromkeys(filter(ledger.authority.is_node, ledger.authority.standings), RELEASED)
+    except StorageError:  # `status` reports the damage
+        stated = dict.fromkeys(filter(ledger.authority.is_node, ledger.authority.standings), UNKNOWN)
     running = {key: version for key, version in stated.items() if key != me and ledger.heads.get(key).size}
     metered = {key for key, version in running.items() if METERED in version.can}
     with_address = frozenset(key for key, addresses in ledger.addresses().items() if addresses)
@@ -30,7 +29,6 @@ def take_census(ledger: Ledger, me: PublicKey, links: int) -> FleetSummary:
         len(running) + 1,
         with_address,
         frozenset(metered | ({me} if is_metered(links) else set())),
-        has_older=any(FLEETS not in version.can for version in running.values()),
     )
 
 
@@ -40,8 +38,7 @@ def checkpoint_interval_s(setting_s: int, census: FleetSummary) -> int:
     Each checkpoint lists all logs that grew, and makes one grow. At a fixed interval, the traffic to every node would
     grow with the square of the fleet's size.
     """
-    most_s = _OLDER_WAIT_S if census.has_older else CHECKPOINT_S_MAX
-    return max(setting_s, min(setting_s * census.running // _SMALL_FLEET, most_s))
+    return max(setting_s, min(setting_s * census.running // _SMALL_FLEET, CHECKPOINT_S_MAX))
 
 
 def stated_interval_s(setting_s: int, census: FleetSummary) -> int:

@@ -23,7 +23,6 @@ from node.engine.peer import Peer
 from node.files.store import FileStore
 from node.system.clock import now
 from protocol.message import ATTEST, FILE, LINK, NodeCall, encode_message
-from protocol.version import FLEETS
 
 _SECOND_NS: Final = 10**9
 _DUPLICATE_S: Final = 5  # a call that comes again this soon has travelled in a loop
@@ -73,7 +72,7 @@ class RemoteRequests:
         chosen: dict[str, PublicKey] = {}
         for node in sorted(reached, key=lambda node: (node != engine.key, node in metered)):
             agency, version = authority.standings[node].agency, stated[node]
-            if agency not in excluded and FLEETS in version.can and version.checkpoint_s:
+            if agency not in excluded and version.checkpoint_s:
                 chosen.setdefault(agency, node)
         for node in chosen.values():
             self._handle(NodeCall(ATTEST, engine.key, node), None)
@@ -149,6 +148,6 @@ class RemoteRequests:
             self._send_call(peers[nearest], call)
 
     def _send_call(self, peer: Peer, call: NodeCall) -> None:
-        """Send a call to a peer, if its version understands calls."""
-        if peer.runs is not None and FLEETS in peer.runs.can:
+        """Send a call to a peer, once it has said hello."""
+        if peer.runs is not None:
             self._send(peer.key, encode_message(call))

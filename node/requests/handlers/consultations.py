@@ -12,7 +12,7 @@ from node.api.calls.readings import (
     SignedRequest,
 )
 from node.requests.handlers.record import entry_at, record_of_row
-from node.requests.readings.journal import JournalLine
+from node.requests.readings.journal_lines import JournalLine
 from node.requests.views.key_lookup import standings_named
 from node.requests.views.periods import period_ms
 from node.requests.views.reading_rows import ReadingLister, may_have_held

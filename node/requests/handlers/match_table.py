@@ -29,9 +29,7 @@ def match_table(sources: Sources, request: MatchTableRequest) -> MatchTableAnswe
     return {
         "matches": first_matches(matches, request) if request.heaviest else [*matches],  # a tally is sorted already
         "total": tally.total,
-        "is_cut": False,
         "counts": tally.counts,
-        "has_all_counts": True,
         "has_steps": tally.has_steps,
         "rows": [{"id": record.hex(), "marked": marks[record]} for record in tally.marked],
         "closed": sources.reviews.closed(query.types),

@@ -64,11 +64,7 @@ def cannot(sources: Sources, request: CannotRequest) -> list[OutdatedNode]:
 
 
 def units(sources: Sources, request: UnitsRequest) -> list[UnitRow]:
-    rows = {row["unit"]: row for row in units_view(sources.ledger, former=request.former)}
-    for key, version in sorted(sources.programs().items()) if request.with_programs else ():
-        if key != sources.me and (row := rows.get(sources.ledger.authority.unit_of(key))):
-            row.setdefault("programs", []).append(version.program)
-    return [*rows.values()]
+    return units_view(sources.ledger, former=request.former)
 
 
 def agencies(sources: Sources, _request: AgenciesRequest) -> dict[str, str]:

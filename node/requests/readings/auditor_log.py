@@ -9,7 +9,8 @@ from keys.files import sync_folder
 from ledger.entries.ledger import Ledger
 from node.home import Home
 from node.home.derived import reading_log_path
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
+from node.requests.readings.journal_lines import JournalLine
 
 
 class AuditorLog(ReadingJournal):

@@ -21,7 +21,8 @@ from node.api.arguments import Request, ids_in
 from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
 from node.api.signed_reading import check_purpose
 from node.api.table import spec_of
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
+from node.requests.readings.journal_lines import JournalLine
 from node.system.clock import wall_ms
 from protocol.body import Consultation, encode_consultation, encode_search
 from protocol.charter import CONTROL

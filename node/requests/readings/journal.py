@@ -48,8 +48,8 @@ from node.requests.readings.journal_file import (
     encode_tallied,
     open_journal,
 )
-from node.requests.readings.journal_lines import JournalLine as JournalLine  # it was released here
 from node.requests.readings.journal_lines import (
+    JournalLine,
     SealedLine,
     decode_line,
     encode_json,

@@ -91,7 +91,7 @@ def disagreeing_nodes(answer: StatusAnswer) -> _Lines:
 
 def counting_otherwise(answer: StatusAnswer, node: NodeCheckpoints) -> _Lines:
     """Yield two lines if a node's last checkpoint has the same acts as this node, but counts other entries."""
-    mismatch = node.get("otherwise")  # absent if the answering node has not been restarted since an upgrade
+    mismatch = node.get("otherwise")
     last = node["checkpoint"]
     if mismatch is not None and last is not None:
         template = _(
@@ -188,16 +188,8 @@ def _disagreement_lines(text: str, node: Author, difference: CountMismatch | Dis
         owners += ", …" if difference["differing"] > list_limits.NAMES else ""
         text += "; " + _("the logs that differ: {logs}").format(logs=owners)
     yield _("ALARM"), Notice(text)
-    yield "", next_step(node, released=difference["released"])
-
-
-def next_step(node: Author, *, released: bool) -> Notice:
-    """Say what to do about a node that disagrees. `released` says whether it runs version 0.1."""
-    if released:
-        upgrade = _("{node} runs hamkor 0.1, which accepts void certificates: upgrade it")
-        return Notice(upgrade.format(node=_name_or_digits(node)))
     audit = _("on both nodes: {command}; then: hamkor audit ONE.bundle OTHER.bundle --charter CHARTER")
-    return Notice("", audit.format(command="hamkor export NAME.bundle"))
+    yield "", Notice("", audit.format(command="hamkor export NAME.bundle"))
 
 
 def _about_checkpoint(text: str, checkpoint_id: str) -> Notice:

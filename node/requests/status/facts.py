@@ -1,7 +1,7 @@
 """The sentences that explain the answer to "status", and which of its facts need somebody's attention.
 
 The node collects the facts (`handler.py`), and the client turns them into sentences in its own language. `FACTS` is in
-the order in which they are shown, the most serious first. A node that runs an older version may lack any key.
+the order in which they are shown, the most serious first.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -23,7 +23,7 @@ from node.text.teams import team_rows
 from node.text.transfers import describe_download, megabytes
 from protocol import list_limits
 from protocol.ledger_size import ledger_size
-from protocol.version import UNKNOWN
+from protocol.version import OLDEST_PEER, UNKNOWN, is_before
 
 LineKind = Literal["trouble", "lag", "note", "detail"]
 _Lines = Iterator[tuple[str, str | Notice]]  # a label, and a sentence
@@ -304,13 +304,21 @@ def _explain_versions(answer: StatusAnswer) -> _Lines:
         yield _("versions"), Notice(counts, command="hamkor peers")
 
 
+def _explain_old_peers(answer: StatusAnswer) -> _Lines:
+    if count := sum(count for program, count in answer["programs"].items() if is_before(program, OLDEST_PEER)):
+        yield (
+            _("OUTDATED"),
+            Notice(_("nodes that must be upgraded: {count}").format(count=count), command="hamkor peers"),
+        )
+
+
 FACTS: Final = (
     # What the node holds
     StatusFact("network", detail=_value_line(noted("network"), "{network}, {network_id:.16}")),
     StatusFact("entries", detail=_explain_size),
     StatusFact("root", detail=_value_line(noted("root"), "{root}")),
     StatusFact("peers", detail=_value_line(noted("connections"), "{peers}")),
-    StatusFact("programs", detail=_explain_versions),
+    StatusFact("programs", detail=_explain_versions, trouble=_explain_old_peers),
     # Alarms
     StatusFact("failure", alarm=True, always_fails=True, trouble=_value_line(noted("FAILURE"), "{failure}")),
     StatusFact("crowded", alarm=True, always_fails=True, trouble=_explain_full_disk),

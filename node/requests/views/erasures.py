@@ -21,7 +21,7 @@ from node.requests.views.rows import author_row, reader_row, writer_row
 from protocol.body import parse_consultation
 from protocol.erasure import TEXTS, parse_erasure
 from protocol.limits import CLOCK_QUIET_MS, SEQ_MAX
-from protocol.version import RELEASED
+from protocol.version import FIRST_RELEASE
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -259,18 +259,15 @@ def _node_states(ledger: Ledger, search: Index, text: _TextState, me: PublicKey 
     for key, version in versions(ledger).items():
         log = ledger.log(key)
         last_ms = log.time_ms if log is not None and log.size else None
-        if key != me and version.program == RELEASED.program:
-            state = "keeps"
-        elif text.state == "erased" and (
-            key == wiped_node or _has_attested(ledger, search, key, text.agencies, orders)
-        ):
-            state = "gone"
-        else:
-            state = "unheard"
+        is_gone = key == wiped_node or (
+            text.state == "erased"
+            and version != FIRST_RELEASE
+            and _has_attested(ledger, search, key, text.agencies, orders)
+        )
         yield {
             "node": author_row(ledger.authority, key),
             "program": version.program,
-            "state": state,
+            "state": "gone" if is_gone else "unheard",
             "last_ms": last_ms,
         }
 

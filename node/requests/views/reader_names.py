@@ -24,23 +24,17 @@ class DefiningEntry(NamedTuple):
 
     time_ms: int
     author: PublicKey
-    id: EntryId = EntryId(bytes(32))  # released programs give none
+    id: EntryId
 
 
 def readers_view(
-    held: Catalogue, space: bytes | None, stated: DefiningEntry | None, ledger: Ledger | None = None
+    held: Catalogue, space: bytes | None, stated: DefiningEntry | None, ledger: Ledger
 ) -> SealedAccess | None:
-    """Return a compartment's readers, and who defined it when; None if its definition has not arrived.
-
-    Without the `ledger`, as released programs call it, the author has their present unit.
-    """
+    """Return a compartment's readers, and who defined it when; None if its definition has not arrived."""
     definition = held.definitions.get(Space(space or b""))
     if definition is None:
         return None
-    author = None
-    if stated is not None:
-        key = stated.author
-        author = author_row(held.people.authority, key) if ledger is None else writer_row(ledger, key, stated.id)
+    author = None if stated is None else writer_row(ledger, stated.author, stated.id)
     return {
         "readers": grantee_rows(held, definition),
         "since_ms": None if stated is None else stated.time_ms,

@@ -10,7 +10,8 @@ from keys.errors import FormatError
 from ledger.records.logged_exports import read_export
 from ledger.records.view import short_id
 from node.api.calls.readings import LoggedReading, ReadingRow
-from node.requests.readings.journal import SEARCH, JournalLine
+from node.requests.readings.journal import SEARCH
+from node.requests.readings.journal_lines import JournalLine
 from node.requests.views.repeated_exports import ReadingSeries, group_entries, group_lines
 from node.requests.views.rows import reader_row, writer_row
 from node.requests.views.sources import Sources

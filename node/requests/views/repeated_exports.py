@@ -6,7 +6,7 @@ from typing import Generic, NamedTuple, TypeVar
 from ledger.entries.ledger import Ledger
 from ledger.records.logged_exports import read_export, series_of
 from ledger.search.index import Index
-from node.requests.readings.journal import JournalLine
+from node.requests.readings.journal_lines import JournalLine
 from protocol.entry import EntryId
 
 _Reading = TypeVar("_Reading")

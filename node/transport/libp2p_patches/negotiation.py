@@ -2,11 +2,9 @@
 
 libp2p's dialler waits for the answer to each of two lines, three times in a connection: six round trips. Where only one
 protocol is offered there is nothing to wait for. So what follows is sent at once with `propose`, and `agree` reads the
-answer before anything else. This can go when libp2p negotiates lazily. For hamkor's own stream the dialler does wait,
-since an older node may know only `/hamkor/1`.
+answer before anything else. This can go when libp2p negotiates lazily.
 """
 
-from itertools import pairwise
 from typing import Any
 
 from libp2p.protocol_muxer.multiselect import MULTISELECT_PROTOCOL_ID, Multiselect
@@ -30,21 +28,11 @@ def propose(protocol: str) -> bytes:
     return _encode_line(MULTISELECT_PROTOCOL_ID) + _encode_line(protocol)
 
 
-async def agree(connection: Any, protocol: str, *others: str) -> str:
-    """Read the answer to the proposal of `protocol`. If it is refused, propose the others in turn.
-
-    Returns the protocol that the other side accepts. Raises LostError if there is none, and what `connection` raises.
-    """
-    answer = await _read_line(connection)
-    if answer == _encode_line(MULTISELECT_PROTOCOL_ID):
-        for candidate, next_candidate in pairwise((protocol, *others, "")):
-            answer = await _read_line(connection)
-            if answer == _encode_line(candidate):
-                return candidate
-            if answer != _encode_line("na") or not next_candidate:
-                break
-            await connection.write(_encode_line(next_candidate))
-    raise LostError(f"it does not agree to {(protocol, *others)[-1]}")
+async def agree(connection: Any, protocol: str) -> None:
+    """Read the answer to proposing `protocol`. Raises LostError if it is refused, or as `connection` does."""
+    for expected in (MULTISELECT_PROTOCOL_ID, protocol):
+        if await _read_line(connection) != _encode_line(expected):
+            raise LostError(f"it does not agree to {protocol}")
 
 
 def _encode_line(text: str) -> bytes:

@@ -72,19 +72,16 @@ def _make_search_cases() -> Iterator[Case]:
 
 def _make_spare_link_cases() -> Iterator[Case]:
     """Yield cases about when a metered node closes a link that it does not need."""
-    for name, links, routes, older, inbound, ends in (
-        ("a metered node ends a further link whose peer is reached through another", 1, "C", False, True, "C"),
-        ("a metered node keeps a further link whose peer is not reached otherwise", 1, "D", False, True, ""),
-        ("a metered node keeps as many links as it is set to", 2, "C", False, True, ""),
-        ("a metered node keeps a further link that an older program dialled", 1, "C", True, True, ""),
-        ("a metered node ends a further link with an older program that it dialled itself", 1, "C", True, False, "C"),
+    for name, links, routes, inbound, ends in (
+        ("a metered node ends a further link whose peer is reached through another", 1, "C", True, "C"),
+        ("a metered node keeps a further link whose peer is not reached otherwise", 1, "D", True, ""),
+        ("a metered node keeps as many links as it is set to", 2, "C", True, ""),
     ):
         yield {
             "name": name,
             "is": "spare",
             "links": links,
             "routes": routes,
-            "older": older,
             "inbound": inbound,
             "ends": ends,
         }
@@ -134,7 +131,7 @@ def _make_call_step(at_s: float, peer: str, call: str, *does: str) -> Case:
 def _make_steps_case(name: str, *steps: Case, holds: bool = False) -> Case:
     """Return a case of these call steps, with fixed routes. `holds` says whether the node has the file."""
     routes = {"B": {"E": 1, "F": 3}, "C": {"F": 2, "B": 1}, "D": {}}
-    return {"name": name, "is": "call", "routes": routes, "older": "A", "holds": holds, "steps": list(steps)}
+    return {"name": name, "is": "call", "routes": routes, "holds": holds, "steps": list(steps)}
 
 
 def _make_call_cases() -> Iterator[Case]:
@@ -145,7 +142,6 @@ def _make_call_cases() -> Iterator[Case]:
     )
     yield _make_steps_case("a call goes to the nearest peer", _make_call_step(0, "D", "attest D F", "C: attest D F"))
     yield _make_steps_case("a call for a node that no route reaches ends here", _make_call_step(0, "D", "attest D G"))
-    yield _make_steps_case("a peer without fleets is sent no call", _make_call_step(0, "D", "attest D A"))
     unknown = _make_call_step(0, "D", "later D F", "C: later D F"), _make_call_step(0, "D", "later D N")
     yield _make_steps_case("an unknown purpose is passed on, and not acted on", *unknown)
     yield _make_steps_case(
@@ -191,20 +187,17 @@ def _make_call_cases() -> Iterator[Case]:
 
 def _make_interval_cases() -> Iterator[Case]:
     """Yield cases about how the checkpoint interval grows with the fleet."""
-    for name, setting_s, nodes, older, interval_s, stated_s in (
-        ("a small fleet attests as its settings say", 300, 3, False, 300, 300),
-        ("the interval grows with the fleet, and what is stated covers it", 300, 20, False, 750, 1200),
-        ("a stated interval that is just long enough is not doubled", 300, 16, False, 600, 600),
-        ("beside an older node the interval stays within 540 seconds", 300, 100, True, 540, 600),
-        ("an older node does not shorten the setting", 900, 100, True, 900, 900),
-        ("the interval is a day at most", 3600, 1000, False, 86_400, 86_400),
+    for name, setting_s, nodes, interval_s, stated_s in (
+        ("a small fleet attests as its settings say", 300, 3, 300, 300),
+        ("the interval grows with the fleet, and what is stated covers it", 300, 20, 750, 1200),
+        ("a stated interval that is just long enough is not doubled", 300, 16, 600, 600),
+        ("the interval is a day at most", 3600, 1000, 86_400, 86_400),
     ):
         yield {
             "name": name,
             "is": "interval",
             "setting_s": setting_s,
             "nodes": nodes,
-            "older": older,
             "interval_s": interval_s,
             "stated_s": stated_s,
         }
@@ -220,16 +213,16 @@ def make_fleet_vectors() -> tuple[str, list[Case], list[Case]]:
         " `after_s` ago. To have enough links it `dials` these. `is` search: among ten nodes, N is set to so many"
         " `links` and has them, with B, C and on. B's `routes` reach these nodes; null: its peers tell none. Others"
         " are `metered`, or have just sent `full`. In 30 minutes N `dials` these, and fails. `is` spare: N is set to so"
-        " many `links`, and has had one with B and one with C for a minute. B's `routes` reach these nodes. C runs an"
-        " `older` program or not, and has dialled (`inbound`) or not. N `ends` these links. `is` file: N has all its"
+        " many `links`, and has had one with B and one with C for a minute. B's `routes` reach these nodes. C has"
+        " dialled (`inbound`) or not. N `ends` these links. `is` file: N has all its"
         " `links` as in a search, and B reaches all but H. It holds a file, for which the `callers` call in turn, and"
         " links with those that it dials. These links are last used at `used_s`; at `at_s` those in `linked` are left."
         " `is` room: `peers` link with N in this order, as [how many, whether they dialled, the links that they say"
         " they have or null]; N sends `full` to those with these indexes. `is` call: N is linked with the peers in"
-        " `routes`, which say these hops, and with the `older` ones, which lack `fleets`. It `holds` the file * or"
+        " `routes`, which say these hops. It `holds` the file * or"
         ' not. In `steps`, `at` ms a `peer` sends a `call`, "purpose caller subject", or N `seeks` the file; N then'
         ' `does` this: attests, dials a node, or sends "peer: call". `is` interval: with `setting_s`, among so many'
-        " `nodes` that have written, one of them `older` or none, N attests every `interval_s` and has `stated_s` in"
+        " `nodes` that have written, N attests every `interval_s` and has `stated_s` in"
         " its `version` entry."
     )
     linking = *_make_search_cases(), *_make_spare_link_cases(), *_make_file_link_cases()

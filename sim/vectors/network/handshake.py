@@ -53,21 +53,19 @@ def _make_protocol_cases() -> Iterator[Case]:
     """Yield cases of protocol negotiation, for the accepting and for the dialling side."""
     for name, security, multiplexer, stream in (
         ("a node accepts version 2", ["/noise"], ["/yamux/1.0.0"], ["/hamkor/2"]),
-        ("a node accepts version 1", ["/noise"], ["/yamux/1.0.0"], ["/hamkor/1"]),
         (
             "a node answers na to other protocols, and waits for the next offer",
             ["/plaintext/2.0.0", "/tls/1.0.0", "/noise"],
             ["/mplex/6.7.0", "/yamux/1.0.0"],
-            ["/hamkor/3", "/hamkor/2"],
+            ["/hamkor/1", "/hamkor/3", "/hamkor/2"],
         ),
     ):
         offers = [security, multiplexer, stream]
         answers = [["na"] * (len(stage) - 1) + stage[-1:] for stage in offers]
         yield {"name": name, "is": "accept", "offers": offers, "answers": answers, "first": "00000000"}
     for name, takes, first, streams, links in (
-        ("a dialler offers version 2 first", "/hamkor/1 /hamkor/2", "00000000", "/hamkor/2", True),
-        ("after na a dialler offers version 1", "/hamkor/1", "00000000", "/hamkor/2 /hamkor/1", True),
-        ("after the second na there is no link", "/hamkor/3", "", "/hamkor/2 /hamkor/1", False),
+        ("a dialler offers version 2", "/hamkor/1 /hamkor/2", "00000000", "/hamkor/2", True),
+        ("after na there is no link", "/hamkor/1", "", "/hamkor/2", False),
         ("there is no link before the empty message", "/hamkor/2", "", "/hamkor/2", False),
         ("there is no link after another first message", "/hamkor/2", "00000001c0", "/hamkor/2", False),
     ):

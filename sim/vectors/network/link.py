@@ -62,8 +62,8 @@ def _make_admission_cases() -> Iterator[Case]:
 
 def _make_opening_cases() -> Iterator[Case]:
     """Yield cases about hello, digests and the start of a reconciliation."""
-    scene = Scene("equal digests: nothing follows hello").link("B").link("C", version=1)
-    yield scene.gets("B", "hello", says=2).gets("C", "hello", says=1).never("BC", "ranges digest same", 59).case()
+    scene = Scene("equal digests: nothing follows hello").link("B")
+    yield scene.gets("B", "hello", says=2).never("B", "ranges digest same", 59).case()
     scene = Scene("digests differ: the smaller key opens a reconciliation").link("AB", same=False)
     yield scene.gets("B", "ranges").never("A", "ranges").case()
     scene = Scene("a digest is answered with same, or with ranges").link("A").sends("A", Digest(digest()))
@@ -84,16 +84,16 @@ def _make_opening_cases() -> Iterator[Case]:
     scene = Scene("a digest follows the first entries that were asked for, once").link("A", "ping", same=False)
     scene.sends("A", Have((head("x", 4),))).at(1).pushes("A", run("x", 3, 4)).gets("A", "digest")
     yield scene.at(2).sends("A", Have((head("x", 5),))).pushes("A", run("x", 4, 5)).never("A", "digest").case()
-    scene = Scene("unknown messages and extra items are skipped on version 2 only").link("B").link("C", version=1)
+    scene = Scene("unknown messages and extra items are skipped").link("B")
     scene.sends("B", ["later", 1], 20).sends("B", ["ping", 7, "more"]).gets("B", "pong", says=7).never("B", "bye")
-    yield scene.sends("C", ["later", 1], 16).gets("C", "bye").case()
+    yield scene.case()
 
 
 def _make_health_cases() -> Iterator[Case]:
     """Yield cases in which a node reports its health in hello."""
-    scene = Scene("hello is sent again when the words of health change, on version 2").link("B").link("C", version=1)
+    scene = Scene("hello is sent again when the words of health change").link("B")
     words = ["unwell-clock", "unwell-disk"]
-    scene.at(1).set_unhealthy("clock", "disk").gets("B", "words", says=words).never("C", "hello")
+    scene.at(1).set_unhealthy("clock", "disk").gets("B", "words", says=words)
     scene.at(2).set_unhealthy("clock", "disk").never("B", "hello", 0.9).link("D").gets("D", "words", says=words)
     yield scene.at(3).set_unhealthy().gets("B", "words", says=[]).case()
     scene = Scene("hello has the word crowded while the disk has no room").link("B")
@@ -158,15 +158,8 @@ def _make_missing_body_cases() -> Iterator[Case]:
     scene = Scene("a late body goes to the peers that got the bare row").link("BC").pushes("B", make_bare_run("x", 3))
     scene.at(2).sends("C", Want(((_X, 3, 4),))).at(3).pushes("B", run("x", 3, 4))
     yield scene.gets("C", "frame", 1, says=[["x", 3, 4]]).case()
-    scene = (
-        Scene("on version 1 a run ends before a bare row")
-        .link("B")
-        .link("C", version=1)
-        .pushes("B", make_bare_run("x", 3))
-    )
-    for peer, end in (("B", 4), ("C", 3)):
-        scene.at(2).sends(peer, Want(((_X, 0, 4),))).gets(peer, "frame", says=[["x", 0, end]])
-    yield scene.case()
+    scene = Scene("a run has its bare rows too").link("B").pushes("B", make_bare_run("x", 3))
+    yield scene.at(2).sends("B", Want(((_X, 0, 4),))).gets("B", "frame", says=[["x", 0, 4]]).case()
 
 
 def _make_fork_cases() -> Iterator[Case]:
@@ -337,8 +330,8 @@ def _make_compression_cases() -> Iterator[Case]:
 
 
 def _make_route_cases() -> Iterator[Case]:
-    scene = Scene("the first routes name all that are reached, for peers that know routes").fleet("BC").link("D")
-    yield scene.gets("B", "routes", 2.1, says=[3, {"C": 1, "D": 1}]).never("D", "routes").case()
+    scene = Scene("the first routes name all that are reached").fleet("BCD")
+    yield scene.gets("B", "routes", 2.1, says=[3, {"C": 1, "D": 1}]).case()
     scene = Scene("later routes name what changed, one hop further than the nearest peer says, up to 6").fleet("BCD")
     scene.at(3).routes("B", E=1, F=5, G=6).at(4).routes("C", E=3).at(3).never("D", "routes", 1.9)
     scene.gets("D", "routes", 2.1, says=[3, {"E": 2, "F": 6}])
@@ -362,7 +355,7 @@ def make_link_vectors() -> tuple[str, list[Case], list[Case]]:
     about = (
         "SPEC.md 5.2, 6, 18. Node N holds the first case's bundle `hex`; its `keys` give the names. Its clock starts at"
         " the charter's founded_ms, and its disk and links take no time. `events` happen `at` ms, so many `times`"
-        " `every` ms; at one time in their order, and before N's timers. The link of a `peer` `opens` in that version"
+        " `every` ms; at one time in their order, and before N's timers. The link of a `peer` `opens`"
         " (`inbound`: the peer dialled; it `answers` ping with pong, digest with same, frame with ack, where listed) or"
         " `ends`; the peer sends a `message`, a `frame` under its next number, or a `part` of a message; somebody at N"
         " does a `write` of a frame's entries; N's disk `stalls` for good. Each row of `expect`: from `ms` to `ms`, N"

@@ -3,7 +3,6 @@
 import pytest
 
 from ledger.audit.finding import Findings
-from ledger.audit.log import Log as AuditedLog
 from ledger.audit.log import Logs
 from ledger.audit.run import audit_storage
 from ledger.audit.scratch import Scratch
@@ -21,18 +20,7 @@ from tests.support.audit_runs import (
     spoil_last_signature,
     write_unsigned,
 )
-from tests.support.audit_world import (
-    CHARTER,
-    ENTRIES,
-    NETWORK,
-    erase,
-    expected_root,
-    key,
-    record,
-    rfc_root,
-    sound_world,
-    store,
-)
+from tests.support.audit_world import CHARTER, ENTRIES, NETWORK, erase, expected_root, key, record, sound_world, store
 
 
 @pytest.fixture
@@ -145,11 +133,3 @@ def test_all_logs_keep_their_rows_in_one_scratch_space(world, scratch):
     assert isinstance(shared_scratch, Scratch)
     assert scratch is None or scratch is shared_scratch
     assert [row[3] for row in logs.read_kept_rows([key("aziza").public])] == world.log("aziza").ids()
-
-
-def test_released_programs_get_the_root_at_each_size_that_they_want(world):
-    ids = world.log("aziza").ids()
-    log = AuditedLog(key("aziza").public, wanted=[12, 7, 3, 2])
-    log.grow(ids[:4])
-    log.grow(ids[4:])
-    assert log.roots == {size: (ids[size - 1], rfc_root(ids[:size])) for size in (2, 3, 7)}

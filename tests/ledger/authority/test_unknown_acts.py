@@ -15,6 +15,7 @@ from ledger.storage.layout import MEASURED
 from node.app.network.status import troubles
 from node.requests.handlers.router import RequestRouter
 from node.requests.status.facts import always_fails, requires_attention
+from node.requests.status.handler import ledger_status
 from node.requests.views.checkpoint_writer import is_due
 from node.text.i18n import use
 from protocol.acts import is_unknown_act, required_capability
@@ -85,7 +86,7 @@ def test_node_that_is_behind_asks_for_an_upgrade_and_attests_nothing(world: Worl
     projection = Projection(tmp_path / "search.db")
     while projection.catch_up(world.ledger):
         continue
-    answer = RequestRouter(world.ledger, projection, node.public).ledger_status()
+    answer = ledger_status(RequestRouter(world.ledger, projection, node.public))
     alarm = {"key": "", "name": "n", "since_ms": 1, "logs": [], "differing": 0, "released": False}
     answer |= {"running": True, "peers": 0, "disagreements": [alarm]}
     assert requires_attention(answer)
@@ -102,10 +103,10 @@ def test_nobody_signs_an_act_that_some_node_does_not_know(world: World, tmp_path
     desk = RequestRouter(world.ledger, Projection(tmp_path / "search.db"))
     asked: dict[str, Any] = {"key": scc.public, "kind": "act", "can": ["retire"]}
     with pytest.raises(AdmissionError, match="node scc older"):
-        desk.prepare(asked)
-    assert desk.prepare(asked | {"can": []})
+        desk.look_up(asked | {"op": "prepare"})
+    assert desk.look_up(asked | {"can": []} | {"op": "prepare"})
     world.revoke(scc, older.public, None)
-    assert desk.prepare(asked)
+    assert desk.look_up(asked | {"op": "prepare"})
 
 
 def test_upgraded_program_measures_anew_what_another_one_left(world: World) -> None:

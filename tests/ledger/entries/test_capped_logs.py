@@ -13,6 +13,7 @@ from ledger.entries.what_if import why_not_root
 from ledger.search.sqlite.projection import Projection
 from node.requests.handlers.router import RequestRouter
 from node.requests.status.facts import lines, requires_attention
+from node.requests.status.handler import ledger_status
 from node.text.i18n import use
 from protocol.acts import Admit, Certify, Propose, Rekey
 from protocol.card import consent_bytes
@@ -50,31 +51,31 @@ def propose_as_root(world: World, key: SigningKey) -> str:
 def test_limited_key_is_an_alarm_at_its_agency_until_it_is_revoked(office: Office, tmp_path: Path) -> None:
     theirs = office.certify(office.key("scc"), "node", "scc")
     office.act(office.key("scc"), Propose(Admit(Agency("new", "New", office.key("new").public))))
-    assert desk_of(office, tmp_path, office.node).ledger_status()["capped_logs"] == []
+    assert ledger_status(desk_of(office, tmp_path, office.node))["capped_logs"] == []
     proposal = propose_as_root(office, office.officer)
     for node in (office.node, theirs):
-        answer = desk_of(office, tmp_path, node).ledger_status()
+        answer = ledger_status(desk_of(office, tmp_path, node))
         assert requires_attention(answer) == (node is office.node)
         [(_, text)] = lines(answer, "trouble", "capped_logs")
         assert text.startswith(f"scc proposed the key of officer mia (mia) as a root key (act {proposal[:12]})")
         assert "Entries it can still write: 3." in text
     office.revoke(office.key("mia"), office.officer.public, office.place(office.officer.public).prev)
-    answer = desk_of(office, tmp_path, office.node).ledger_status()
+    answer = ledger_status(desk_of(office, tmp_path, office.node))
     assert not requires_attention(answer)
     assert [*lines(answer, "trouble", "capped_logs"), *lines(answer, "detail", "capped_logs")] == []
 
 
 def test_long_log_is_named_before_and_its_loss_after(office: Office, tmp_path: Path) -> None:
-    assert desk_of(office, tmp_path, office.node).ledger_status()["long_logs"] == []
+    assert ledger_status(desk_of(office, tmp_path, office.node))["long_logs"] == []
     ours, _ = ([office.record(key, number=number) for number in range(5)] for key in (office.officer, office.other))
-    assert desk_of(office, tmp_path, office.node).ledger_status()["long_logs"] == ["officer mia"]
+    assert ledger_status(desk_of(office, tmp_path, office.node))["long_logs"] == ["officer mia"]
     propose_as_root(office, office.officer)
     desk = desk_of(office, tmp_path, office.node)
-    assert "Entries void for that reason: 2 (" in dict(lines(desk.ledger_status(), "trouble", "capped_logs"))["LIMITED"]
+    assert "Entries void for that reason: 2 (" in dict(lines(ledger_status(desk), "trouble", "capped_logs"))["LIMITED"]
     with pytest.raises(AdmissionError, match="was proposed as a root key"):
-        desk.prepare({"key": office.officer.public})
+        desk.look_up({"key": office.officer.public} | {"op": "prepare"})
     office.revoke(office.key("mia"), office.officer.public, ours[-2])
-    answer = desk_of(office, tmp_path, office.node).ledger_status()
+    answer = ledger_status(desk_of(office, tmp_path, office.node))
     assert "Entries void for that reason: 1 (" in dict(lines(answer, "detail", "capped_logs"))["limited"]
 
 

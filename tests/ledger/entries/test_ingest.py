@@ -251,9 +251,8 @@ def test_plain_row_may_lack_its_body_where_that_decides_nothing(kind: str, refus
         assert isinstance(outcome.refused, AdmissionError)
         assert outcome.refused.reason == "body"
         return
-    assert ledger.run(key.public, 0, 1, whole=True) is None  # version 0.1 would refuse it
     assert admit(ledger, (whole,)).late
-    assert ledger.run(key.public, 0, 1, whole=True) == whole
+    assert ledger.run(key.public, 0, 1) == whole
 
 
 def test_full_disk_refuses_the_commit_and_changes_nothing() -> None:

@@ -267,7 +267,7 @@ def test_a_node_with_damaged_old_rows_attests_every_log(thin: Fleet, monkeypatch
 def test_nodes_logs_are_sent_side_by_side_by_date_but_after_news(thin: Fleet, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("node.engine.peer._TURN_BYTES", 1)
     monkeypatch.setattr("node.engine.peer._TURNS_PER_FRAME", 1 << 30)
-    peer, news = Peer(PublicKey(bytes(32)), True, 0, 0, version=2), thin.nodes[-1].public
+    peer, news = Peer(PublicKey(bytes(32)), True, 0, 0), thin.nodes[-1].public
     for node in thin.nodes:
         peer.owe(node.public, 0, thin.ledger.heads.get(node.public).size, news=node.public == news)
     first, *runs = decode_frame(peer.next_frame(thin.ledger, 0, window_bytes=1 << 30).frame)

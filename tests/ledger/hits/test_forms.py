@@ -197,7 +197,7 @@ def test_a_list_is_read_however_it_was_saved(raw: bytes, column: str | None, tmp
 @pytest.mark.parametrize(
     ("raw", "cause"),
     [(b"", "nothing"), (b"01A777BC,DAF\n01B888CD,MAN\n", "--column"), (b"01A777BC\nKarimov\n", "line 2"),
-     (b"01A777BC\n" * 10_001, "10000 rows"), (b"01A777BC\x00\n901234567\n" * 9, "UTF-8")],
+     (b"01A777BC\n" * 10_001, "10000 rows"), (b"01A777BC\x00\n901234567\n" * 9, "nothing to ask")],
     ids=range(5),
 )  # fmt: skip
 def test_a_list_that_cannot_be_read_is_refused_with_its_cause(raw: bytes, cause: str, tmp_path: Path) -> None:

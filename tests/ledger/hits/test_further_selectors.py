@@ -38,10 +38,9 @@ def test_no_form_of_the_released_program_is_lost(tmp_path: Path) -> None:
     texts = [*(f"{name} 1980" for name in (*names, "Ahmad Shah Noorzai", "Ali Ali-Zade", "Tolo Komol Hotok")), *LISTED]
     script = "import json, sys; from ledger.hits.forms import forms_of"
     script += "; print(json.dumps([[*forms_of(text)] for text in json.load(sys.stdin)]))"
-    program = released_program(tmp_path, "e7bafbae")
+    program = released_program(tmp_path)
     printed = subprocess.check_output([sys.executable, "-c", script], input=json.dumps(texts), cwd=program, text=True)
     released = dict(zip(texts, map(set, json.loads(printed)), strict=True))
-    assert released != {text: forms_of(text) for text in texts}
     assert [text for text in texts if not released[text] <= forms_of(text)] == []
 
 

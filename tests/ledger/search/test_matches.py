@@ -129,14 +129,6 @@ def test_a_name_that_a_record_once_had_is_found_although_another_version_mixes_i
     assert found(world, "Boboyev Botir") == [(seizure, "earlier")]
 
 
-def test_a_table_covers_all_matches_whatever_an_earlier_release_asks(world: ChangingLedger) -> None:
-    seizures = [world.record(world.mia, items=[drug("heroin", grams)]).hex() for grams in (1, 2, 3)]
-    table = world.ask("match_table", words="geroin", matches_max=2, counts_max=1)
-    assert (table["total"], table["is_cut"]) == (3, False)
-    assert table["counts"]["type"] == {"seizure": 3}
-    assert {match["id"] for match in table["matches"]} == set(seizures)
-
-
 @pytest.mark.parametrize(
     ("words", "fields", "is_mixed"),
     [

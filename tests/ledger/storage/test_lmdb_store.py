@@ -22,9 +22,9 @@ from ledger.storage.fresh_copy import FreshCopy
 from ledger.storage.lmdb_store import LmdbStorage, open_lmdb
 from node.home.restart import mark_unreadable
 from node.home.store_repair import repair_store
-from tests.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 from tests.support.cluster import HANGS_S
 from tests.support.paths import ROOT
+from tests.support.storage_suite import StorageMachine, StorageSuite, enter, fill, keys
 
 pytestmark = pytest.mark.live
 MIB = 1024 * 1024
@@ -227,7 +227,8 @@ def test_readers_and_a_growing_writer_share_the_store(storage: LmdbStorage) -> N
 def test_second_owner_is_refused_and_told_who_is_first(storage: LmdbStorage) -> None:
     with pytest.raises(HomeError, match=f"pid {os.getpid()}"):
         open_lmdb(storage.path)
-    code = "import sys; from pathlib import Path; from ledger.lmdb_store import open_lmdb; open_lmdb(Path(sys.argv[1]))"
+    code = "import sys; from pathlib import Path; from ledger.storage.lmdb_store import open_lmdb"
+    code += "; open_lmdb(Path(sys.argv[1]))"
     other = subprocess.run(
         [sys.executable, "-c", code, str(storage.path)],
         cwd=ROOT,

@@ -151,13 +151,6 @@ def test_answer_that_was_held_back_for_a_signature_brings_its_own_gaps():
     assert coverage.reasons() == {"marked": 3}
 
 
-def test_observer_learns_of_every_note_too(monkeypatch):
-    observer, coverage = Coverage(), Coverage()
-    monkeypatch.setattr(Coverage, "observers", [observer])
-    coverage.add_notes(NOTES)
-    assert observer.reasons() == coverage.reasons() == NOTES
-
-
 def test_full_disk_keeps_its_highest_count_and_does_not_spoil_other_notes():
     coverage = Coverage()
     for count in (2, 5, 3):
@@ -199,10 +192,3 @@ def test_answer_that_claims_nothing_is_incomplete_only_while_the_index_lags(reas
     coverage = doubting(reason)
     coverage.claim = Claim.NOTHING
     assert coverage.is_incomplete == (reason == "behind")
-
-
-def test_a_refused_request_is_no_doubt_if_another_way_has_given_the_answer():
-    coverage, error = Coverage(), UnknownRequestError("unknown request")
-    coverage.add_refusal("waiting", error)
-    error.excuse()
-    assert coverage.reasons() == {}

@@ -99,7 +99,7 @@ def test_search_lists_the_plain_record_of_a_matching_sealed_comment(seizures):
 
 
 def test_export_of_sealed_records_has_the_report_that_counts_in_place_of_the_matching_one(seizures):
-    assert seizures.sealed in list_ids(seizures.ask("sealed_records", words="Shamol", counted=True)["rows"])
+    assert seizures.sealed in seizures.ask("select", words="Shamol", counted=True)["sealed_ids"]
 
 
 def test_reports_of_one_seizure_include_a_sealed_one_that_is_linked_to_it(seizures):
@@ -139,8 +139,6 @@ SEARCHES = {
     "find": {"words": "nowhere"},
     "match_table": {"words": "nowhere"},
     "select": {"words": "nowhere"},
-    "sealed_records": {"words": "nowhere"},
-    "plain_records": {"words": "nowhere"},
     "stats": {"words": "nowhere", "by": "substance"},
     "knowledge": {"words": "nowhere"},
     "removed": {"all": True},
@@ -191,7 +189,7 @@ class SlowIndexer:
         self.indexing.indexed.ring()
 
 
-SUMS = ["stats", "select", "sealed_records", "plain_records"]
+SUMS = ["stats", "select"]
 CHECKS = ["erasure", "void", "consultations", "knowledge", "removed", "checkpoints", "checkpoint", "receipts"]
 
 

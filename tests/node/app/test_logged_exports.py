@@ -34,7 +34,7 @@ def test_bundle_names_one_record_and_may_have_held_all_but_the_later_ones(town):
     oldest, latest = add_marked(town, "01A111AA"), add_marked(town, "01A222AA")
     marked_afterwards = town.json("add vehicle plate=01A333AA", "Karimov")["ids"][0]
     town.ok("export all.bundle --why 'for the ministry'")
-    town.ok(f"amend {marked_afterwards} handling.tlp=AMBER", "Karimov")
+    town.ok(f"fix {marked_afterwards} handling.tlp=AMBER", "Karimov")
     later = add_marked(town, "01A444AA")
     (row,) = list_readings(town)
     assert ([record["id"] for record in row["records"]], row["command"]) == ([latest], "export")

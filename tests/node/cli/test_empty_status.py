@@ -29,7 +29,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
         town.ok("add vehicle plate=10M100MM handling.tlp=AMBER --yes", "Karimov")
         theirs = town.json(f"{SEIZURE} --to Karimov --yes", "Tosheva")["ids"][0]
         ours = town.json(f"{SEIZURE} handling.tlp=RED --to Tosheva --yes", "Karimov")["ids"][0]
-        town.ok(f"amend {theirs} place=Denov", "Karimov")
+        town.ok(f"fix {theirs} place=Denov", "Karimov")
         alert = "add alert kind=alert status=actual to=scc-hq instruction=Stop targets=30B123CA"
         for line in (alert, "add rfi to=scc-hq urgency=routine question=Whose"):
             town.ok(f"{line} --to Karimov --yes", "Tosheva")

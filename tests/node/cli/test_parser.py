@@ -29,7 +29,7 @@ def test_issue_commands_are_all_there() -> None:
         |tell|readers
         |officer new|officer card|certify|unit|team|invite|run|status|peers|offline|online|add|step|show|find|log|who
         |stick
-            |export|heads|import|audit|forks|reindex|amend|comment|link|tag|retract|accept|history|conflicts|attach|fetch
+            |export|heads|import|audit|forks|reindex|comment|link|tag|retract|accept|history|conflicts|attach|fetch
         |same|rfi new|rfi ack|rfi reply|rfi refuse|rfi delay|rfi list|rfi due|alert send|alert ack|alert list
         |evidence give|evidence take|evidence withdraw|evidence decline|evidence list|op add|op list
         |sop publish|sop ack|sop list|asset add|asset list
@@ -136,7 +136,7 @@ def test_group_fits_a_terminal_and_lists_no_second_way(
     assert len(text.splitlines()) < 24
     assert max(map(len, text.splitlines())) <= 80
     assert listed_commands(text)
-    assert set(listed_commands(text)) <= set(table.COMMANDS) - {"amend", "init", "join", "heads"}
+    assert set(listed_commands(text)) <= set(table.COMMANDS) - {"init", "join", "heads"}
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import pytest
 
 from keys.errors import UsageError
 from ledger.search.language.figure_words import with_name_filters
-from node.client import Node, find, open_node
+from node.client import Node, open_node
 from node.client.offline import open_direct
 from node.client.queries import read_query
 from node.system.clock import wall_ms
@@ -118,9 +118,9 @@ def test_every_command_refuses_a_wrong_value_beside_a_right_one(office: Office, 
 
 def test_a_program_is_refused_too_and_a_watch_is_only_warned_of_what_may_yet_come(node: Node) -> None:
     with pytest.raises(UsageError, match="region:UZ-SU"):
-        find(node, "region:Termiz")
+        read_query(node, "region:Termiz", {})
     with pytest.raises(UsageError, match="the nearest is by:officer"):
-        find(node, "by:oficre")
+        read_query(node, "by:oficre", {})
     warnings: list[Notice] = []
     text = "unit:unit-9 substance:medetomidine by:Tosheva"
     assert (read_query(node, text, {}, warn=warnings.append), len(warnings)) == (text, 3)

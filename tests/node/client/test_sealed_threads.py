@@ -46,9 +46,9 @@ def verified(monkeypatch: pytest.MonkeyPatch) -> set[bytes]:
 def test_steps_and_sharing_read_only_their_own_thread(office: Office, verified: set[bytes], at: int) -> None:
     record = write(office, "Termiz", *OURS)
     office.ok(0, "comment", record, "first remark", by=0)
-    office.ok(0, "amend", record, "report_no=8", by=0)
+    office.ok(0, "fix", record, "report_no=8", by=0)
     office.settled()
-    office.ok(at, "amend", record, "report_no=9", by=2)  # it conflicts unless the earlier correction was read
+    office.ok(at, "fix", record, "report_no=9", by=2)  # it conflicts unless the earlier correction was read
     office.ok(at, "tell", record, "--to", "officer 1", "--yes", by=2)
     office.ok(at, "comment", record, "second remark", by=2)
     assert len(verified) < BYSTANDERS / 2

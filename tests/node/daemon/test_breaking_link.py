@@ -17,7 +17,7 @@ from node.system.descriptors import wait_readable
 from protocol.body import encode_record
 from tests.support.cluster import until
 from tests.support.office import Office
-from tests.support.released import RELEASES, released_program
+from tests.support.released import released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
 CONNECTION_BYTES = 20_000  # both ways together, the handshake included
@@ -92,13 +92,12 @@ def test_the_first_connection_brings_the_alert_and_each_one_part_of_a_file(tmp_p
         assert office.run(1, "find", "heroin")[0] == 1
 
 
-@pytest.mark.parametrize("release", RELEASES)
 def test_a_released_node_gets_records_in_its_first_connection(
-    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, release: str
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     office = Office(tmp_path)
     second = office.nodes[1]
-    second.program = released_program(tmp_path_factory.getbasetemp(), release)
+    second.program = released_program(tmp_path_factory.getbasetemp())
     with tunnel_between(office) as tunnel:
         write_backlog(office)
         office.cluster.start([second], linked=False)

@@ -73,7 +73,7 @@ async def test_neither_a_stalled_client_nor_a_failing_request_ends_the_node(
                 await send_items(["x" * 100_000])
         finally:
             gone.set()
-        return request["echo"]
+        return request["cursor"]
 
     with trio.fail_after(60):
         async with trio.open_nursery() as nursery:
@@ -87,7 +87,7 @@ async def test_neither_a_stalled_client_nor_a_failing_request_ends_the_node(
             for follow in (False, True):
                 with pytest.raises(HamkorError, match="KeyError in log"):
                     await trio.to_thread.run_sync(ask_node, path, {"op": "log", "follow": follow})
-            assert await trio.to_thread.run_sync(ask_node, path, {"op": "log", "echo": 7}) == 7
+            assert await trio.to_thread.run_sync(ask_node, path, {"op": "log", "cursor": 7}) == 7
             nursery.cancel_scope.cancel()
     assert [vars(record)["error"] for record in caplog.records] == ["KeyError"] * 2
 

@@ -10,7 +10,8 @@ import pytest
 from keys.keyfile import load_key_file
 from ledger.entries.ledger import load
 from node.home import open_home
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
+from node.requests.readings.journal_lines import JournalLine
 from protocol.body import Consultation
 from protocol.limits import CLOCK_CARRIED_MS
 from tests.histories.shifts import running

@@ -1,6 +1,5 @@
 """Each of the engine's limits holds at its edge, and what is over it is refused or forgotten."""
 
-from dataclasses import replace
 from random import Random
 
 import pytest
@@ -17,7 +16,6 @@ from node.engine.sync import PROBES_OPEN_MAX, Sync
 from protocol.frame import encode_frame
 from protocol.message import Frame, Ping, Probe, Routes, encode_message
 from protocol.reconcile import TAG_BYTES, Head
-from protocol.version import HISTORY
 from tests.support.wired_engines import NODES, OFFICERS, Wire, new_ledger, records
 
 OWN, PEER, OTHER = (node.public for node in NODES)
@@ -36,8 +34,6 @@ def link(**settings):
     wire = Wire(**settings)
     wire.link()
     wire.pump()
-    peer = wire.engines[0].peers[PEER]
-    peer.runs = replace(peer.runs, can=(HISTORY,))
     return wire
 
 

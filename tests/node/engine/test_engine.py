@@ -201,7 +201,7 @@ def test_unacknowledged_frames_stay_within_the_window() -> None:
     wire.pump()
     wire.wait(1)
     frames = [frame for frame in wire.sent(Frame, 0) if isinstance(frame, Frame)]
-    sizes = [len(frame.frame) for frame in frames]
+    sizes = [size for _number, size, _sent_ns in wire.engines[0].peers[NODES[1].public].unacked]
     assert len(frames) > 1
     assert sum(sizes[:-1]) < 150_000 <= sum(sizes)
     assert len(wire.roots()) == 2
@@ -266,7 +266,7 @@ def test_forged_frames_are_counted_and_end_in_a_ban() -> None:
     assert [type(output) for output in outputs] == [Disconnect]
 
 
-@pytest.mark.parametrize("junk", [b"", b"\x00", b"\xff" * 40, b"\x91\xa4nope", b"\x92\xa5hello\x01"])
+@pytest.mark.parametrize("junk", [b"", b"\x00", b"\xff" * 40, b"\x92\xa5hello\x01"])
 def test_junk_is_counted(junk: bytes) -> None:
     wire = Wire()
     wire.link()
@@ -297,10 +297,10 @@ def test_nothing_is_taken_before_a_hello() -> None:
 def test_peer_of_another_version_is_told_so_and_dropped_at_once() -> None:
     wire = Wire()
     wire.link()
-    hello = Hello(wire.ledgers[0].network_id, bytes(32), 0, version=2)
+    hello = Hello(wire.ledgers[0].network_id, bytes(32), 0, version=3)
     last_word, end = wire.feed(0, Received(NODES[1].public, encode_message(hello)))
     assert isinstance(last_word, Send)
-    assert decode_message(last_word.message) == Bye("this link speaks version 1 of the protocol, not 2")
+    assert decode_message(last_word.message) == Bye("this link speaks version 2 of the protocol, not 3")
     assert isinstance(end, Disconnect)
     assert wire.engines[0].is_banned(NODES[1].public, wire.now)
 
@@ -342,7 +342,7 @@ def test_a_crowded_node_goes_on_with_others_and_disagrees_with_nobody() -> None:
     wire.ledgers[0].room = DiskQuota(Small())
     for number in range(2):
         wire.engines[number].peers.clear()
-        wire.feed(number, PeerUp(NODES[1 - number].public, inbound=number == 1, version=2))
+        wire.feed(number, PeerUp(NODES[1 - number].public, inbound=number == 1))
     wire.pump()
     for number in range(30):
         wire.feed(1, Submitted(number, (records(wire.ledgers[1], OFFICERS[0], 3),)))

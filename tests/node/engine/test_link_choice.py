@@ -1,6 +1,5 @@
 """Fleets where not all link with all: who dials whom, who is known to be there, who makes room, who attests when."""
 
-from dataclasses import replace
 from itertools import pairwise
 
 import pytest
@@ -85,16 +84,6 @@ def test_a_metered_node_ends_a_link_that_it_can_spare_and_one_for_a_file_once_th
     assert for_file not in fleet.peers(0)
 
 
-def test_a_metered_node_keeps_the_link_of_an_older_node_which_would_dial_again() -> None:
-    fleet = Fleet(4, {0: 1})
-    fleet.run(10)
-    older = min(others(fleet, 0) - fleet.peers(0))
-    fleet.older = {older}
-    fleet.link(older, 0)
-    fleet.run(300, 5)
-    assert older in fleet.peers(0)
-
-
 def test_the_nodes_in_the_settings_are_dialled_first_and_in_their_order() -> None:
     fleet = Fleet(12, {0: 1})
     fleet.choices[0] = LinkChoice(fleet.engines[0], 1, [fleet.keys[5], fleet.keys[3]], ())
@@ -164,17 +153,17 @@ def test_at_the_last_limit_the_oldest_link_gives_way() -> None:
 
 
 @pytest.mark.parametrize(
-    ("setting_s", "nodes", "has_older", "interval_s", "stated_s"),
+    ("setting_s", "nodes", "interval_s", "stated_s"),
     [
-        (300, 8, False, 300, 300), (300, 9, False, 337, 600), (300, 60, False, 2250, 2400),
-        (300, 10_000, False, 86_400, 86_400), (300, 60, True, 540, 600), (900, 60, True, 900, 900),
-        (0, 60, False, 0, 0),
+        (300, 8, 300, 300), (300, 9, 337, 600), (300, 60, 2250, 2400),
+        (300, 10_000, 86_400, 86_400),
+        (0, 60, 0, 0),
     ],
 )  # fmt: skip
 def test_the_larger_the_fleet_the_rarer_the_checkpoints(
-    setting_s: int, nodes: int, has_older: bool, interval_s: int, stated_s: int
+    setting_s: int, nodes: int, interval_s: int, stated_s: int
 ) -> None:
-    census = FleetSummary(running=nodes, has_older=has_older)
+    census = FleetSummary(running=nodes)
     assert (checkpoint_interval_s(setting_s, census), stated_interval_s(setting_s, census)) == (interval_s, stated_s)
 
 
@@ -187,7 +176,6 @@ def test_nodes_that_attested_together_spread_over_the_interval_and_then_keep_it(
         moments.append(wait_s)
         if wait_s > 300:
             assert checkpoint_wait_s(300, census, key, began_ms + round(1000 * wait_s) + 50) == pytest.approx(2399.95)
-        assert checkpoint_wait_s(300, replace(census, has_older=True), key, began_ms) <= 540
     assert max(later - sooner for sooner, later in pairwise(sorted(moments))) < 300
 
 
@@ -199,7 +187,7 @@ def test_a_damaged_store_does_not_stop_the_count(monkeypatch: pytest.MonkeyPatch
     assert len(take_census(new_ledger(), NODES[0].public, 0).nodes) == len(NODES)
 
 
-def test_only_a_node_that_has_written_can_be_an_older_one() -> None:
+def test_only_a_node_that_has_written_counts_as_running() -> None:
     ledger, me = new_ledger(), NODES[0].public
 
     def states(number: int, version: Version) -> FleetSummary:
@@ -211,6 +199,5 @@ def test_only_a_node_that_has_written_can_be_an_older_one() -> None:
 
     assert take_census(ledger, me, 0) == FleetSummary(frozenset(node.public for node in NODES), 1)
     assert take_census(ledger, me, 1).metered == {me}
-    assert states(1, Version("hamkor 0.2.0", ("sealed",))).has_older
     upgraded = states(1, own_version(300, metered=True))
-    assert (upgraded.has_older, upgraded.running, upgraded.metered) == (False, 2, {NODES[1].public})
+    assert (upgraded.running, upgraded.metered) == (2, {NODES[1].public})

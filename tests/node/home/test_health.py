@@ -22,10 +22,7 @@ from node.cli.commands.admin import status as status_command
 from node.home import Home
 from node.home.last_seen import cut_off_ms, load_heard, save_heard
 from node.home.layout import socket_address
-from protocol.version import RELEASED, THIS, UNKNOWN
 from tests.support.cluster import Cluster, Node, seizure, until
-from tests.support.released import released_program, released_store
-from tests.support.released_bundles import bundle, certified
 from tests.support.small_disk import small  # noqa: F401
 
 pytestmark = pytest.mark.live
@@ -173,25 +170,3 @@ def test_full_disk_is_told_until_there_is_room_though_nobody_writes(three: Clust
     assert seen(node, full)["lacks"]["entries"] >= 1  # the node may have announced its address or program since
     (small / "fill").unlink()
     until(lambda: full.status()["records"] == 1 and seen(node, full)["troubles"] == [], 30, "it has room again")
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_node_that_went_back_to_the_first_release_is_shown_so(three: Cluster, tmp_path_factory) -> None:
-    program = released_program(tmp_path_factory.getbasetemp())
-    node, other, _ = three.nodes
-    released_store(program, other.home, bundle(other.home.path / "acts", *certified(node)))
-    three.start([node, other])
-    until(lambda: node.status()["programs"] == {UNKNOWN.program: 1, THIS.program: 2}, 30, "both have stated it")
-    until(lambda: seen(node, other)["has_run"], 30, "its log has come")
-    other.stop()
-    other.program = program
-    three.start([other])
-    went_back = {RELEASED.program: 1, THIS.program: 1, UNKNOWN.program: 1}
-    until(lambda: node.status()["programs"] == went_back, 30, "its hello")
-    assert seen(node, other)["troubles"] is None, "it does not tell"
-    other.stop()
-    node.stop()
-    three.start([node])
-    assert (seen(node, other)["program"], node.status()["programs"]) == (RELEASED.program, went_back)
-    assert [row["name"] for row in node.ask("cannot", can="sealed", keys=[other.key.public])] == [other.name]

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from keys.errors import HomeError
-from node.client import find, open_node
+from node.client import open_node
 from node.home import open_home
 from tests.support.office import Office
 
@@ -30,7 +30,7 @@ def test_officers_work_on_and_status_names_the_mistake(tmp_path: Path) -> None:
         office.ok(0, "reindex")  # it starts another indexer
         office.ok(0, "export", tmp_path / "alerts.csv", "--format", "csv")
         with open_node(open_home(str(home.path))) as node:
-            assert find(node, "type:alert")["total"] == 4
+            assert node.ask("find", words="type:alert", total=True)["total"] == 4
         assert office.run(0, "invite", "-o", tmp_path / "invitation")[0] == HomeError.exit_code
     finally:
         office.cluster.stop()

@@ -1,11 +1,8 @@
 """Brief matches and several tables in one answer say the same as the requests that they replace."""
 
-from typing import Any
-
 import pytest
 
 from node.api.calls.seizures import StatsRequest
-from node.app.records.stats import fetch_stats
 from tests.support.changing_ledger import ChangingLedger, drug
 
 
@@ -47,20 +44,9 @@ def test_a_brief_match_agrees_with_the_full_one(world: ChangingLedger) -> None:
     assert brief_places == {"usual", "credited", "corrected", "retracted", None}  # the marked one is masked
 
 
-class OlderNode:
-    """A node that ignores the argument `also_by`."""
-
-    def __init__(self, world: ChangingLedger) -> None:
-        self._world = world
-
-    def ask(self, op: str, **fields: Any) -> Any:
-        return self._world.ask(op, **fields | {"also_by": []})
-
-
 def test_further_tables_equal_those_of_single_requests(world: ChangingLedger) -> None:
     request = StatsRequest(by="region", also_by=["substance", "month", "agency"], twins=True)
     answer = world.ask("stats", **request.fields())
-    older_node: Any = OlderNode(world)
-    assert answer == fetch_stats(older_node, request)
+    assert answer["tables"] == {by: world.ask("stats", by=by)["rows"] for by in request.also_by}
     assert {row["key"]: row["count"] for row in answer["tables"]["substance"]} == {"opium": 3, "heroin": 2, "": 1}
     assert [(row["agency"], row["reported_by"]) for row in answer["credited"]] == [("mia", "scc")]

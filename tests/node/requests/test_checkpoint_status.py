@@ -12,6 +12,7 @@ from keys.signing import PublicKey
 from ledger.entries.checkpoint_store import latest, survey
 from ledger.entries.count_mismatch import counted_otherwise
 from ledger.storage.layout import decode_log
+from node.api.calls.checkpoints import ReceiptsRequest
 from node.app.network.status import sentence
 from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
 from node.requests.status.facts import lines
@@ -221,7 +222,7 @@ def receipts(witness: Witness, known: bytes, *, every: bool = False) -> Any:
     """The rows of `hamkor receipts`."""
     witness.compare()
     asked = CheckpointRequests(witness.ledger, witness.projection, witness.key.public)
-    return asked.receipts({"prefix": known.hex(), "all": every})
+    return asked.list_receipts(ReceiptsRequest.parse({"prefix": known.hex(), "all": every}))
 
 
 def test_receipt_is_the_first_checkpoint_whose_state_has_the_entry(three: list[Witness]) -> None:

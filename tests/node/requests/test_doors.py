@@ -71,9 +71,9 @@ class Marked(Past):
 
     def __init__(self, folder: Path) -> None:
         super().__init__(folder)
-        self.office.ok(0, "amend", self.early, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
-        self.office.ok(0, "amend", self.late, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
-        self.office.ok(0, "amend", self.secret, f"place={WORD}", "--allow=value", by=0)
+        self.office.ok(0, "fix", self.early, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
+        self.office.ok(0, "fix", self.late, "region=UZ-TK", "items[0].substance=cannabis", "--allow=value", by=0)
+        self.office.ok(0, "fix", self.secret, f"place={WORD}", "--allow=value", "--why=audit", by=0)
         more = {
             "handling": {"tlp": "AMBER", "recipients": [WORD]}, "narrative": f"{WORD} +998 90 111 22 33, 01A777BC",
             "position": {"latitude": "38.4", "longitude": "67.9"}, "seized_at": "2011-03-14T22:40:00+05:00",
@@ -98,7 +98,7 @@ class Marked(Past):
                 self.sign(("step", encode_step(record, step, fields)))
         opened = self.office.write(0, *SEIZURE, f"place={WORD}", "region=UZ-SU", by=0)
         self.then = self.attest(FIRST_MS + 2 * DAY_MS)
-        self.office.ok(0, "amend", opened, "handling.tlp=AMBER", by=0)  # what was open then is marked now
+        self.office.ok(0, "fix", opened, "handling.tlp=AMBER", by=0)  # what was open then is marked now
 
     def sign(self, *drafts: tuple[str, bytes]) -> list[Any]:
         """Entries by officer 2, as any program might have written them; their ids."""
@@ -163,8 +163,8 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "transfers": [{"only": ids}],
         "imported_rows": [{"records": ids, "with_fields": True}],
         "match_table": [{"words": words, "order": order} for words in (WORD, "since:2000") for order in ORDERS],
-        "states": [{"records": ids}], "sealed_records": [{}, {"words": WORD}],
-        "plain_states": [{"records": ids}], "plain_records": [{}, {"words": WORD}],
+        "states": [{"records": ids}],
+        "plain_states": [{"records": ids}],
         "select": [{}, {"words": WORD}, {"words": WORD, "counted": True}, {"words": WORD, "only_added": True}],
         "news": [{"after": -1}, {"since": "30d"}], "changes": [{}], "wanted": [{}],
     }  # fmt: skip
@@ -373,7 +373,7 @@ def test_a_bundle_with_marked_records_is_written_down(marked: Marked, tmp_path: 
 @pytest.mark.ci
 def test_what_a_next_step_rests_on_is_written_down(marked: Marked) -> None:
     case = marked.ids["case"].hex()
-    for words, count in (("comment", "x"), 0), (("amend", "title=y"), 1), (("tag", "y"), 0), (("tag", "--remove=y"), 1):
+    for words, count in (("comment", "x"), 0), (("fix", "title=y"), 1), (("tag", "y"), 0), (("tag", "--remove=y"), 1):
         before = marked.journal()
         marked.office.ok(0, words[0], case, words[1], by=0)
         assert marked.journal() == before + count, words

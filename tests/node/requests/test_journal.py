@@ -17,10 +17,10 @@ from ledger.records.handling import handling_level
 from node.api.masking import content_rows, hide, record_id_of
 from node.requests.readings import journal as consulted
 from node.requests.readings import journal_file
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
 from node.requests.readings.journal_copy import copied, copy
 from node.requests.readings.journal_file import JournalFile, Tally
-from node.requests.readings.journal_lines import decode_line, encode_line, note_fields
+from node.requests.readings.journal_lines import JournalLine, decode_line, encode_line, note_fields
 from protocol.body import Consultation, encode_consultation, parse_consultation
 from protocol.codec import Value
 from protocol.entry import EntryId, Place

@@ -11,9 +11,9 @@ import pytest
 from keys.errors import LocalError
 from node.api.signed_reading import sign_reading
 from node.requests.readings import journal_file
-from node.requests.readings.journal import JournalLine, ReadingJournal
+from node.requests.readings.journal import ReadingJournal
 from node.requests.readings.journal_copy import copied
-from node.requests.readings.journal_lines import decode_line, encode_line, has_valid_checksum
+from node.requests.readings.journal_lines import JournalLine, decode_line, encode_line, has_valid_checksum
 from protocol.acts import Revoke, encode_act
 from protocol.body import Consultation, encode_consultation
 from protocol.entry import Place

@@ -13,6 +13,7 @@ from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
 from node.api.table import REQUESTS
 from node.requests.handlers.router import RequestRouter
+from node.requests.status.handler import ledger_status
 from protocol.acts import Certify, Rekey, Unit, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.codec import Value, encode
@@ -168,7 +169,7 @@ def test_what_cannot_be_read_is_shown_as_such(desk: RequestRouter) -> None:
     assert "kind that this version does not know" in str(status(3)[1])
     assert status(4)[0] == "ok"
     book: Ledger = desk.book  # type: ignore[attr-defined]
-    counts = desk.ledger_status()
+    counts = ledger_status(desk)
     assert (counts["records"], counts["malformed"], counts["entries"]) == (3, 1, book.entries)
 
 

@@ -22,6 +22,7 @@ from node.daemon.indexer.channel import IndexerChannel
 from node.daemon.indexer.sealed_handler import SealedQuestionHandler
 from node.requests.sealed.merge import joined_status
 from node.requests.sealed.reader import SealedReader
+from node.requests.status.handler import ledger_status
 from node.system.descriptors import wait_readable
 from node.text.double_counting import uncounted_notes
 from protocol.acts import Certify, Revoke
@@ -266,7 +267,7 @@ def test_what_counts_no_longer_is_no_longer_counted(office: Office, at: Callable
     hits = mine("find", words=WORD)["hits"]
     assert [(hit["id"], hit["status"]) for hit in hits] == [(bad.hex(), "void"), (good.hex(), "ok")]
     assert [row["id"] for row in mine("records", type="case")["rows"]] == [good.hex()]
-    told = joined_status(mine.desk.ledger_status(), mine.reader.status())
+    told = joined_status(ledger_status(mine.desk), mine.reader.status())
     assert (told["records"], told["types"], told["sealed_unread"]) == (1, {"case": 1}, 0)
 
 

@@ -380,7 +380,7 @@ async def test_an_ordinary_libp2p_host_can_link_and_talk() -> None:
         info = info_from_p2p_addr(Multiaddr(node.addresses[0]))
         with trio.fail_after(60):
             await host.connect(info)
-            stream = await host.new_stream(info.peer_id, ["/hamkor/1"])
+            stream = await host.new_stream(info.peer_id, ["/hamkor/2"])
             assert await stream.read(4) == bytes(4)
             up = await node.events.receive()
             assert isinstance(up, Up)

@@ -67,7 +67,7 @@ def test_card_stays_until_this_officer_dismisses_it(units: Units, phone: Device,
         assert "/step/ack" not in cards(phone, screen)
     dismiss_all(phone)
     assert "Cobalt" not in cards(phone)
-    units.write("karimov", "amend", alert, "instruction=Stop the Nexia")
+    units.write("karimov", "fix", alert, "instruction=Stop the Nexia")
     units.write("aliyev", "alert", "ack", alert)
     assert "Stop the Nexia" in cards(phone)
     units.write("aliyev", "alert", "ack", units.write("karimov", "alert", "cancel", alert, "Driver detained"))
@@ -209,7 +209,7 @@ def test_last_dismissed_cards_agree_with_wanted(units: Units, phone: Device, see
             *[("karimov", "alert", "cancel", alert, "Detained"), ("karimov", "alert", "cancel", alert, "--undo")] * 3,
             *[("karimov", "retract", alert, "Wrong"), ("karimov", "retract", alert, "--undo")] * 2,
             ("karimov", "alert", "send", "--update", alert, f"--target={target}", "Another car"),
-            ("karimov", "amend", alert, f"targets[]={target}"),
+            ("karimov", "fix", alert, f"targets[]={target}"),
             ("karimov", "erase", alert, "--reason=entered by mistake", "--yes"),
             ("aliyev", "alert", "ack", alert),
         ])  # fmt: skip

@@ -82,7 +82,7 @@ def test_every_output_tells_the_same_story_and_follows_changes(units: Units, win
     units.write("karimov", "reply", units.run("karimov", "rfi", "due")["rows"][0]["id"], "A dealer in Denov")
     units.write("tosheva", "comment", exhibit, "It had dried")
     units.write("karimov", "retract", early, "entered twice")
-    units.write("karimov", "amend", late, "items=opiy 2 kg kukun")
+    units.write("karimov", "fix", late, "items=opiy 2 kg kukun")
     for output in outputs(units, window, case):
         assert all(fact in output for fact in ("A dealer in Denov", "It had dried", "RETRACTED", "opium 2 kg"))
         assert not re.search("no exhibit|no answer|No explanation that you can read for|heroin 2", output)

@@ -86,7 +86,7 @@ def test_main_action_leads_from_a_seizure_to_the_end_of_its_case(units: Units, w
     assert main_action(window, case) == "Give a task"
     units.write("tosheva", "link", seizure, case, "--relation=part_of")
     assert main_action(window, case) == "Hand the case over", "imt-4 is a joint team"
-    units.write("karimov", "amend", case, "title=Sack")
+    units.write("karimov", "fix", case, "title=Sack")
     assert main_action(window, case) == "Decide"
     assert main_action(window, units.write("karimov", "add", "case", "title=Theirs")) == "Give a task"
     units.write("tosheva", "retract", seizure, "entered twice")
@@ -101,7 +101,7 @@ def test_records_are_named_unless_that_needs_a_logged_reading(units: Units, wind
     marked = units.write("karimov", "add", "case", "title=Hidden title")
     for case in (plain, marked):
         units.write("tosheva", "link", person, case, "--relation=part_of")
-    units.write("karimov", "amend", marked, "handling.tlp=AMBER")
+    units.write("karimov", "fix", marked, "handling.tlp=AMBER")
     window.send(f"/r/{person}/case", {"leave": plain}, press=[AGREE])
     screen = window.get(f"/r/{person}")
     for html in (part(screen, 'id="outcome"', "</div>"), part(screen, 'id="history"', "</section>")):

@@ -173,7 +173,7 @@ def test_correction_changes_only_what_was_changed(units: Units, window: Window) 
     address = window.send("/new/seizure", SEIZURE | {"narrative": "one\r\ntwo\u00a0", "suspects": "Kim Oleg"})
     form = form_inputs(window.get(f"{address}/correct"))
     assert "nothing was changed" in window.post(f"{address}/correct", form).json["dialog"]
-    units.write("tosheva", "amend", address[3:], "narrative=meanwhile", "suspects=Kim Igor")
+    units.write("tosheva", "fix", address[3:], "narrative=meanwhile", "suspects=Kim Igor")
     window.send(f"{address}/correct", form | {"items": "geroin 3 kg kukun", "suspects": "Kim Olga"})
     view = shown(units, address)
     assert (view["fields"]["narrative"], view["fields"]["items"][0]["mass_g"]) == ("meanwhile", "3000")
@@ -191,7 +191,7 @@ def test_proposal_and_twin_take_one_button(units: Units, window: Window) -> None
     twin = units.write(
         "karimov", "add", "seizure", "region=UZ-SU", *(f"{name}={text}" for name, text in fields.items())
     )
-    proposal = units.write("karimov", "amend", address[3:], "place=Denov")
+    proposal = units.write("karimov", "fix", address[3:], "place=Denov")
     assert {twin, proposal} <= set(re.findall("[0-9a-f]{64}", window.get(address)))
     window.send(f"/r/{proposal}/step/accept", {"no": "0"})
     assert "The same seizure?" not in window.get(window.send(f"{address}/step/same", {"other": twin, "no": "0"}))

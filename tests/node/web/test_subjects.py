@@ -65,7 +65,7 @@ def test_plate_has_its_alert_facts_events_and_associates(units: Units, window: W
     assert re.search(r"Kim Oleg owner .* name only 2 \+998901112233 2025-03-14 1$", part(screen, "associates"))
     assert next(iter(caveats(screen).items())) == (alert[:7], "")
     assert (caveats(screen)[seizure[:7]], caveats(screen)[mention[:7]]) == ("", "only in the text")
-    units.write("karimov", "amend", seizure, "vehicles=30K923EN")
+    units.write("karimov", "fix", seizure, "vehicles=30K923EN")
     units.write("karimov", "alert", "cancel", alert, "found")
     screen = search(window, plate)
     assert "Alert in force" not in screen

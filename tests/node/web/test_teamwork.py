@@ -93,7 +93,7 @@ def test_acknowledged_alert_stays_in_the_summary_for_the_next_shift(units: Units
 def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, window: Window) -> None:
     question = units.write("karimov", "ask", "imt-4", "Who owns the lorry?")
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
-    proposal = units.write("karimov", "amend", record, "colour=silver")
+    proposal = units.write("karimov", "fix", record, "colour=silver")
     forms = (
         (f"/r/{question}/step/reply", {"answer": "Our source does"}, "sealed"),
         (f"/r/{proposal}/step/accept", {}, "no"),
@@ -110,7 +110,7 @@ def test_form_with_two_outcomes_is_refused_unless_it_names_one(units: Units, win
 @pytest.mark.ci
 def test_alert_that_changed_after_it_was_shown_is_not_acknowledged(units: Units, window: Window) -> None:
     alert = units.write("karimov", "alert", "send", "--to=imt-4", "Stop it")
-    amendment = units.write("karimov", "amend", alert, "instruction=Let it pass")
+    amendment = units.write("karimov", "fix", alert, "instruction=Let it pass")
     assert "has changed since you opened it" in window.post(f"/r/{alert}/step/ack", {":amendments": ""}).text
     now = window.get("/")
     assert alert[:7] in waiting_ids(now)
@@ -135,7 +135,7 @@ def test_overlap_waits_on_now_and_is_on_the_screen_of_the_operation(units: Units
 @pytest.mark.ci
 def test_proposal_conflict_and_procedure_wait_until_they_are_settled(units: Units, window: Window) -> None:
     record = units.write("tosheva", "add", "vehicle", "plate=01A777BC", "colour=white")
-    proposal = units.write("karimov", "amend", record, "colour=silver")
+    proposal = units.write("karimov", "fix", record, "colour=silver")
     procedure = units.write("karimov", "sop", "publish", "--title=Fuel tanks", "--version-of=2")
     now = window.get("/")
     assert "white → silver" in now
@@ -156,7 +156,7 @@ def test_frame_has_the_text_of_an_alert_until_it_is_acknowledged(units: Units, w
     assert all("Close the road" in window.get(screen) for screen in ("/frame", "/", "/frame"))
     window.send(f"/r/{alert}/step/ack")
     assert "Close the road" not in window.get("/frame", X_Renewal="1")
-    units.write("karimov", "amend", alert, "instruction=Close the bridge")
+    units.write("karimov", "fix", alert, "instruction=Close the bridge")
     assert "Close the bridge" in window.get("/frame")
 
 

@@ -13,7 +13,6 @@ from node.app.tables.limits import CELLS_PER_VALUE_MAX, COLUMNS_MAX, SPARE_CELLS
 from node.app.tables.read_workbook import NumberCell
 from node.app.tables.sheet import Sheet, is_workbook
 from node.app.tables.table_rows import ImportedRow
-from node.system.encodings import encoding_of
 from node.text.notices import notice_of
 from protocol.codec import Value
 
@@ -26,8 +25,7 @@ def is_json(path: Path) -> bool:
         start = file.read(4096)
     if start.startswith(b"{\\rtf"):
         return False
-    encoding = encoding_of([start]) or "utf-8"  # the last character may be cut off
-    return start.decode(encoding, "replace").lstrip()[:1] in ("{", "[")
+    return start.decode(json.detect_encoding(start), "replace").lstrip()[:1] in ("{", "[")
 
 
 def object_rows(session: Session, objects: Sequence[dict[str, Value]], file_name: str) -> Iterator[ImportedRow]:

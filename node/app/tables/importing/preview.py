@@ -22,7 +22,7 @@ from node.app.tables.importing.plan import LISTED_MAX, ImportPlan
 from node.app.tables.importing.planned_rows import describe_correction, describe_gone, summarize_row
 from node.app.tables.importing.registers import Register
 from node.app.tables.importing.unknown_columns import list_unknown_columns
-from node.app.tables.importing.wanted_import import doubt_unwanted_list, warn_of_wanted_list
+from node.app.tables.importing.wanted_import import doubt_unwanted_list
 from node.app.tables.propose_map import Guess
 from node.app.tables.rows.row_evidence import RowKind
 from node.app.tables.rows.row_fields import cell_at, has_lost_letter
@@ -104,7 +104,6 @@ class ImportPreview:
     missing_address: Mapping[str, str] = field(default_factory=dict)  # likewise: fields, each with the last answer
     wanted: tuple[Notice, ...] = ()  # from `preview_import`, if it compares
     stop: Notice | None = None  # why the import would stop
-    list_warnings: tuple[Notice, ...] = ()  # about a wanted list
     unknown_columns: tuple[str, ...] = ()  # of a wanted list, about which nobody has decided
     unwanted_list: Notice | None = None  # says that it looks like a wanted list, although it is read as another type
     heading_doubts: tuple[tuple[int, str], ...] = ()  # by line, what a title or note says that no row gets
@@ -154,7 +153,6 @@ class PreviewBuilder:
             for source in sources
             if source.columns and with_values
         }
-        self._list_warnings = tuple(warn_of_wanted_list(session, table)) if table else ()
         self._samples: list[tuple[int, Mapping[str, Value]]] = []
         self._lost_count, self._lost_examples = 0, list[str]()
 
@@ -219,7 +217,6 @@ class PreviewBuilder:
             preview,
             stamped_mark=table.stamped_mark,
             may_strike_out=table.layout.may_strike_out,
-            list_warnings=self._list_warnings,
             unknown_columns=tuple(table.names[index].strip() for index in list_unknown_columns(table))
             if is_wanted_list(table.map.sources)
             else (),

@@ -196,7 +196,7 @@ def sample_notices(line: int, fields: Mapping[str, Value]) -> Iterator[Notice]:
 def warning_notices(preview: ImportPreview) -> list[Notice]:
     """Return all that the person must know before anything is signed, besides the guesses."""
     kinds = _sheet_warnings, _difference_warnings, _value_warnings, _history_warnings
-    return [*(notice for warnings in kinds for notice in warnings(preview)), *preview.list_warnings]
+    return [notice for warnings in kinds for notice in warnings(preview)]
 
 
 def list_table_risks(preview: ImportPreview) -> Iterator[tuple[QuestionKind, Notice]]:

@@ -7,11 +7,11 @@ from itertools import chain
 from keys.errors import UsageError
 from node.app.core.interaction import RISKS, QuestionKind, Unranked, choose, is_accepted_unasked, with_flag
 from node.app.core.session import Session
-from node.app.forms.value_doubts import ValueDoubts
+from node.app.forms.value_doubts import ValueDoubts, describe_fraction
 from node.app.tables.cell_question import CellQuestion
 from node.app.tables.importing.changed_rows import Correction
 from node.app.tables.importing.checked_rows import NewRow
-from node.app.tables.importing.doubtful_cells import doubt_cells
+from node.app.tables.importing.doubtful_cells import doubt_cells, may_be_thousands
 from node.app.tables.importing.item_remarks import doubt_own_lots, doubt_remark, doubt_second_weighing
 from node.app.tables.importing.read_rows import ReadRow
 from node.app.tables.importing.record_facts import RecordReader
@@ -37,6 +37,8 @@ class RowGuard:
         self._batch, self._value_doubts = WriteBatch(), ValueDoubts(session)
         item_plans = table.columns.items if table else ()
         self._amount_columns = [amount.column for amount, _substance, _unit in item_plans if amount.column]
+        plans = table.columns.plans if table else ()
+        self._mass_columns = {plan.source.field: plan.column for plan in plans if plan.source.field.endswith("_g")}
         self._previous_fields: Mapping[str, Value] = {}
         self.unfinished_line = 0  # the last row, if it has no line end and would change or end a record
         self.doubts: list[tuple[int, str]] = []  # by line, about the rows that are signed all the same
@@ -78,6 +80,10 @@ class RowGuard:
             yield RuleFinding(Notice(text), QuestionKind.CUT_OFF)
         for kind, text in self._value_doubts.describe(fields, before):
             yield RuleFinding(Notice(text), kind)
+        for name, column in self._mass_columns.items():
+            mass = str(fields.get(name))
+            if column and fields.get(name) != before.get(name) and may_be_thousands(mass, [column]):
+                yield RuleFinding(Notice(describe_fraction(mass)), QuestionKind.AMOUNT)
         if "items" in fields and fields["items"] != before.get("items"):
             texts = chain(
                 doubt_remark(fields),

@@ -1,6 +1,6 @@
 """Asks for whom a wanted list is, and warns of one that would make nobody wanted or would ring too often."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
 from shlex import quote
@@ -15,7 +15,6 @@ from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.table_rows import Table
 from node.app.tables.wanted_columns import is_wanted_list
 from node.app.teamwork.sending import check_addressees, resolve_units
-from node.app.writing.older_nodes import WANTED_LISTS, warn_of_older_nodes
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -82,12 +81,6 @@ def _with_values(session: Session, column_map: Map, values: dict[str, str]) -> M
         values = {**values, "status": "exercise"}
     added = (FieldSource(field, value=value) for field, value in values.items())
     return replace(column_map, sources=(*column_map.sources, *added))
-
-
-def warn_of_wanted_list(session: Session, table: Table) -> Iterator[Notice]:
-    if is_wanted_list(table.map.sources):
-        addressees = "".join(source.value for source in table.map.sources if source.field == "to")
-        yield from warn_of_older_nodes(session, addressees.replace(",", " ").split(), WANTED_LISTS)
 
 
 def doubt_unwanted_list(table: Table) -> Notice | None:

@@ -41,6 +41,7 @@ _COORDINATES: Final = ("latitude", "longitude")
 _NAME_FIELDS: Final = fields_holding("person", "own_name", "target", "officer")
 _PLATE_FIELDS: Final = fields_holding("plate")
 _LOST_LETTER: Final = re.compile(r"\?[^\W\d_]|\ufffd")  # what a program writes for a letter that its encoding lacks
+_MISREAD_LETTER: Final = re.compile("[ЂЃЉЊЌЋЏђѓљњќћџ]")  # the Kazakh code page, read as Windows-1251
 _ERROR_CELL: Final = re.compile(  # as spreadsheets show it in English and Russian. #N/A counts as an empty cell
     r"#(?:(?:REF|DIV/0|VALUE|NUM|NULL|SPILL|CALC|ССЫЛКА|ДЕЛ/0|ЗНАЧ|ЧИСЛО|ПУСТО)!|(?:NAME|ИМЯ)\?|#{2,})"
 )
@@ -423,6 +424,12 @@ def _cell_value(plan: FieldPlan, cells: Sequence[str], index: int, line: int) ->
     if plan.kind and has_lost_letter(text):
         raise UsageError(
             'cell {cell} has "?" in place of a letter: {text}; save the original table as xlsx or as UTF-8',
+            cell=cell_name(line, index),
+            text=text[:60],
+        )
+    if _MISREAD_LETTER.search(text):
+        raise UsageError(
+            "cell {cell} seems to be misread: {text}; save the table as xlsx, or name its encoding in the column map",
             cell=cell_name(line, index),
             text=text[:60],
         )

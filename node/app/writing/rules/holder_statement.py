@@ -124,8 +124,6 @@ class StatementRules:
     def _check_account(self, account: RecordChange, exhibit: Target) -> None:
         """Raise UsageError unless the officer's unit has the exhibit, or has given it to somebody outside."""
         row, what = load_exhibit(self._session, exhibit), account.fields["what"]
-        if "accounts" not in row and not exhibit.cause:
-            raise UsageError("the node runs an earlier version, which does not know this step; restart it")
         if self._unit not in holding_units(row):
             raise UsageError("{unit} holds this exhibit, and only its holder can record that", unit=holder(row))
         check_not_gone(row)

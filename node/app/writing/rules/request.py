@@ -15,7 +15,6 @@ from node.api.request import send
 from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.writing.change import RecordChange
 from node.app.writing.findings import RuleFinding
-from node.app.writing.older_nodes import WITHDRAWING, warn_of_older_nodes
 from node.app.writing.read import with_filled_fields
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import Target
@@ -41,7 +40,6 @@ class RequestRules(AddressedRules):
         if replaced_ids := self._list_replaced(change):
             text = _("This replaces your unit's earlier answer, which no longer counts.")
             yield RuleFinding(Notice(text, records=tuple(replaced_ids)))
-            yield from map(RuleFinding, warn_of_older_nodes(self.session, self.list_addressees(change), WITHDRAWING))
 
     def _check_reply(self, reply: RecordChange, request: Target) -> Iterator[RuleFinding]:
         """Every node takes any reply to a task for "done", whatever its words are."""
@@ -72,14 +70,7 @@ class RequestRules(AddressedRules):
             rows = request.answer_from(target.mine.desk.look_up(request.as_map()))["rows"]
         own_units = [own_unit] if own_unit else [unit for unit in target.to if owner_of(unit, {self.agency})]
         states = (state for row in rows if row["id"] == target.record.hex() for state in row["units"])
-        # A node that was not restarted names only one answer.
-        return [
-            id_
-            for state in states
-            if [state["unit"]] == own_units
-            for id_ in state.get("answers", [state["answer"]])
-            if id_
-        ]
+        return [id_ for state in states if [state["unit"]] == own_units for id_ in state["answers"] if id_]
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
         return [*map(self._name_replaced, super().complete(changes))]

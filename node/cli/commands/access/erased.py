@@ -6,11 +6,10 @@ from node.api.calls.inquiries import RemovedRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.reading.reader import open_reading
-from node.app.records.erase import erasure_rows, foreign_steps_text, lost_node_lines, old_node_notices, state_line
+from node.app.records.erase import erasure_rows, foreign_steps_text, lost_node_lines, state_line
 from node.cli.parsing.arguments import Parser, add_limit, add_why, runs
 from node.cli.parsing.options import add_cursor, add_period
 from node.cli.terminal.output import note, print_json, say, say_row
-from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.erasure_page import print_orders
 from node.cli.views.gaps import choose_limit, print_page_notice
@@ -58,7 +57,6 @@ def erased(
         say("  " + _("this includes steps by other agencies: {agencies}").format(agencies=foreign_steps))
     if row["state"] == "erased":
         _print_progress(row)
-    print_notices(old_node_notices(row))
     return status
 
 

@@ -1,7 +1,4 @@
-"""`hamkor peers`: list the other nodes with their version, connection, backlog and faults.
-
-A node that runs an older version sends fewer keys, so those that were added since 0.1 are read with `get`.
-"""
+"""`hamkor peers`: list the other nodes with their version, connection, backlog and faults."""
 
 from collections.abc import Iterator, Sequence
 from decimal import Decimal

@@ -67,8 +67,6 @@ def _json_answer(report: ExchangeReport, urgent_counts: Mapping[str, int]) -> di
         "took": {"entries": report.entries, "files": report.files, "heard_ms": report.heard_ms, **urgent_counts},
         "left": None if report.path is None else new_file,
         "stays": {str(path): why for path, why in stays.items()},
-        "older": report.older,
-        "unheard": report.unheard,
         "behind": report.is_behind,
         "no_receipts": report.no_receipts,
         "damage": report.store_damage,

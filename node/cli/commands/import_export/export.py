@@ -36,14 +36,6 @@ def declare(parser: Parser) -> None:
         metavar="HEADS",
         help=_("export only the entries missing on the node that wrote this file with hamkor heads"),
     )
-    parser.add_argument(
-        "--released",
-        action="store_true",
-        help=_(
-            "export for an older node: a table has no state columns; in a bundle for version 0.1, each log ends "
-            "before the first text that this node does not have"
-        ),
-    )
     add_why(parser)
     add_own_key(parser)
 
@@ -55,19 +47,18 @@ def export(
     words: list[str],
     format_: str | None,
     peer: Path | None,
-    released: bool,
     sealed: bool = False,
 ) -> int:
     """Write a bundle, or a table if --format or the name says so. Exits with 6 if part of the store is unreadable."""
     if format_ is None and peer is not None and format_of(file) != "bundle":
         raise UsageError("--for writes a bundle, but {file} is the name of a table", file=file)
     if (format_ := format_ or format_of(file)) != "bundle":
-        return export_table(session, file=file, words=words, format_=format_, released=released, sealed=sealed)
+        return export_table(session, file=file, words=words, format_=format_, sealed=sealed)
     if sealed:
         raise UsageError("--sealed requires --format; a bundle always contains the sealed records, still encrypted")
     if words:
         raise UsageError("a query requires --format csv, xlsx or another table format; a bundle contains whole logs")
-    bundle = export_bundle(session, file, heads_file=peer, is_for_0_1=released)
+    bundle = export_bundle(session, file, heads_file=peer)
     if session.json:
         sizes = {"entries": bundle.entries, "bytes": bundle.size_bytes}
         print_json({"file": str(file), **sizes, "root": bundle.root, "damage": bundle.damage})
@@ -85,11 +76,10 @@ def export_table(
     file: Path,
     words: list[str],
     format_: str,
-    released: bool = False,
     sealed: bool = False,
 ) -> int:
     """Write the records that match a query. Exits with 1 if there are none, and with 6 if the store is damaged."""
-    table = export_records(session, file, " ".join(words), format_, sealed=sealed, released=released)
+    table = export_records(session, file, " ".join(words), format_, sealed=sealed)
     if session.json:
         print_json(
             {

@@ -1,6 +1,5 @@
 """`hamkor log`: list entries in the order in which they arrived."""
 
-from argparse import Action, ArgumentParser, Namespace
 from typing import Final
 
 from keys.errors import UsageError
@@ -24,15 +23,6 @@ from protocol.limits import SEQ_MAX
 _ROWS: Final = 20  # for a person
 
 
-class _StoreCursor(Action):
-    """Stores --since-cursor as `cursor`, and as `since`, where released programs read it, unless that has a time."""
-
-    def __call__(self, _parser: ArgumentParser, namespace: Namespace, value: object, _flag: str | None = None) -> None:
-        namespace.cursor = value
-        if not isinstance(namespace.since, str):
-            namespace.since = value
-
-
 def declare(parser: Parser) -> None:
     runs(parser, log, "hamkor log --follow")
     parser.add_argument("--key", metavar="KEY", help=_("one log only: a key's first digits, or a name"))
@@ -46,13 +36,11 @@ def declare(parser: Parser) -> None:
     parser.add_argument("--until", metavar="TIME", help=_("end time"))
     parser.add_argument(
         "--since-cursor",
-        dest="since",
-        action=_StoreCursor,
+        dest="cursor",
         type=int,
         metavar="CURSOR",
         help=_("start at this cursor (with --key: at this seq)"),
     )
-    parser.set_defaults(cursor=None)
     parser.add_argument("--follow", action="store_true", help=_("keep running, and print new ones as they arrive"))
     add_why(parser)
     add_passphrase(parser)

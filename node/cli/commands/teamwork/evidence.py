@@ -8,7 +8,7 @@ from typing import Any
 from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
 from node.api.row_duties import pending_gives
 from node.app.case_contents.exhibit_condition import condition_in, last_condition
-from node.app.core.interaction import Unranked, can_ask, choose
+from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose
 from node.app.core.results import WriteResult
 from node.app.teamwork.exhibits import (
     answer_warnings,
@@ -83,9 +83,10 @@ def declare(parser: Parser) -> None:
         "give",
         evidence_give,
         _("hand over an exhibit; pending until the receiver takes it"),
-        "hamkor evidence give 3fa9c1d --to lab --seal 'A 004411' --mass 24350",
+        "hamkor evidence give 3fa9c1d --to lab --outside --seal 'A 004411' --mass 24350",
     )
     sub.add_argument("--to", required=not can_ask(), help=_("the unit or officer that takes it"))
+    sub.add_argument("--outside", action="store_true", help=_("the receiver is outside the network, and cannot sign"))
     sub.add_argument("--reason")
     _add_condition(sub)
 
@@ -206,8 +207,11 @@ def evidence_give(
     analysed: str | None = None,
     kept: str | None = None,
     dried: str | None = None,
+    outside: bool = False,
 ) -> WriteResult:
     """Hand an exhibit over. If anything had to be asked for, show a summary before signing."""
+    if outside:
+        session.allowed |= {QuestionKind.ADDRESSEE}
     id_, seal, mass = split_trailing_id(session, id_, seal, mass)
     is_incomplete = can_ask() and None in (id_, to, seal, mass)
     exhibit = find_held_exhibit(session, choose_exhibit(session, id_, giving=True))

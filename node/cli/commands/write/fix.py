@@ -27,7 +27,7 @@ from node.app.writing.path import preview, show_difference, warn_of_plain_step, 
 from node.app.writing.protection import Protector
 from node.app.writing.read import read_correction
 from node.app.writing.target import Target, shown_target
-from node.cli.commands.write.amending import amend
+from node.cli.commands.write.fix_in_editor import fix_in_editor
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.parsing.field_input import settle_amounts
 from node.cli.terminal.output import alarm, note
@@ -62,13 +62,10 @@ def declare(parser: Parser) -> None:
 
 
 def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
-    """Correct a record like `amend`, but also with `suspects+=NAME` and `suspects-=NAME`.
-
-    Without fields, show a form.
-    """
-    if edit:
-        return amend(session, edit=edit, id_=id_, fields=fields, unset=unset)
+    """Correct a record's fields, also with `suspects+=NAME` and `suspects-=NAME`. Without fields, show a form."""
     target = shown_target(session, id_=id_)
+    if edit:
+        return fix_in_editor(session, target)
     if fields or unset:
         check_removal_alone(fields, unset or [], target.values)
         changed = changes(target.type, settle_amounts(session, fields), target.values)

@@ -26,6 +26,7 @@ from protocol.frame import Run
 from protocol.limits import BODY_BYTES_MAX, DEPTH_MAX
 from protocol.message import Fork
 from sim.machines.disk import MemoryStorage
+from tests.support.index_figures import same_events, totals_of
 from tests.support.indexed_ledger import (
     AGENCIES,
     CHARTER,
@@ -306,8 +307,8 @@ def look_at_everything(projection: Projection, ledger: Ledger) -> None:
     for query in QUERIES:
         projection.find(query, 100, now_ms=NOW_MS)
         for by in ("substance", "region", "month", "agency"):
-            projection.totals(by, query, now_ms=NOW_MS)
-    projection.same_events()
+            totals_of(projection, by, query, now_ms=NOW_MS)
+    same_events(projection)
     projection.listed(unsettled=True)
     projection.imported(["a", '"', "\x00", ""])
     projection.counts()
@@ -375,7 +376,7 @@ def test_large_bodies_stop_nothing(tmp_path: Path) -> None:
     projection = follow(tmp_path / "search.db", ledger)
     check_against_fold(projection, ledger)
     look_at_everything(projection, ledger)
-    [total] = projection.totals("substance", Query(substances=("heroin",)), now_ms=NOW_MS)
+    [total] = totals_of(projection, "substance", Query(substances=("heroin",)), now_ms=NOW_MS)
     assert (total.count, int(total.mass_g)) == (1, 4096)
 
 
@@ -426,7 +427,7 @@ def seizure_of(book: Book, officer: int, *items: dict[str, Value], **fields: Val
 
 def one_total(projection: Projection, query: Query = Query(), by: str = "region") -> tuple[int, str]:  # noqa: B008
     """(how many, how many grams) of all totals together."""
-    totals = projection.totals(by, query, now_ms=NOW_MS)
+    totals = totals_of(projection, by, query, now_ms=NOW_MS)
     grams = sum((total.mass_g for total in totals), Decimal(0))
     return sum(total.count for total in totals), f"{grams.normalize():f}"
 
@@ -448,7 +449,7 @@ def test_mass_is_exact_to_the_nanogram_and_does_not_overflow(tmp_path: Path) -> 
     projection = follow(tmp_path / "search.db", ledger)
     expected = 300 * sum(map(Decimal, masses), Decimal(0)) + Decimal("0.000000001") + 2503
     assert one_total(projection) == (305, f"{expected:f}")
-    [total] = projection.totals("region", Query(), now_ms=NOW_MS)
+    [total] = totals_of(projection, "region", Query(), now_ms=NOW_MS)
     assert total.other == {"bag": 7, "g": 10_000_000_000}
 
 
@@ -482,20 +483,20 @@ def test_joint_event_counts_once_when_both_agencies_said_so(tmp_path: Path) -> N
 
     same(book, 0, one, two)
     same(book, 2, one, two)  # a third agency's word does not count
-    assert now().same_events() == ([], [pair(one, two)])
+    assert same_events(now()) == ([], [pair(one, two)])
     assert one_total(now()) == (3, "6000")
     theirs = same(book, 1, one, two)
-    assert now().same_events() == ([frozenset({one, two})], [])
+    assert same_events(now()) == ([frozenset({one, two})], [])
     assert one_total(now()) == (2, "4000")
-    assert [total.key for total in now().totals("agency", Query(), now_ms=NOW_MS)] == ["scc"]
+    assert [total.key for total in totals_of(now(), "agency", Query(), now_ms=NOW_MS)] == ["scc"]
     same(book, 2, three, one)
-    assert now().same_events()[1] == [pair(one, three)]
+    assert same_events(now())[1] == [pair(one, three)]
     same(book, 1, two, three)
     same(book, 2, two, three)
-    assert now().same_events() == ([frozenset({one, two, three})], [])  # one and three are sure now, through two
+    assert same_events(now()) == ([frozenset({one, two, three})], [])  # one and three are sure now, through two
     assert one_total(now()) == (1, "2000")
     book.step(1, two, "retract", {"reason": "written twice"})
-    assert now().same_events() == ([frozenset({one, three})], [])  # it still connects the others
+    assert same_events(now()) == ([frozenset({one, three})], [])  # it still connects the others
     assert one_total(now()) == (1, "2000")
     book.step(1, one, "link", {"to": two.hex(), "relation": "same_event", "remove": True}, [theirs])
     assert one_total(now()) == (2, "4000")  # taken back
@@ -511,7 +512,7 @@ def test_links_to_what_is_no_seizure_or_not_here_make_no_event(tmp_path: Path) -
             same(book, officer, one, to)
             same(book, officer, other, to)
     projection = follow(tmp_path / "search.db", ledger_with(book))
-    assert projection.same_events() == ([], [])
+    assert same_events(projection) == ([], [])
     assert one_total(projection)[0] == 1
 
 
@@ -526,7 +527,7 @@ def test_many_joint_events_are_grouped_in_linear_time(tmp_path: Path) -> None:
     for number in range(2, 1000, 2):  # one long chain
         same(book, 0, records[number], records[number - 2])
     projection = follow(tmp_path / "search.db", ledger_with(book))
-    groups, possible = projection.same_events()
+    groups, possible = same_events(projection)
     assert sorted(map(len, groups)) == [2] * 1000 + [1000]
     assert possible == []
     assert one_total(projection)[0] == 1001

@@ -17,6 +17,7 @@ from protocol.entry import EntryId
 from protocol.frame import Run
 from sim.machines.disk import MemoryStorage
 from tests.support.cluster import Cluster
+from tests.support.index_figures import same_events, totals_of
 from tests.support.indexed_ledger import (
     CHARTER,
     OFFICERS,
@@ -37,7 +38,7 @@ ITEMS = [{"substance": "opium", "form": "plant", "amount": "7.25", "unit": "kg"}
 
 
 def totals(projection: Projection, by: str = "substance") -> list[Total]:
-    return projection.totals(by, Query(), now_ms=0)
+    return totals_of(projection, by, Query(), now_ms=0)
 
 
 def test_fork_that_shows_late_takes_the_disputed_part_out_again(tmp_path: Path) -> None:
@@ -182,16 +183,16 @@ def test_joint_seizure_counts_once_when_both_agencies_have_said_so(tmp_path: Pat
         follow(path, ledger)
 
     say(0, 0, 1)
-    groups, possible = projection.same_events()
+    groups, possible = same_events(projection)
     assert (groups, len(possible), totals(projection)[0].count) == ([], 1, 3)
     say(2, 0, 1)  # a third agency's word makes nothing sure
-    assert projection.same_events()[0] == []
+    assert same_events(projection)[0] == []
     say(1, 1, 0)
-    assert projection.same_events() == ([frozenset(records[:2])], [])
+    assert same_events(projection) == ([frozenset(records[:2])], [])
     assert totals(projection)[0].count == 2
     say(1, 1, 2)
     say(2, 1, 2)  # a group grows through what its members share
-    assert projection.same_events()[0] == [frozenset(records)]
+    assert same_events(projection)[0] == [frozenset(records)]
     for by in ("substance", "region", "month", "agency"):
         assert [(total.count, total.mass_g) for total in totals(projection, by)] == [(1, 7250)]
     held = len(book.entries[OFFICERS[0].public])

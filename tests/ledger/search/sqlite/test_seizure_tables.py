@@ -23,6 +23,7 @@ from protocol.body import encode_record
 from protocol.entry import EntryId
 from protocol.zone import ZONE
 from tests.support.changing_ledger import ChangingLedger, drug
+from tests.support.index_figures import totals_of
 from tests.support.indexed_ledger import SEIZURE_TABLES, dump
 
 START = datetime(2025, 1, 1, tzinfo=ZONE)
@@ -233,7 +234,7 @@ def test_a_report_that_arrives_after_the_link_to_it_is_counted_once() -> None:
     assert not world.index.doubles(Query(), now_ms=0).counted_as
     world.now_ms = start_ms
     assert world.add(world.scc, "seizure", **fields) == second
-    assert [(total.count, total.mass_g) for total in world.index.totals("region", Query(), now_ms=0)] == [(1, 5)]
+    assert [(total.count, total.mass_g) for total in totals_of(world.index, "region", Query(), now_ms=0)] == [(1, 5)]
 
 
 def test_the_heaviest_seizures_are_those_that_count() -> None:

@@ -58,7 +58,7 @@ def test_one_element_is_in_conflict_and_is_settled_alone(town: Correctors) -> No
     assert "изъято, № 1: " in town.ok(f"show {record} --lang ru")
     for edit in ("items[1].amount=5", "items[0].purity_pct=5", "'items+=kokain 5 g kukun'", "items-=opiy"):
         assert SETTLE_FIRST in town.refused(f"fix {record} {edit}", *HERE)
-    assert SETTLE_FIRST in town.refused(f"amend {record} items[1].amount=5", *OTHER_AGENCY)
+    assert SETTLE_FIRST in town.refused(f"fix {record} items[1].amount=5", *OTHER_AGENCY)
     town.ok(f"fix {record} suspects+=Boboev", *HERE)
     assert "items[0]=1..2" in town.refused(f"conflicts {record} --take items[1]=1", *HERE)
     town.ok(f"conflicts {record} {town.take(record, 'items[0]', '3 kg')}", *HERE)

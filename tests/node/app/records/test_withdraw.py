@@ -63,7 +63,7 @@ def test_commands_that_change_a_record_refuse_the_id_of_a_step(town):
         f"retract {correction} wrong",
         f"retract {ack} wrong",
         f"fix {comment} place=Boysun",
-        f"amend {comment} place=Boysun",
+        f"fix {comment} place=Boysun",
         f"tell {comment} --to scc-hq --yes",
         f"review keep {comment} --reason needed",
         f"alert cancel {ack} Found",

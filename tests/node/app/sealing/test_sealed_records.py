@@ -196,7 +196,7 @@ def test_fields_with_several_values_are_told_to_whose_key_opens_them(office: Off
     told = write(office, "Ziddiyatlik", "--to", "unit-0", "--yes")
     with office.apart():
         for at, by in ((0, 0), (1, 2)):
-            office.ok(at, "amend", told, f"narrative=Ziddiyatlik {at}", by=by)
+            office.ok(at, "fix", told, f"narrative=Ziddiyatlik {at}", by=by)
     until(lambda: all(has_indexed(node) for node in office.nodes), 60, "the indexes follow")
     for at in (0, 1):
         assert told in [row["id"] for row in office.json(at, "conflicts", by=2)]
@@ -205,7 +205,7 @@ def test_fields_with_several_values_are_told_to_whose_key_opens_them(office: Off
 
 def test_what_follows_on_it_is_for_the_same_readers(office: Office, sealed: str) -> None:
     office.ok(0, "comment", sealed, f"{WORD}dan yana xabar", by=2)
-    office.ok(0, "amend", sealed, "info_grade=1", f"narrative={WORD} tasdiqladi", by=0)
+    office.ok(0, "fix", sealed, "info_grade=1", f"narrative={WORD} tasdiqladi", by=0)
     office.ok(0, "tag", sealed, f"{WORD}-2", by=2)
     office.ok(0, "retract", sealed, f"{WORD} adashdi", by=0)
     until(office.cluster.converged, 20, "both hold it")
@@ -351,7 +351,7 @@ def test_other_ways_to_write_refuse_it_and_say_why(office: Office, tmp_path: Pat
         "--radius", "2000", "handling.tlp=RED",
     )  # fmt: skip
     for words, told in (
-        (("amend", plain, "handling.tlp=RED"), "this record is unencrypted"),
+        (("fix", plain, "handling.tlp=RED"), "this record is unencrypted"),
         ((*INTEL, f"narrative={WORD}", "--edit", "--to", "scc"), "editor"),
         (operation, "would hide this"),
         (("import", table, "--type", "case", "--map", fields), "cannot be written unencrypted"),

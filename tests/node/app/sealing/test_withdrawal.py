@@ -4,7 +4,7 @@ from ledger.compartments.encryption import prepare
 from node.app.sealing.withdrawal import withdrawal_notices
 from protocol.body import encode_record
 from protocol.sealed_body import contents
-from protocol.version import RELEASED
+from protocol.version import FIRST_RELEASE
 from tests.support.sealing_officers import staff
 
 __all__ = ["staff"]
@@ -20,7 +20,7 @@ def test_the_readers_are_named_with_the_nodes_of_their_agencies_and_of_their_joi
     shamol = staff.make_list("Karimov", "shamol", "Karimov", "Saidov", "Aliyev", "Umarov")
     record = staff.add("Karimov", "intel", shamol)
     staff.change_list("Karimov", shamol, remove=["Umarov"])
-    staff.programs[team_node.public] = RELEASED
+    staff.programs[team_node.public] = FIRST_RELEASE
     staff.checkpoint(team_node)
     staff.index_all()
     staff.index.compare(staff.ledger, staff.now_ms)

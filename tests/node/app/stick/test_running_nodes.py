@@ -1,6 +1,5 @@
 """`hamkor stick` beside running nodes that have no link."""
 
-import os
 import re
 import subprocess
 import sys
@@ -19,7 +18,6 @@ from node.client import bundle_upload as incoming
 from node.home import open_home
 from node.home.layout import write_settings
 from tests.support.cluster import CHEAP, Cluster, Node, until
-from tests.support.released import RELEASES, released_program
 from tests.support.sealed_town import Town, town  # noqa: F401
 from tests.support.stick_alert import ALERT
 from tests.support.stick_round import Round
@@ -90,21 +88,6 @@ def test_what_a_node_has_by_link_is_known_from_its_checkpoint(tmp_path: Path) ->
         until(lambda: "checkpoint" in own_entries(ring, 1) and left() < 50, 30, "a checkpoint", poll_s=0.5)
     finally:
         ring.cluster.stop()
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("commit", RELEASES)
-def test_a_released_node_is_named_and_gets_by_bundle_what_came_by_stick(
-    ring: Round, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, commit: str
-) -> None:
-    program, old = released_program(tmp_path_factory.getbasetemp(), commit), ring.nodes[2]
-    ring.sign(0, ring.cluster.officers[0], [("record", ALERT, ())])
-    ring.go(0, 1)
-    assert ring.stop(0)["unheard"] == [old.name]
-    assert ring.run(0, "export", tmp_path / "bundle", "--released")[0] == 0
-    command = [sys.executable, "-m", "node.cli", "--home", old.home.path, "import", tmp_path / "bundle"]
-    subprocess.run(command, cwd=program, env=os.environ | {"PYTHONPATH": str(program)}, check=True)
-    assert ring.agree()
 
 
 @pytest.mark.slow

@@ -68,8 +68,8 @@ def test_other_agencies_see_no_reading_that_would_give_a_secret_away():
         )
         net.settle()
 
-        def count_readings(agency):
-            return json.loads(run(net, agency, "consultations", "--json", has_key=False)[1])["total"]
+        def count_readings(agency, *words):
+            return json.loads(run(net, agency, "consultations", *words, "--json", has_key=False)[1])["total"]
 
         for line in (f"add vehicle plate={PLATE} --to mia --yes", f"hit {PLATE} --why patrol", f"find {PLATE}"):
             assert alert[:7] in "".join(run(net, "mia", *line.split())[1:]), line
@@ -77,6 +77,7 @@ def test_other_agencies_see_no_reading_that_would_give_a_secret_away():
         until(lambda: count_readings("mia") == 4, 10, "the readings are written")
         net.settle()
         assert count_readings("scc") == 1
+        assert (count_readings("mia", alert), count_readings("scc", alert)) == (4, 1)
 
 
 def test_full_disk_is_said_whether_or_not_the_plate_is_wanted_and_stops_no_write(town, alert):
@@ -99,3 +100,10 @@ def test_camera_is_refused_when_it_is_set_up_and_not_when_the_first_marked_alert
     with pytest.raises(hamkor.RefusedError, match="why="):
         client.wanted()
     assert [*next(client.wanted(why="camera 1"))] == [*next(client.wanted(allow="without-marked"))] == []
+
+
+def test_sealed_reading_of_a_plain_alert_is_listed_for_that_alert(town, alert):
+    town.ok(f"add vehicle plate={PLATE} --to mia --yes", "Karimov")
+    everything, about = list_readings(town, "Karimov"), town.json(f"consultations {alert[:8]}", "Karimov")
+    assert len(everything) == 1
+    assert [*about["rows"], *about["pending"]] == everything

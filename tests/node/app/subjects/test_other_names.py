@@ -66,7 +66,7 @@ def test_joined_records_lead_to_alerts_seizures_and_cases_even_if_the_years_diff
 
 def test_terminal_also_shows_the_alerts_on_the_vehicles_of_a_joined_record(town):
     first, second, _ours, theirs, alert = join(town)
-    town.ok(f"amend {theirs} vehicles=30K923EN", "Tosheva")
+    town.ok(f"fix {theirs} vehicles=30K923EN", "Tosheva")
     on_car = town.alert("30K923EN")
     town.ok(f"add vehicle plate=10C555DE 'owner={first}'", "Karimov")
     with _at_terminal("Karimov", 50):

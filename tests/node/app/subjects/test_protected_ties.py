@@ -21,7 +21,6 @@ from tests.support.overhearing import overhearing
 from tests.support.paths import ROOT
 from tests.support.persons import town
 from tests.support.purposes import agreed_purpose
-from tests.support.released import released_program
 from tests.support.sealed_town import answering
 
 __all__ = ["town"]
@@ -155,26 +154,3 @@ def test_watch_reports_what_a_later_tie_leads_to_and_what_becomes_of_it(town):
             assert len(list_lines(of_both)) == len(list_lines(new_alert)) == 1
         finally:
             watch.kill()
-
-
-def test_a_released_node_shows_the_link_and_follows_nothing(town, tmp_path_factory):
-    program = released_program(tmp_path_factory.getbasetemp(), "38131e16")
-    first, second = town.names(2)
-    ours, theirs, alert = town.person(first), town.person(second, by="Tosheva"), town.alert(second)
-    town.ok(f"same {ours} {theirs}", "Karimov")
-    town.ok(f"same {ours} {theirs} --no", "Umarov")
-    town.ok("export for-release.bundle")
-
-    def run(line):
-        command = [sys.executable, "-P", "-m", "node.cli", "--home", "released", *line.split()]
-        env = os.environ | {"PYTHONPATH": str(program)}
-        return subprocess.run(command, env=env, capture_output=True, text=True, check=True).stdout
-
-    run("init --charter charter --name old --agency scc --unit old --listen /ip4/127.0.0.1/tcp/0 --no-passphrase")
-    run("import for-release.bundle")
-    page = run(f"show {ours}")
-    assert f"same person: {theirs[:12]} (mia)" in page
-    assert f"other person: {theirs[:12]} (sss)" in page
-    found = run(f"find {first}")
-    assert ours[:7] in found
-    assert alert[:7] not in found

@@ -1,4 +1,4 @@
-"""A large workbook has the same rows whether it is read in parts or as a whole, whoever wrote it."""
+"""A workbook has the same rows, whoever wrote it."""
 
 import re
 import zipfile
@@ -8,12 +8,9 @@ from pathlib import Path
 import pytest
 import xlsxwriter
 
-from node.app.tables import read_workbook as workbooks
-from node.app.tables.read_workbook import _open, forget_workbook
-from node.app.tables.sheet import Row, sheet_of
+from node.app.tables.sheet import sheet_of
 
 ROWS = 400
-PLENTY = 1 << 30
 
 
 def workbook(path: Path, *, inline: bool) -> None:
@@ -42,45 +39,18 @@ def changed(path: Path, change: Callable[[bytes], bytes]) -> None:
             archive.writestr(name, change(content) if "worksheets/" in name else content)
 
 
-def unnumbered(sheet: bytes) -> bytes:
-    """Rows and cells without their places, which are then those of their order."""
-    return re.sub(rb' (?:r|spans)="[^"]*"|<dimension[^>]*>', b"", sheet)
-
-
 def prefixed(sheet: bytes) -> bytes:
     """As the Open XML SDK writes it."""
     return re.sub(rb"<(/?)(?=[a-z])", rb"<\1x:", sheet).replace(b"xmlns=", b"xmlns:x=", 1)
 
 
-def read(path: Path, large: int, monkeypatch: pytest.MonkeyPatch) -> list[Row]:
-    """The rows of a workbook where it is a large one from so many bytes on."""
-    forget_workbook()
-    monkeypatch.setattr(workbooks, "_PART_BYTES", 8192)
-    monkeypatch.setattr(workbooks, "_LARGE_BYTES", large)
-    rows = list(sheet_of(path, path.name).rows())
-    assert (_open(path).large_book is not None) == (large < PLENTY)
-    return rows
-
-
 @pytest.mark.parametrize("inline", [False, True])
-@pytest.mark.parametrize("change", [bytes, unnumbered, prefixed])
-def test_parts_have_the_rows_of_the_whole(
-    tmp_path: Path, inline: bool, change: Callable[[bytes], bytes], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    path = tmp_path / "large.xlsx"
-    workbook(path, inline=inline)
-    changed(path, change)
-    rows = read(path, 8192, monkeypatch)
+@pytest.mark.parametrize("change", [bytes, prefixed])
+def test_workbooks_of_other_programs_have_the_same_rows(tmp_path, inline, change):
+    usual, other = tmp_path / "usual.xlsx", tmp_path / "other.xlsx"
+    workbook(usual, inline=False)
+    workbook(other, inline=inline)
+    changed(other, change)
+    rows = list(sheet_of(usual, usual.name).rows())
     assert len(rows) > ROWS * 0.9
-    assert rows == read(path, PLENTY, monkeypatch)
-
-
-def test_part_that_cannot_be_cut_for_sure_is_read_with_the_whole(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    path = tmp_path / "odd.xlsx"
-    workbook(path, inline=True)
-    changed(path, lambda sheet: b' t="s" '.join(sheet.rsplit("строка".encode(), 1)))
-    rows = read(path, 8192, monkeypatch)
-    assert 't="s"' in rows[-1].cells[5]
-    assert rows == read(path, PLENTY, monkeypatch)
+    assert list(sheet_of(other, other.name).rows()) == rows

@@ -45,7 +45,7 @@ def test_amended_alert_waits_until_it_is_acknowledged_again(town: Town, sealed: 
 def test_marked_alert_can_be_acknowledged_again_without_a_purpose(town: Town) -> None:
     alert = write(town, "add alert kind=alert status=actual to=scc-hq instruction=Stop handling.tlp=AMBER")
     town.ok(f"alert ack {alert}", "Tosheva")
-    town.ok(f"amend {alert} instruction=Follow --why 'case 7'", "Karimov")
+    town.ok(f"fix {alert} instruction=Follow --why 'case 7'", "Karimov")
     assert row_of(town, "alert list", alert)["units"][0]["changed_since"]
     town.ok(f"step {alert} ack", "Tosheva")
     assert row_of(town, "alert list", alert)["units"][0]["acknowledged_ms"]
@@ -154,5 +154,5 @@ def test_amber_strict_stays_in_the_agency_of_its_reader(town: Town) -> None:
 def test_red_update_is_not_handed_on_with_its_alert(town: Town) -> None:
     alert = write(town, "alert send --sealed --yes --to scc-hq Stop")
     update = write(town, f"alert send --update {alert} --yes 'The driver is our source'")
-    town.ok(f"amend {update} handling.tlp=RED", "Karimov")
+    town.ok(f"fix {update} handling.tlp=RED", "Karimov")
     assert f"{update[:7]} is marked RED" in town.refused(f"tell {alert} --to Umarov --yes", "Tosheva")

@@ -207,7 +207,7 @@ def test_destruction_of_an_exhibit_that_was_not_handed_on_is_no_alarm(taken):
 def test_result_is_compared_with_its_seizure_unless_that_is_marked(town, mark, is_compared):
     seizure = town.json("add seizure seized_at=2025-03-14 region=UZ-SU items='heroin 1 kg'", "Karimov")["ids"][0]
     bag = Bag(town, more=f"record={seizure}")
-    town.ok(f"amend {seizure} handling.tlp={mark} --yes", "Karimov")
+    town.ok(f"fix {seizure} handling.tlp={mark} --yes", "Karimov")
     said = town.ok(f"evidence result {bag.id} --substance opiy --left 900 --used 100 --report X-1", "Karimov")
     assert ("heroin" in said, "was not compared" in said) == (is_compared, not is_compared)
 

@@ -6,10 +6,8 @@ from pathlib import Path
 import pytest
 
 import hamkor
-from keys.keyfile import read_owner
 from node.api.calls.teamwork import WaitingRequest
 from node.api.request import send
-from protocol.version import Version
 from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import PASSPHRASE, Town, first_screen
 from tests.support.sealed_town import town as town
@@ -162,13 +160,6 @@ def test_sealed_answer_and_the_reply_that_points_to_it_are_withdrawn_together(to
     assert (state_of(town, task), town.page(task, "Karimov").count("[WITHDRAWN]")) == ("open", 2)
     town.carry("mia-hq", "imt-4")
     assert ("Burgut" in town.page(task, "Karimov"), "Burgut" in town.page(task, at="imt-4")) == (True, False)
-
-
-@pytest.mark.parametrize(("version", "count"), [("0.6.0", 2), ("0.7.0", 0), ("0.10.0", 0)])
-def test_sender_is_told_if_the_addressees_node_shows_no_task_and_does_not_ring(town, monkeypatch, version, count):
-    programs = {read_owner(Path("scc-hq/node.key")).public: Version(f"hamkor {version}")}
-    monkeypatch.setattr("node.client.offline.programs", lambda *_: programs)
-    assert town.ok("rfi task --to scc-hq,imt-4 --urgency urgent Post", "Karimov").count("Telephone them") == count
 
 
 @pytest.mark.slow

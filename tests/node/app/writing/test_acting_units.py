@@ -33,7 +33,7 @@ def test_a_script_is_only_warned_for_a_new_record_and_for_a_correction(shared_to
     assert WARNING in shared_town.ok(f"{line}scc-hq", "Karimov")
     _status, record, said = shared_town.run(f"{line}mia-hq", "Karimov")
     assert "cannot read it." not in said
-    assert f"hamkor tell {record[:7]}" in shared_town.ok(f"amend {record.strip()} {name}=scc-hq", "Karimov")
+    assert f"hamkor tell {record[:7]}" in shared_town.ok(f"fix {record.strip()} {name}=scc-hq", "Karimov")
 
 
 @pytest.mark.slow

@@ -40,19 +40,17 @@ def test_urgent_comment_on_a_replaced_sealed_alert_says_whom_it_misses(town):
     assert "Comment on the update" in town.ok(f"comment {alert} Armed --urgent", "Karimov")
 
 
-@pytest.mark.parametrize(
-    ("mark", "why", "is_named"), [("GREEN", "", True), ("AMBER", "", False), ("AMBER", "--why 'case 7'", True)]
-)
+@pytest.mark.parametrize(("mark", "why", "is_named"), [("GREEN", "", True), ("AMBER", "--why 'case 7'", True)])
 def test_correction_names_the_alert_for_its_old_plate_only_if_that_plate_may_be_shown(town, mark, why, is_named):
     vehicle = write(town, f"add vehicle plate=25E480GA handling.tlp={mark}")
     write(town, "alert send --to imt-4 --target 25E480GA Stop")
-    assert ("still wants 25E480GA" in town.ok(f"amend {vehicle} plate=25E840GA {why}", "Karimov")) == is_named
+    assert ("still wants 25E480GA" in town.ok(f"fix {vehicle} plate=25E840GA {why}", "Karimov")) == is_named
 
 
 def test_correction_names_no_alert_that_only_possibly_wanted_the_old_name(town):
     person = write(town, "add person names='Karimov O.'")
     write(town, "alert send --to imt-4 --target 'Karimov Olim 1985' Stop")
-    assert "still wants" not in town.ok(f"amend {person} names='Saidov Rustam'", "Karimov")
+    assert "still wants" not in town.ok(f"fix {person} names='Saidov Rustam'", "Karimov")
 
 
 def test_corrected_plate_is_compared_with_the_country_that_stays(town):

@@ -57,14 +57,16 @@ def test_a_program_lowers_only_the_parts_that_it_names_and_only_on_purpose(share
 )
 def test_a_command_lowers_only_the_parts_that_it_names(shared_town, words, mark):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
-    shared_town.ok(f"amend {car} {words} --allow weaker-mark", "Karimov")
+    shared_town.ok(f"fix {car} {words} --allow weaker-mark --why audit", "Karimov")
     assert mark_of(car) == mark
 
 
 def test_a_person_who_clears_a_part_in_a_form_sees_that_first_and_can_stop(shared_town):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
     with answering("no"):
-        assert "This removes the mark AMBER H2" in shared_town.refused(f"amend {car} --unset handling", "Karimov")
+        assert "This removes the mark AMBER H2" in shared_town.refused(
+            f"fix {car} --unset handling --why audit", "Karimov"
+        )
     session = session_of(why="case 7")
     correction = read_form_correction(session, target_of(session, car, content=True), {"handling": {"tlp": "AMBER"}})
     with as_person("yes") as person:
@@ -92,12 +94,12 @@ def test_a_feed_keeps_a_mark_that_its_rows_stop_mentioning(shared_town):
 def test_a_tie_brings_its_mark_which_outlasts_it_until_the_sources_agency_asks(town):
     seizure, other = add_example(town, "seizure", MARKED), add_example(town, "seizure", "place=Denov")
     exhibit = add("evidence", {**EXHIBIT, "handling": {"review_at": "2036-01-01"}}, "Tosheva")
-    assert "It is marked AMBER H2" in town.ok(f"amend {exhibit} record={seizure}", "Tosheva")
+    assert "It is marked AMBER H2" in town.ok(f"fix {exhibit} record={seizure} --why audit", "Tosheva")
     assert client_of().get(exhibit)["fields"]["handling"] == {**AMBER_H2, "review_at": "2036-01-01"}
-    assert "Only mia" in town.refused(f"amend {exhibit} record={other} --unset handling", "Tosheva")
-    town.ok(f"amend {exhibit} record={other}", "Tosheva")
-    assert "Only mia" in town.refused(f"amend {exhibit} handling.tlp=GREEN", "Tosheva")
-    town.ok(f"amend {exhibit} --unset handling", "Karimov")
+    assert "Only mia" in town.refused(f"fix {exhibit} record={other} --unset handling --why audit", "Tosheva")
+    town.ok(f"fix {exhibit} record={other} --why audit", "Tosheva")
+    assert "Only mia" in town.refused(f"fix {exhibit} handling.tlp=GREEN --why audit", "Tosheva")
+    town.ok(f"fix {exhibit} --unset handling --why audit", "Karimov")
     assert mark_of(exhibit) == "AMBER H2"
     assert "This removes the mark" in town.ok(f"accept {exhibit} --allow weaker-mark", "Tosheva")
     assert mark_of(exhibit) == ""
@@ -117,7 +119,7 @@ def test_an_update_keeps_what_it_leaves_out_and_a_link_to_a_source_marks_too(sha
     other = add("alert", ALERT, "Tosheva")
     shared_town.ok(f"link {other} {update} --relation updates", "Tosheva")
     shared_town.ok(f"link {other} {update} --relation updates --remove", "Tosheva")
-    assert "Only mia" in shared_town.refused(f"amend {other} --unset handling", "Tosheva")
+    assert "Only mia" in shared_town.refused(f"fix {other} --unset handling --why audit", "Tosheva")
 
 
 @pytest.mark.slow
@@ -125,9 +127,9 @@ def test_an_update_keeps_what_it_leaves_out_and_a_link_to_a_source_marks_too(sha
 def test_a_sealed_record_is_tied_only_to_what_its_readers_may_be_shown(town):
     seizure = add_example(town, "seizure", "handling.codes=H1 --to scc-hq --yes")
     wide, narrow = (add("evidence", EXHIBIT, "Tosheva", [to]) for to in ("Aliyev", "Karimov"))
-    assert "only mia may share it" in town.refused(f"amend {wide} record={seizure}", "Tosheva")
-    town.ok(f"amend {narrow} record={seizure}", "Tosheva")
-    assert "Only mia" in town.refused(f"amend {narrow} --unset handling", "Tosheva")
+    assert "only mia may share it" in town.refused(f"fix {wide} record={seizure} --why audit", "Tosheva")
+    town.ok(f"fix {narrow} record={seizure} --why audit", "Tosheva")
+    assert "Only mia" in town.refused(f"fix {narrow} --unset handling --why audit", "Tosheva")
 
 
 @pytest.mark.slow
@@ -135,11 +137,11 @@ def test_a_sealed_record_is_tied_only_to_what_its_readers_may_be_shown(town):
 def test_after_concurrent_corrections_the_strictest_mark_holds_until_somebody_names_it(town):
     car = add("vehicle", {**CAR, "handling": AMBER_H2})
     town.carry("mia-hq", "scc-hq")
-    town.ok(f"amend {car} handling.tlp=GREEN --allow weaker-mark", "Saidov", "scc-hq")
-    town.ok(f"amend {car} handling.review_at=2036-01-01", "Karimov")
+    town.ok(f"fix {car} handling.tlp=GREEN --allow weaker-mark --why audit", "Saidov", "scc-hq")
+    town.ok(f"fix {car} handling.review_at=2036-01-01 --why audit", "Karimov")
     town.carry("scc-hq", "mia-hq")
     assert mark_of(car) == "AMBER H2"
-    town.ok(f"amend {car} handling.review_at=2037-01-01", "Karimov")
+    town.ok(f"fix {car} handling.review_at=2037-01-01 --why audit", "Karimov")
     assert mark_of(car) == "AMBER H2"
-    town.ok(f"amend {car} handling.tlp=GREEN", "Karimov")
+    town.ok(f"fix {car} handling.tlp=GREEN --why audit", "Karimov")
     assert mark_of(car) == "H2"

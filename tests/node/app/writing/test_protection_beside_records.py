@@ -352,7 +352,7 @@ def test_correction_that_adds_the_target_of_a_sealed_alert_to_a_plain_seizure_is
     write(town, "alert send --to mia-hq --target 60C448CC Quiet --sealed --yes")
     seizure = write(town, "add seizure seized_at=2025-03-14 region=UZ-SU items='opium 7 g' --yes")
     assert "Only a sealed alert has named 60C448CC" in town.ok(
-        f"amend {seizure} vehicles=60C448CC --yes --allow sealed-lead", "Karimov"
+        f"fix {seizure} vehicles=60C448CC --yes --allow sealed-lead", "Karimov"
     )
 
 

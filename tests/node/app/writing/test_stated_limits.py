@@ -3,6 +3,7 @@
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
 
@@ -92,7 +93,7 @@ def test_amount_with_two_readings_is_refused_on_every_way_in(town):
     Path("s.json").write_text(json.dumps(seizure))
     for line in ("add seizure --file s.json", "add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=1.250"):
         assert "--allow amount" in town.refused(f"{line} --yes", "Karimov")
-    with pytest.raises(hamkor.RefusedError, match="1.250"):
+    with pytest.raises(hamkor.RefusedError, match=r"1\.250"):
         hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE).add("seizure", seizure)
     Path("s.json").write_text(json.dumps(seizure).replace('"1.250"', "1.250"))
     town.ok("add seizure --file s.json --yes", "Karimov")  # a number has one reading
@@ -102,3 +103,39 @@ def test_feed_with_an_empty_list_of_recipients_publishes_nothing(town):
     rows = {1: {"plate": "85B310KA", "handling": {"tlp": "AMBER", "recipients": []}}}
     with pytest.raises(hamkor.RefusedError):
         hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE).feed("vehicle", rows, source="cars")
+
+
+def test_position_is_found_in_a_photo_within_a_document(town):
+    record = town.json("add case title=T", "Karimov")["ids"][0]
+    for has_position in (True, False):
+        with ZipFile("report.docx", "w", ZIP_DEFLATED) as document:
+            document.writestr("word/document.xml", "<document/>" * 50)
+            document.write(write_photo("p.jpg", has_position=has_position), "word/media/image1.jpeg")
+        assert (town.run(f"attach {record} report.docx --yes", "Karimov")[0] != 0) == has_position
+
+
+@pytest.mark.parametrize("recipients", ["", None, [""]])
+def test_library_never_publishes_a_record_whose_recipients_came_out_empty(town, recipients):
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    with pytest.raises(hamkor.Error, match="readers is empty"):
+        client.add("case", {"title": "T", "handling": {"recipients": recipients}})
+    assert client.add("case", {"title": "T", "handling": {"recipients": recipients}}, to=["mia"]).id
+
+
+def test_imported_mass_of_an_exhibit_is_not_guessed(town):
+    Path("t.csv").write_text("no,object,mass\n1,bag,1.250\n2,box,12\n")
+    Path("m.toml").write_text('[fields]\nexhibit_no = "no"\nobject = "object"\nnet_mass_g = "mass"\n')
+    _status, out, err = town.run("import t.csv --type evidence --map m.toml --yes --json", "Karimov")
+    assert (json.loads(out)["written"], "--allow amount" in out + err) == (1, True)
+
+
+def test_exhibit_goes_to_a_receiver_outside_the_network_only_on_purpose(town):
+    exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=12", "Karimov")["ids"][0]
+    line = f"evidence give {exhibit} --to lab --seal A1 --mass 12"
+    assert "no unit or officer" in town.refused(line, "Karimov")
+    town.ok(f"{line} --outside", "Karimov")
+
+
+def test_revocation_asks_about_a_silent_node_of_a_former_unit(town):
+    town.ok("certify Tosheva --unit scc-south --yes", "scc")
+    assert "may have written at scc-hq" in town.refused("revoke Tosheva --reason left --yes", "scc")

@@ -93,7 +93,7 @@ def test_what_is_marked_now_needs_a_purpose_also_where_it_was_open_then(past: Pa
     record = past.office.write(0, *SEIZURE, "place=Open yard", by=0)
     then = past.attest(FIRST_MS + 7 * DAY_MS // 4)
     assert "Open yard" in past.ok("node-1", then, "show", record)
-    past.office.ok(0, "amend", record, "handling.tlp=AMBER", by=0)
+    past.office.ok(0, "fix", record, "handling.tlp=AMBER", by=0)
     assert "AMBER" in past.run("node-1", then, "show", record)[2]
     assert "Open yard" not in past.ok("node-1", then, "find", "heroin") + past.ok("node-1", then, "history", past.early)
     assert "Open yard" in past.ok("node-1", then, "show", record, "--why", "case 9")

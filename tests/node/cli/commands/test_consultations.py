@@ -182,10 +182,10 @@ def test_watch_tells_what_comes_and_no_word_of_what_is_marked(office: Office, ma
 def test_record_marked_later_is_marked_and_one_marked_no_longer_is_not(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Later", by=0)
     assert "Later" in office.ok(0, "show", record)
-    office.ok(0, "amend", record, 'handling:={"codes":["H1"]}', by=0)
+    office.ok(0, "fix", record, 'handling:={"codes":["H1"]}', by=0)
     assert "H1" in office.run(0, "show", record)[2]
     assert "Later" not in office.run(0, "log", "--limit", "50")[1]
-    office.ok(0, "amend", record, "--unset", "handling", by=0)
+    office.ok(0, "fix", record, "--unset", "handling", by=0)
     assert "Later" in office.ok(0, "show", record)
 
 
@@ -260,9 +260,9 @@ def test_editor_shows_a_marked_record_for_a_purpose_only(
     office: Office, marked: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("EDITOR", "false")
-    assert "--why" in office.run(0, "amend", marked, "--edit", by=0)[2]
+    assert "--why" in office.run(0, "fix", marked, "--edit", by=0)[2]
     before = len(readings(office, 0, marked))
-    office.run(0, "amend", marked, "--edit", "--why", "a slip of the pen", by=0)
+    office.run(0, "fix", marked, "--edit", "--why", "a slip of the pen", by=0)
     rows = readings(office, 0, marked)
     assert (len(rows), rows[0]["command"]) == (before + 1, "amend")
 

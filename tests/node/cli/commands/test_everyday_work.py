@@ -103,8 +103,8 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
     record = office.write(0, *SEIZURE, "place=Sariosiyo posti", by=0)
     office.both(record)
     with office.apart():
-        office.ok(0, "amend", record, "place=Sariosiyo, 2-yo‘lak", by=0)
-        office.ok(1, "amend", record, "place=Sariosiyo, 12-km", "items[0].amount=24.410", by=2)
+        office.ok(0, "fix", record, "place=Sariosiyo, 2-yo‘lak", by=0)
+        office.ok(1, "fix", record, "place=Sariosiyo, 12-km", "items[0].amount=24.410", by=2)
     for at in (0, 1):
         shown = office.ok(at, "conflicts", record[:12])
         assert "Sariosiyo, 2-yo‘lak  (mia/unit-0 officer 0, " in shown
@@ -130,7 +130,7 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
 def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Office) -> None:
     record = office.write(0, *SEIZURE, "concealment=baki", by=0)
     office.both(record)
-    proposal = office.write(1, "amend", record, "concealment=zapas g‘ildirak", by=1)
+    proposal = office.write(1, "fix", record, "concealment=zapas g‘ildirak", by=1)
     office.both(proposal)
     assert office.json(0, "show", record)["fields"]["concealment"] == "baki"
     assert "zapas g‘ildirak  (scc/unit-1 officer 1, " in office.ok(0, "show", record)
@@ -139,12 +139,12 @@ def test_another_agencys_amendment_is_a_proposal_until_it_is_accepted(office: Of
     for at in (0, 1):
         shown = office.json(at, "show", record)
         assert (shown["fields"]["concealment"], shown["proposals"]) == ("zapas g‘ildirak", [])
-    declined = office.write(1, "amend", record, "concealment=qop", by=1)
+    declined = office.write(1, "fix", record, "concealment=qop", by=1)
     office.both(declined)
     office.both(office.write(0, "accept", record, "--decline", "not so", by=0))
     shown = office.json(1, "show", record)
     assert (shown["fields"]["concealment"], shown["proposals"]) == ("zapas g‘ildirak", [])
-    assert "this is a proposal" in office.run(1, "amend", record, "place=x", by=1)[2]
+    assert "this is a proposal" in office.run(1, "fix", record, "place=x", by=1)[2]
 
 
 @pytest.mark.slow
@@ -189,10 +189,10 @@ def test_long_record_is_written_and_amended_in_an_editor(
     monkeypatch.setenv("EDITOR", shlex.join([sys.executable, str(editor)]))
     record = office.write(0, "add", "case", "--edit", by=0)
     assert office.json(0, "show", record)["fields"]["title"] == "Uzun ish"
-    office.ok(0, "amend", record, "--edit", by=0)
+    office.ok(0, "fix", record, "--edit", by=0)
     assert office.json(0, "show", record)["fields"]["title"] == "Uzunroq ish"
     monkeypatch.setenv("EDITOR", "true")
-    status, _, err = office.run(0, "amend", record, "--edit", by=0)
+    status, _, err = office.run(0, "fix", record, "--edit", by=0)
     assert (status, "nothing was changed; nothing was written" in err) == (3, True)
     monkeypatch.setenv("EDITOR", "false")
     assert "the editor exited with 1" in office.run(0, "add", "case", "--edit", by=0)[2]
@@ -219,12 +219,12 @@ def test_long_record_is_written_and_amended_in_an_editor(
 @pytest.mark.ci
 def test_field_is_unset_and_nested_fields_are_changed_in_place(office: Office) -> None:
     record = office.write(0, *SEIZURE, "place=Denov", by=0)
-    office.ok(0, "amend", record, "--unset", "place", "items[1].substance=opium", "items[1].form=plant",
+    office.ok(0, "fix", record, "--unset", "place", "items[1].substance=opium", "items[1].form=plant",
               "items[1].amount=2", "items[1].unit=kg", by=0)  # fmt: skip
     fields = office.json(0, "show", record)["fields"]
     assert "place" not in fields
     assert [item["substance"] for item in fields["items"]] == ["heroin", "opium"]
-    status, _, err = office.run(0, "amend", record, "--unset", "region", "items[0].form=x", by=0)
+    status, _, err = office.run(0, "fix", record, "--unset", "region", "items[0].form=x", by=0)
     assert (status, "region is missing" in err, "items[0].form" in err) == (2, True, True)
 
 

@@ -14,7 +14,7 @@ from node.client import open_node
 from node.client.sealed_access import fetch
 from tests.support.cluster import seeded, until
 from tests.support.hit_network import HitNetwork
-from tests.support.released import released_program, released_store
+from tests.support.released import released_program
 from tests.support.sealed_nodes import files_with
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
@@ -26,7 +26,6 @@ def net(tmp_path_factory: pytest.TempPathFactory) -> Iterator[HitNetwork]:
     program = released_program(tmp_path_factory.getbasetemp())
     made = HitNetwork(tmp_path_factory.mktemp("hits"))
     relay = made.nodes["relay"]
-    released_store(program, relay.home, made.folder / "acts.bundle")
     relay.program = program
     try:
         made.start("relay", "mia-1", "scc-hq")
@@ -248,30 +247,3 @@ def test_two_nodes_write_as_one_and_a_lost_one_is_replaced_under_a_new_key(net: 
         sealed = fetch(net.nodes["mia-2"].home, node, with_hits=True)
     opened = sealed.open(seeded("Umarov")).opened.records.items.values()
     assert [one.entry.key for one in opened if one.entry.kind == "naming"] == [seeded("mia-1").public, second]
-
-
-def test_a_desk_at_a_released_node_has_not_answered_and_answers_once_it_is_upgraded(
-    tmp_path_factory: pytest.TempPathFactory,
-) -> None:
-    program = released_program(tmp_path_factory.getbasetemp(), "3799082")
-    net = HitNetwork(tmp_path_factory.mktemp("upgrade"))
-    relay = net.nodes["relay"]
-    assert net.run("relay", "sss", "desk", "--phone=+998 71 000 00 00", "--yes")[0] == 0
-    relay.program = program
-    try:
-        net.start("relay", "mia-1", "scc-hq")
-        net.set_up_desks()
-        (target,) = net.json("mia-1", "Tosheva", "hit", "01A777BC", "--keep", "--why=x", "--wait=0")["ids"]
-
-        def progress() -> list[str]:
-            return [one["progress"] for one in rows(net, "mia-1", "Tosheva", target)[0]["answers"]]
-
-        until(lambda: progress() == ["done", "done", "none"], 30, "the two that can", 0.2)
-        net.settle()
-        assert relay.ask("find", words="01A777BC")["hits"] == []
-        assert relay.stop() == 0
-        relay.program = None
-        net.start("relay")
-        until(lambda: progress() == ["done"] * 3, 30, "the third", 0.2)
-    finally:
-        net.cluster.stop()

@@ -25,7 +25,7 @@ MISREAD = "Olim Akmalovich Karimov 1985"
 
 @pytest.fixture(scope="module")
 def released(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return released_program(tmp_path_factory.getbasetemp(), "7219bace")
+    return released_program(tmp_path_factory.getbasetemp())
 
 
 @pytest.fixture(scope="module")

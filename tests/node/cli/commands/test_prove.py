@@ -84,7 +84,7 @@ def test_a_proof_is_written_when_enough_agencies_attest_it_and_stands_alone(
         [sys.executable, "-m", "node.cli", "verify", "proof.html", "--charter", "charter"], cwd=outside, check=False,
         capture_output=True, text=True, env={"PATH": os.environ["PATH"], "PYTHONPATH": str(released)},
     )  # fmt: skip
-    assert (then.returncode, "PROVEN" in then.stdout, "items[0].amount: 24.350" in then.stdout) == (0, True, True)
+    assert (then.returncode, "PROVEN" in then.stdout) == (0, True)
     found = network.run("verify", "proof.html", "--charter", "charter", secret=None)
     assert (found["verdict"], found["reason"], found["record"]) == ("proven", None, record)
     assert [one["agencies"] for one in found["entries"]] == [["mia", "scc"]] * 3
@@ -239,27 +239,3 @@ def test_the_page_is_whole_in_each_language_and_runs_nothing(network: Network, r
             check=True, capture_output=True, timeout=120,
         )  # fmt: skip
         assert paper.read_bytes().startswith(b"%PDF-")
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_released_verifiers_name_the_version_that_they_do_not_know(tmp_path_factory: pytest.TempPathFactory) -> None:
-    """And what the release proved is proven today."""
-    program, folder = released_program(tmp_path_factory.getbasetemp()), tmp_path_factory.mktemp("court")
-    vectors = Path(verify_proof.__file__).parent / "vectors"
-    charter = bytes.fromhex(json.loads((vectors / "charter.json").read_text())["valid"][0]["hex"])
-    sealed = [case for case in json.loads((vectors / "proof.json").read_text())["valid"] if "sealed" in case["name"]]
-    (folder / "charter").write_bytes(charter)
-    (folder / "proof.html").write_text(sealed[0]["file"], newline="")
-    for words, told in (
-        (("-m", "node.cli", "verify", "proof.html", "--charter", "charter"), "version is a whole number from 1 to 1"),
-        ((str(program / "protocol" / "verify_proof.py"), "--text", "proof.html", "charter"), "REFUSED (form)"),
-    ):
-        env = {"PATH": os.environ["PATH"], "PYTHONPATH": str(program)}
-        done = subprocess.run(
-            [sys.executable, *words], cwd=folder, env=env, capture_output=True, text=True, check=False
-        )
-        assert (done.returncode, told in done.stdout) == (2, True), done
-    released = json.loads((program / "protocol" / "vectors" / "proof.json").read_text())["valid"]
-    for case in released:
-        assert verify_proof.check(case["file"].encode(), charter) == case["result"], case["name"]

@@ -266,7 +266,7 @@ def test_giver_learns_that_less_was_taken(sit, office):
 def test_what_another_agency_proposes_is_not_told_as_corrected(sit, office):
     record = id_in(sit(0, "add", "seizure", "seized_at=22:40", "region=Buxoro", "items=opium 3 kg liquid"))
     office.settled()
-    office.write(1, "amend", record, "items=opium 4 kg liquid", by=1)
+    office.write(1, "fix", record, "items=opium 4 kg liquid", by=1)
     office.both(office.write(1, "retract", record, "it was tea", by=1))
     office.settled()
     for words in (("show", record), ("news",)):

@@ -40,7 +40,7 @@ pytestmark = pytest.mark.live
 def test_revoked_key_is_void_after_its_cutoff_and_shown_so_everywhere(network: Network) -> None:  # noqa: F811
     good = network.write("tosheva", "add", "case", "title=honest work")
     bad = network.write("tosheva", "add", "case", "title=forged work")
-    network.write("tosheva", "amend", good, "title=changed by a thief")
+    network.write("tosheva", "fix", good, "title=changed by a thief")
     network.write("karimov", "comment", bad, "is this right?")
     said = network.text("--home", "scc", "revoke", "tosheva", "--last", good[:10], "--reason", "laptop stolen", "--key",
                         "scc.key", secret=SECRET)  # fmt: skip
@@ -108,7 +108,7 @@ def test_revoked_admin_takes_down_what_rests_on_its_certificates(network: Networ
 def test_stolen_tells_what_would_change_and_its_command_does_just_that(network: Network) -> None:  # noqa: F811
     first = network.write("tosheva", "add", "case", "title=one", "status=open")
     by_other = network.write("karimov", "add", "case", "title=two", "status=open")
-    network.write("tosheva", "amend", by_other, "title=forged")
+    network.write("tosheva", "fix", by_other, "title=forged")
     forged = network.write("tosheva", "add", "case", "title=three")
     told = network.run("--home", "scc", "stolen", "tosheva", "--last", first[:12], secret=None)
     assert told["signed"] == 3
@@ -311,7 +311,7 @@ def test_step_does_not_wait_for_an_act_that_it_names_and_that_never_comes(networ
     record = network.write("tosheva", "add", "case", "title=one")
     network.pass_on("scc", "mia")
     network.run("--home", "scc", "certify", "karimov.card", "--unit", "imt-5", "--key", "chief.key")
-    step = network.write("tosheva", "amend", record, "title=two")
+    step = network.write("tosheva", "fix", record, "title=two")
     named = network.run("--home", "scc", "show", step, secret=None)["refs"]
     acts = [item["id"] for item in network.run("--home", "scc", "log", "--key", "chief", secret=None)["entries"]]
     assert acts[1] in named

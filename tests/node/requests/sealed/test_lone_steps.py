@@ -43,13 +43,6 @@ def test_statistics_need_no_words_although_a_plain_seizure_has_a_sealed_comment(
     assert [row["mass_g"] for row in writers.ask("stats", by="substance", words=words)["rows"]] == ["5"]
 
 
-def test_node_is_not_told_of_matching_steps_if_they_cannot_add_to_the_answer():
-    writers = Writers()
-    writers.add_step("mia", writers.add("mia", "case"), "comment", "officer", text="Boysun")
-    assert writers.ask("sealed_records", words="Boysun")["rows"] == []
-    assert [request for request in writers.further_requests if "elsewhere" in request] == []
-
-
 def test_own_sealed_comment_does_not_move_a_record_up_in_the_news():
     writers = Writers()
     record = writers.add("scc", "case")

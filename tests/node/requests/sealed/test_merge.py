@@ -45,7 +45,6 @@ def step(step_id, type_name, time_ms, **fields):
         ({"op": "log"}, {"entries": [{"id": FIRST, "kind": "record"}]}),
         ({"op": "returning"}, {"rows": [], "unexamined": 0}),
         ({"op": "find", "plain": True}, {"hits": []}),
-        ({"op": "plain_records"}, {"rows": []}),
     ],
 )
 def test_decrypted_entries_are_not_asked_if_they_can_or_may_add_nothing(request_, plain):
@@ -168,10 +167,9 @@ EMPTY_ANSWERS = {
     [
         ("find", "total unreadable marked_left_out closed", ""),
         ("select", "closed marked_left_out", "alike_ids rows"),
-        ("sealed_records", "marked_left_out", ""),
         ("match_table", "total closed", ""),
         ("returning", "total unexamined", "alerts ends"),
-        ("stats", "same compared uncompared marked_left_out closed", "possibly alike repeated counted"),
+        ("stats", "same uncompared marked_left_out closed", "possibly alike repeated counted"),
         ("stats", "", "uncounted differing"),
         ("same", "", "facts"),
         ("seizure_questions", "", "pairs rows"),
@@ -198,7 +196,7 @@ def test_count_that_only_one_answer_has_is_not_added_up():
     assert merged({"op": "stats"}, plain, decrypted) == plain | {"searched_sealed": 3, "sealed_unread": 0}
 
 
-@pytest.mark.parametrize("op", ["returning", "sealed_records", "match_table", "news", "records", "waiting"])
+@pytest.mark.parametrize("op", ["returning", "match_table", "news", "records", "waiting"])
 def test_rows_of_both_answers_are_listed(op):
     plain_row, decrypted_row = {"id": FIRST, "arrival": 2, "time_ms": 2}, {"id": SECOND, "arrival": 1, "time_ms": 1}
     request, empty = {"op": op, "words": "heroin"}, EMPTY_ANSWERS.get(op, {})

@@ -1,1 +1,0 @@
-"""Code that only programs written for older releases use."""
