@@ -30,7 +30,7 @@ from protocol.limits import (
 
 if TYPE_CHECKING:  # a client only signs, so it should not load the code that admits entries
     from ledger.entries.ingest import Outcome
-    from node.api.calls.imports import ImportAnswer
+    from node.api.calls.tables import ImportAnswer
 
 _HEADER_BYTES = 400  # a generous estimate of an entry's size without its body and refs
 _REF_BYTES = 34

@@ -42,13 +42,13 @@ from node.api.request import send
 from node.client.connection import Node
 from node.home import Home
 from node.requests.elsewhere import add_elsewhere
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.joint_seizures import Below
 from node.requests.sealed.key_sharing import KeyDistributor
 from node.requests.sealed.merge import merge_answer, question
 from node.requests.sealed.open_records import ThreadFinder
-from node.requests.views.reader_names import granted_entries, spaces_for
+from node.requests.sealed.reader_names import granted_entries, spaces_for
 from protocol.acts import Cutoff
 from protocol.card import decode_card_file
 from protocol.charter import Charter

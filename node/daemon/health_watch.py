@@ -12,7 +12,7 @@ from node.engine.events import FaultsChanged, Submitted
 from node.home.health import why_cannot_sign
 from node.home.quota import save_held
 from node.home.write_check import why_unwritable
-from node.requests.views.clocks import clock_view
+from node.requests.status.clocks import clock_view
 from node.system.clock import wall_ms
 from node.text.clock_warnings import is_clock_wrong
 

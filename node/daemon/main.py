@@ -56,7 +56,7 @@ from node.home.lost_store import forget_index, load_or_renew
 from node.home.quota import open_quota
 from node.home.restart import mark_unreadable
 from node.home.store_repair import repair_store
-from node.requests.handlers.stick import take_met_note
+from node.requests.stick import take_met_note
 from node.system.proxy import parse_proxy
 from node.system.systemd import is_supervised, tell_systemd
 from node.text.i18n import _

@@ -6,7 +6,7 @@ from typing import Protocol, cast
 from node.api.arguments import Request
 from node.api.table import RequestSpec, spec_of
 from node.requests.elsewhere import add_elsewhere
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.sealed.merge import merge_answer, question
 from protocol.codec import Value
 from protocol.limits import SEQ_MAX

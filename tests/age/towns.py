@@ -17,7 +17,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 from ledger.search.reviews import DAY_MS
-from node.app.bundles.logged_export import log_marked_export
+from node.app.admin.logged_export import log_marked_export
 from node.cli.terminal.session import TerminalSession
 from node.client.connection import request
 from node.home import open_home

@@ -13,7 +13,7 @@ import pytest
 import hamkor
 from keys.keyfile import read_owner
 from ledger.search.sqlite.projection import SCHEMA_VERSION
-from node.api.calls.inquiries import KnowledgeRequest
+from node.api.calls.auditing import KnowledgeRequest
 from node.api.request import send
 from node.cli.parsing.reading_commands import READING
 from node.client import open_node

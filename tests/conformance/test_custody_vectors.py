@@ -9,7 +9,7 @@ import pytest
 from ledger.records.custody_tags import TagReader
 from node.api.row_duties import holding_units
 from node.home.derived import build_index
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 

@@ -8,7 +8,7 @@ from keys.errors import FormatError, KeyFileError, MarkError, NetworkMismatchErr
 from keys.keyfile import load_key_file
 from keys.mark import Mark
 from keys.signing import PublicKey
-from node.app.bundles.bundle_files import read_heads
+from node.app.admin.bundle_files import read_heads
 from protocol.sealed_file import open_piece
 from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER
 from tests.support.vector_cases import reason_for

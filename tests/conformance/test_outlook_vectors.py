@@ -16,8 +16,8 @@ from ledger.search.sqlite.projection import Projection
 from node.api.calls.checkpoints import ReceiptsRequest
 from node.app.admin.council import deciding_acts, why_not_propose
 from node.client import writing
-from node.requests.handlers.router import RequestRouter
-from node.requests.views.checkpoints import CheckpointRequests
+from node.requests.core.checkpoints import CheckpointRequests
+from node.requests.router import RequestRouter
 from protocol import version
 from protocol.acts import Propose, parse_act, required_capability
 from protocol.body import encode_record, encode_step

@@ -15,7 +15,7 @@ from ledger.search.query import Query
 from ledger.search.reviews import review_ms
 from ledger.search.sqlite.projection import MemoryIndex
 from ledger.search.sqlite.sqlite_index import Search
-from node.requests.views.boards import Boards, receipts_due
+from node.requests.core.boards import Boards, receipts_due
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 

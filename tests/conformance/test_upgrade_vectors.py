@@ -15,7 +15,7 @@ from node.app.network.status import troubles
 from node.home.layout import create_home
 from node.home.lost_store import load_or_renew
 from node.home.settings import Settings
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.status.handler import ledger_status
 from node.text.i18n import use
 from protocol.version import Version, encode_version

@@ -33,10 +33,10 @@ from ledger.entries.ledger import Ledger, create
 from ledger.search.sqlite.projection import Projection
 from node.api.framing import MessageReader, framed
 from node.api.submit import pending_runs, read_run
-from node.app.bundles.bundle_files import HEADS_BYTES_MAX, read_heads
+from node.app.admin.bundle_files import HEADS_BYTES_MAX, read_heads
 from node.app.tables.sheet import is_workbook, sheet_of
 from node.daemon.control.server import REQUEST_BYTES_MAX, Request, _receive_request
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.acts import Certify, encode_act, parse_act
 from protocol.body import encode_address, encode_record, encode_step, parse_address, parse_record, parse_step
 from protocol.bundle import BundleWriter, read_bundle

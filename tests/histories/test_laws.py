@@ -8,17 +8,17 @@ from tests.support.planting import expect_failure, plant
 
 FAULTS = {
     "an update drops the targets": (
-        "node/app/teamwork/alert_updates.py",
+        "node/app/alerts/alert_updates.py",
         "for version in versions for text in names(version.get(name))",
         'for version in versions for text in names(version.get(name)) if name == "to"',
     ),
     "an update drops the precedence": (
-        "node/app/teamwork/alert_updates.py",
+        "node/app/alerts/alert_updates.py",
         'max((version.get("precedence") for version in versions), key=_rank_precedence)',
         "None",
     ),
     "a sealed cancellation leaves the plate wanted": (
-        "node/app/teamwork/alerts.py",
+        "node/app/alerts/alerts.py",
         '"cancelled" if is_cancelled else "replaced") for alert in sequel.ended]',
         '"replaced") for alert in sequel.ended if not is_cancelled]',
     ),
@@ -59,12 +59,12 @@ FAULTS = {
         "value",
     ),
     "the handover waits for all addressees": (
-        "node/app/teamwork/shift_handover.py",
+        "node/app/news/shift_handover.py",
         'unit in alert["to"] and unit not in owing_units',
         "not owing_units",
     ),
     "a list shows one side of a conflict": (
-        "node/requests/views/alert_chain.py",
+        "node/requests/core/alert_chain.py",
         "with_all_sides(alert.fields(), values)",
         "alert.fields()",
     ),

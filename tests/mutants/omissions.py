@@ -24,10 +24,10 @@ AREAS = {
             for name in ("index", "merge", "reader", "joint_seizures", "lone_steps", "open_records")
         ),
     ),
-    "alert cards": ("node/app/teamwork/alert*.py",),
+    "alert cards": ("node/app/alerts/alert*.py",),
     "rings": (
         "node/app/station/rings.py",
-        *(f"node/app/teamwork/{name}.py" for name in ("alarm_cards", "signals", "seizure_matches")),
+        *(f"node/app/alerts/{name}.py" for name in ("alarm_cards", "signals", "seizure_matches")),
     ),
     "fetching": ("node/engine/sync.py",),
     "the copy during an erasure": ("ledger/storage/fresh_copy.py",),

@@ -6,7 +6,7 @@ from keys.signing import SigningKey
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from ledger.search.sqlite.projection import MemoryIndex
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.body import encode_record
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure

@@ -4,7 +4,7 @@ from typing import Any
 
 from ledger.search.reviews import DAY_MS
 from node.requests.dispatch import dispatch_now
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.zone import local
 from tests.support.changing_ledger import ChangingLedger
 

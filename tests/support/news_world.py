@@ -2,7 +2,7 @@
 
 from ledger.entries.ledger import create
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step
 from protocol.entry import Place

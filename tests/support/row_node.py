@@ -6,7 +6,7 @@ It selects nothing by unit or urgency, just as a real node cannot for marked rec
 from hashlib import sha256
 
 from ledger.search.wanted_list import WantedAlert, WantedList, list_all_sought
-from node.app.teamwork.signals import Listener
+from node.app.alerts.signals import Listener
 
 NOW_MS = 1_773_500_000_000  # 14 March 2026, 14:53:20 UTC
 _REQUESTS_MAX = 200  # so that an endless loop fails its test

@@ -9,7 +9,7 @@ from ledger.compartments.people import people
 from ledger.compartments.ring import Ring
 from ledger.search.sqlite.projection import Projection
 from node.requests.elsewhere import add_elsewhere
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.sealed.merge import merge_answer, question
 from node.requests.sealed.reader import SealedReader
 from protocol.acts import Certify

@@ -12,7 +12,7 @@ from ledger.compartments.ring import Ring
 from ledger.search.sqlite.projection import MemoryIndex
 from node.client.sealed_access import Sealed
 from node.requests.backend import merge_sealed_records
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.sealed.merge import question
 from node.requests.sealed.reader import SealedReader
 from protocol.acts import Certify

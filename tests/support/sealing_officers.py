@@ -20,7 +20,7 @@ from node.app.core.session import Session
 from node.app.sealing.parse_readers import Directory
 from node.client.sealed_access import fetch
 from node.home import Home
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.text.notices import notice_of
 from node.text.prompter import Prompter, prompting
 from protocol.card import Card, encode_card_file

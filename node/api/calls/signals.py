@@ -1,6 +1,6 @@
 """Requests for signals: the sightings, urgent comments, urgent requests, answers and seizures that may get a card.
 
-The node only selects. `node/app/teamwork/signals.py` decides whom each concerns.
+The node only selects. `node/app/alerts/signals.py` decides whom each concerns.
 """
 
 from collections.abc import Sequence

@@ -23,8 +23,8 @@ from node.client.connection import open_node
 from node.client.sealed_access import fetch_people
 from node.home import Home
 from node.home.sureness import is_unsure, note_witnessed
-from node.requests.views.key_lookup import one_standing
-from node.requests.views.rows import author_row
+from node.requests.core.key_lookup import one_standing
+from node.requests.core.rows import author_row
 from protocol.acts import Act, Certify, encode_act
 from protocol.charter import Charter
 from protocol.entry import Entry, EntryId

@@ -31,7 +31,7 @@ from node.app.enrolment.new_key import roles_of
 from node.app.sealing.exposure import ExposedRecord, exposed_records
 from node.client import open_node
 from node.home import Home
-from node.requests.views.key_lookup import one_standing
+from node.requests.core.key_lookup import one_standing
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.acts import Certify, encode_act

@@ -15,7 +15,7 @@ from ledger.search.operations import step_operations
 from ledger.search.sqlite.import_notes import NOTES_FILE, are_notes_damaged
 from ledger.storage.damage import Undamaged
 from ledger.storage.layout import stored_id
-from node.app.bundles.logged_export import logged_export
+from node.app.admin.logged_export import logged_export
 from node.app.core.session import Session
 from node.app.core.settled_store import settled_view
 from node.app.core.store import open_reader

@@ -18,14 +18,14 @@ from ledger.records.view import short_id
 from node.api.calls.rows import Author
 from node.app.admin.acts import LogEffects, NoEffectError, effects_on_logs, find_last_entry, sign_as_certifier
 from node.app.admin.cutoffs import wait_for_logs, warn_of_unseen_losses
+from node.app.alerts.alerts import describe_alerts_left
 from node.app.core.files import read_card
 from node.app.core.input_errors import as_usage_error
 from node.app.core.session import Session
 from node.app.core.store import open_reader
-from node.app.teamwork.alerts import describe_alerts_left
 from node.app.writing.returning import describe_voiding, request_for_voiding
-from node.requests.views.key_lookup import one_standing
-from node.requests.views.rows import author_row
+from node.requests.core.key_lookup import one_standing
+from node.requests.core.rows import author_row
 from node.text.notices import Notice
 from protocol.acts import Act, Admit, Approve, Change, Cutoff, Propose, Rekey, Remove, Threshold, encode_act
 from protocol.charter import Agency

@@ -42,7 +42,7 @@ from node.app.reading.purpose import consult
 from node.app.sealing.exposure import ExposedRecord
 from node.app.writing.returning import describe_voiding, request_for_voiding
 from node.client.local_index import up_to_date
-from node.requests.views.rows import entry_row, standing_row
+from node.requests.core.rows import entry_row, standing_row
 from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.notices import Notice

@@ -22,11 +22,11 @@ from node.app.case_contents.open_items import CaseTask, list_open_items
 from node.app.case_contents.pursuit import Pursuit, load_pursuit
 from node.app.cases.removed_members import find_removed_ids
 from node.app.core.session import Session
+from node.app.exhibits.exhibits import describe_holder, move_doubts
 from node.app.records.drug_totals import add_up_drugs
 from node.app.records.show import displayed_fields
 from node.app.subjects.associates import Associate, count_associates
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.exhibits import describe_holder, move_doubts
 from node.client import Node
 from node.text.case_handovers import CaseHandoverFact, list_case_handover_facts
 from node.text.changes import describe_exhibit_handover_differences, with_caveat

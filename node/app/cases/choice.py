@@ -10,9 +10,9 @@ from node.api.case_rows import case_status
 from node.app.cases.listing import case_title, list_cases
 from node.app.core.interaction import Unranked, choose, offer_first
 from node.app.core.session import Session
-from node.app.ids.typed_ids import typed_id
 from node.app.reading.all_matches import find_all
 from node.app.reading.reader import open_reading
+from node.app.reading.typed_ids import typed_id
 from node.app.subjects.events import describe_event
 from node.app.subjects.likely_pairs import describe_person_record
 from node.app.subjects.person_ties import is_standing_person

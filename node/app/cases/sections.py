@@ -6,9 +6,9 @@ from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.open_items import describe_conflicts
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
+from node.app.news.inbox import describe_owing_units
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent, describe_event
-from node.app.teamwork.inbox import describe_owing_units
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import label, page_lines, value_text

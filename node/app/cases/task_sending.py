@@ -12,8 +12,8 @@ from ledger.records.field_values import named_officer, names
 from node.app.core.interaction import DeclinedError, QuestionKind, confirmed, insist, notify
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
+from node.app.questions.sending import Audience, declined, message_text, settle_audience, stated_fields
 from node.app.reading.case_links import PART_OF
-from node.app.teamwork.sending import Audience, declined, message_text, settle_audience, stated_fields
 from node.app.writing.change import RecordChange
 from node.app.writing.marks import take_marks
 from node.app.writing.path import WriteBatch, write_changes

@@ -13,7 +13,7 @@ from keys.keyfile import COSTS, KdfCost, read_owner
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
 from keys.translatable import translatable
 from ledger.authority.evaluate import Authority, Standing
-from node.api.calls.imports import ImportAnswer, ImportRequest
+from node.api.calls.tables import ImportAnswer, ImportRequest
 from node.api.request import send
 from node.app.core.files import write_key
 from node.app.core.input_errors import as_usage_error

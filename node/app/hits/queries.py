@@ -33,9 +33,9 @@ from node.app.core.session import Session
 from node.app.reading.sealed import note_reading
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch, fetch_keys, parse_valid_entries
+from node.requests.core.rows import author_row
 from node.requests.sealed.hit_records import SourceRecords
 from node.requests.sealed.hit_rows import FindAuthor, hits_view
-from node.requests.views.rows import author_row
 from node.system.clock import now, wall_ms
 from protocol.compartment import Definition, Grantee, hit_definition
 from protocol.entry import EntryId

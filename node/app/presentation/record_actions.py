@@ -19,10 +19,10 @@ from node.api.row_duties import is_held_by, pending_gives, units_owing
 from node.app.cases.case_file import CaseFile
 from node.app.cases.membership import is_in_a_case
 from node.app.core.session import Session
+from node.app.exhibits.exhibits import can_give, list_gives_to_call_off, takeable_gives
+from node.app.presentation.steps import available_steps
 from node.app.subjects.identity import mentions_in
 from node.app.submission.next_steps import find_own_stop
-from node.app.teamwork.exhibits import can_give, list_gives_to_call_off, takeable_gives
-from node.app.teamwork.steps import available_steps
 from node.client import Node
 from node.text.record_state import has_ended, sender_name
 from protocol.schema import type_names

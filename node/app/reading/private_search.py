@@ -17,7 +17,7 @@ from node.client import Node
 from node.client.local_index import open_node_index
 from node.client.sealed_access import DecryptedView, fetch
 from node.home.layout import is_closed
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.codec import Value
 
 

@@ -10,7 +10,7 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.core.session import Session
 from node.app.writing.target import Target, target_of
 from node.app.writing.twin_replies import find_twin_replies
-from node.requests.views.named_step import describe_named_step
+from node.requests.records.named_step import describe_named_step
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.schema import statement_steps

@@ -78,7 +78,7 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
 
 def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:
     """Say that no entry was found, which nodes are not heard from, and which ids are similar."""
-    from node.app.ids.suggestions import nearest_ids  # imported late: it is rarely needed
+    from node.app.reading.suggestions import nearest_ids  # imported late: it is rarely needed
 
     notices = not_found_notices(node)
     if similar_ids := nearest_ids(node, id_prefix):

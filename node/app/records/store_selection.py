@@ -8,7 +8,7 @@ from node.app.reading.gaps import add_node_faults
 from node.app.reading.purpose import consult
 from node.client import Node
 from node.client.local_index import up_to_date
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 
 
 def select_in_store(session: Session, node: Node, request: SelectRequest) -> SelectAnswer:

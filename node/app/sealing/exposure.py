@@ -11,7 +11,7 @@ from node.api.calls.rows import Author
 from node.api.request import send
 from node.app.core.session import Session
 from node.client.sealed_access import fetch
-from node.requests.views.reader_names import compartment_text
+from node.requests.sealed.reader_names import compartment_text
 
 
 class ExposedRecord(TypedDict):

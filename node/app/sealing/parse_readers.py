@@ -20,7 +20,7 @@ from ledger.compartments.scope import compartment, has_lost_owner
 from ledger.compartments.teams import agencies
 from node.client import Node
 from node.client.sealed_access import Sealed, team_words
-from node.requests.views.reader_names import list_text, reader_text
+from node.requests.sealed.reader_names import list_text, reader_text
 from protocol.compartment import Definition, Grantee, list_name
 
 

@@ -30,7 +30,7 @@ from node.app.sealing.reader_text import grantees_text
 from node.app.sealing.seal import clarify_typed_names, unconfirmed_readers_error
 from node.client.sealed_access import fetch, fetch_keys
 from node.requests.sealed.key_reports import crossing_rows
-from node.requests.views.reader_names import compartment_text, former_rows, grantee_rows, list_text, reader_text
+from node.requests.sealed.reader_names import compartment_text, former_rows, grantee_rows, list_text, reader_text
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.compartment import Definition, Grantee, list_definition

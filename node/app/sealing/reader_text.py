@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from ledger.compartments.catalogue import Catalogue
 from ledger.compartments.lists import members_of
 from node.client.sealed_access import Sealed
-from node.requests.views.reader_names import list_text, names_of, reader_text
+from node.requests.sealed.reader_names import list_text, names_of, reader_text
 from node.text.i18n import _
 from protocol.compartment import Definition, Grantee, list_name
 

@@ -24,7 +24,7 @@ from node.app.sealing.reader_text import describe_readers
 from node.app.sealing.sealed_writing import seal
 from node.client import Node
 from node.client.sealed_access import Sealed, fetch_keys
-from node.requests.views.reader_names import list_text, reader_text
+from node.requests.sealed.reader_names import list_text, reader_text
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import current_prompter

@@ -23,8 +23,8 @@ from node.app.core.interaction import QuestionKind, YesOrNo, can_ask, confirmed,
 from node.app.core.results import WriteResult
 from node.app.core.sealed_signing import sign_drafts
 from node.app.core.session import Session
-from node.app.ids.suggestions import no_such
 from node.app.reading.sealed import cannot_decrypt_error, note_reading
+from node.app.reading.suggestions import no_such
 from node.app.sealing.inherited_limits import check_inherited_limits, stays_in_agency, warn_of_mentioned_limits
 from node.app.sealing.parse_readers import build_directory
 from node.app.sealing.seal import (
@@ -40,8 +40,8 @@ from node.client import Node
 from node.client.sealed_access import DecryptedView
 from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
 from node.client.writing import date_for_sealing
-from node.requests.views.reader_names import compartment_text
-from node.requests.views.rows import writer_row
+from node.requests.core.rows import writer_row
+from node.requests.sealed.reader_names import compartment_text
 from node.text.formatting import when, who_of
 from node.text.i18n import _
 from node.text.labels import type_label

@@ -16,7 +16,7 @@ from keys.errors import FormatError, HamkorError, LocalError, RemoteError, Stora
 from keys.files import delete_durably, owned_file
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
-from node.api.calls.imports import ImportRequest
+from node.api.calls.tables import ImportRequest
 from node.api.request import send
 from node.app.stick.attached import Attached
 from node.app.stick.statements import KnownWords

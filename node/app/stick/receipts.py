@@ -12,16 +12,16 @@ from ledger.entries.causal_past import acts_to_name, certificate_to_name
 from ledger.entries.clock_check import find_clock_problem
 from ledger.entries.ledger import Ledger
 from ledger.entries.shortfall import count_lacking
-from node.api.calls.imports import StickRequest
 from node.api.calls.status import StatusRequest
+from node.api.calls.tables import StickRequest
 from node.api.submit import BATCH_MAX, naming, pending_runs, sign_batch, submit_answer
 from node.app.stick.statements import KnownWords
 from node.client.offline import open_direct
 from node.home import Home
 from node.home.lost_store import complete
-from node.requests.handlers.stick import leave_met_note
-from node.requests.views.boards import receipts_due
-from node.requests.views.rows import doubt_row
+from node.requests.core.boards import receipts_due
+from node.requests.core.rows import doubt_row
+from node.requests.stick import leave_met_note
 from node.system.clock import wall_ms
 from node.text.clock_warnings import describe_clock_doubt
 from protocol.body import encode_step

@@ -25,7 +25,7 @@ from keys.keyfile import read_owner
 from keys.signing import PublicKey, SigningKey
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
-from node.api.calls.imports import StickKeyRequest, StickRequest
+from node.api.calls.tables import StickKeyRequest, StickRequest
 from node.api.errors import not_understood
 from node.api.request import send
 from node.app.core.store import open_reader
@@ -43,8 +43,8 @@ from node.home import Home
 from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
 from node.home.sureness import mark_sure
-from node.requests.handlers.stick import has_met_note
-from node.requests.views.boards import RECEIPTED, URGENT_AGE_MS
+from node.requests.core.boards import RECEIPTED, URGENT_AGE_MS
+from node.requests.stick import has_met_note
 from node.system.clock import wall_ms
 from protocol.limits import STICK_BYTES_MIN
 from protocol.stick import PartKind, StickWriter, box_pad, open_stick

@@ -22,7 +22,7 @@ from node.app.forms.questions import DAY_ONLY_FIELDS, Answers, Question
 from node.app.forms.regions import place_of
 from node.app.forms.split_answers import PEOPLE_FIELDS, split_list
 from node.app.forms.value_readers import describe_kept_words
-from node.app.ids.record_ids import resolve_plate_or_phone, whole_ids
+from node.app.reading.record_ids import resolve_plate_or_phone, whole_ids
 from node.app.writing.addressees import ADDRESSED, check_units, expand_every_unit
 from node.text.field_problems import problem_message
 from protocol.codec import Value

@@ -7,7 +7,7 @@ from keys.errors import UsageError
 from ledger.records.same_person import PERSON_RELATIONS
 from ledger.search.language.folding import fold
 from node.app.core.session import Session
-from node.app.ids.record_ids import resolve_plate_or_phone
+from node.app.reading.record_ids import resolve_plate_or_phone
 from node.app.writing.target import target_of
 from node.text.labels import relation_label
 from protocol.codec import Value

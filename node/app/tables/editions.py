@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.records.imported import describe_edition
-from node.api.calls.imports import EditionRow
+from node.api.calls.tables import EditionRow
 from node.app.core.interaction import QuestionKind, YesOrNo, accepts, notify
 from node.app.core.session import Session
 from node.app.tables.importing.guards import import_turn

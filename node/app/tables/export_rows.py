@@ -21,8 +21,8 @@ from node.api.calls.rows import (
 from node.api.case_rows import case_status
 from node.api.masking import hide
 from node.api.row_state import update_state
-from node.requests.views.rows import conflict_rows, link_rows, plain_fields, writer_row
-from node.requests.views.states import state_row
+from node.requests.core.rows import conflict_rows, link_rows, plain_fields, writer_row
+from node.requests.records.state_rows import state_row
 
 if TYPE_CHECKING:
     from protocol.codec import Value

@@ -22,7 +22,7 @@ from node.app.sealing.share import (
 from node.app.writing.change import AgreedSharing
 from node.app.writing.takeover import read_all_for_writing
 from node.client.sealed_access import DecryptedView
-from node.requests.views.reader_names import compartment_text
+from node.requests.sealed.reader_names import compartment_text
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import id_and_name

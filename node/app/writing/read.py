@@ -23,8 +23,8 @@ from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
 from node.app.forms.value_readers import move_words_to_text
-from node.app.ids.record_ids import whole_ids
 from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, requalify, with_words
+from node.app.reading.record_ids import whole_ids
 from node.app.writing.addressees import expand_every_unit
 from node.app.writing.change import RecordChange, apply_step
 from node.app.writing.target import Target

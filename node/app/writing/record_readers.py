@@ -28,7 +28,7 @@ from node.app.sealing.share import check_may_share, tell_command
 from node.app.writing.addressees import ADDRESSED
 from node.app.writing.sources import RecordSource
 from node.client.sealed_access import DecryptedView, Sealed, fetch, fetch_keys
-from node.requests.views.reader_names import compartment_text
+from node.requests.sealed.reader_names import compartment_text
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value

@@ -23,7 +23,7 @@ STEP_EFFECTS: Final = {
     "alert": {
         "ack": "ledger.records.workflow",
         "end": "ledger.records.document",
-        "sighting": "node.app.teamwork.sightings",
+        "sighting": "node.app.alerts.sightings",
     },
     "asset": dict.fromkeys(("move", "service"), "ledger.records.document"),
     "case": dict.fromkeys(("transfer", "takeover", "recall", "reject"), "ledger.records.case_words"),
@@ -31,7 +31,7 @@ STEP_EFFECTS: Final = {
         **dict.fromkeys(("give", "take", "recall", "reject", "reclaim"), "ledger.records.exhibits"),
         **dict.fromkeys(("result", "account"), "ledger.records.exhibit_accounts"),
     },
-    "inject": {"score": "node.requests.views.boards"},
+    "inject": {"score": "node.requests.core.boards"},
     "intel": {"grade": ONLY_SHOWN},
     "rfi": dict.fromkeys(("ack", "reply", "refuse", "delay"), "ledger.records.workflow"),
     "sop": {"ack": "ledger.records.workflow"},

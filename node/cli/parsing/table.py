@@ -31,7 +31,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "history": CommandRow(
         "look", "commands.read.history", noted("show who changed which field and when, with the earlier values")
     ),
-    "news": CommandRow("look", "commands.teamwork.news", noted("show what has arrived since you last looked")),
+    "news": CommandRow("look", "commands.news.news", noted("show what has arrived since you last looked")),
     "watch": CommandRow("look", "commands.read.watch", noted("print new hits as they arrive")),
     "wanted": CommandRow(
         "look", "commands.read.wanted", noted("list the plates, phones and names in all active alerts")
@@ -76,7 +76,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     ),
     "review": CommandRow(
         "more",
-        "commands.teamwork.review",
+        "commands.news.review",
         noted("list records due for review; keep them with a reason, or erase them"),
     ),
     "erase": CommandRow(
@@ -91,20 +91,20 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         noted("unlock your key for a shift, so that no command asks for its passphrase"),
     ),
     "lock": CommandRow("trust", "commands.trust.lock", noted("lock your key before the shift ends")),
-    "ask": CommandRow("units", "commands.teamwork.ask", noted("ask another unit; the answer appears in your news")),
-    "reply": CommandRow("units", "commands.teamwork.reply", noted("answer another unit's question")),
+    "ask": CommandRow("units", "commands.questions.ask", noted("ask another unit; the answer appears in your news")),
+    "reply": CommandRow("units", "commands.questions.reply", noted("answer another unit's question")),
     "alert": CommandRow(
-        "units", "commands.teamwork.alert", noted("send alerts to units, and see who has received and read them")
+        "units", "commands.alerts.alert", noted("send alerts to units, and see who has received and read them")
     ),
     "op": CommandRow(
-        "units", "commands.teamwork.op", noted("plan operations, and see whether two overlap in place and time")
+        "units", "commands.operations.op", noted("plan operations, and see whether two overlap in place and time")
     ),
     "evidence": CommandRow(
-        "units", "commands.teamwork.evidence", noted("register exhibits and their handovers, confirmed by both sides")
+        "units", "commands.exhibits.evidence", noted("register exhibits and their handovers, confirmed by both sides")
     ),
     "handover": CommandRow(
         "units",
-        "commands.teamwork.handover",
+        "commands.news.handover",
         noted("print a summary for the next shift: open questions, current operations, exhibits held, changes"),
     ),
     "hit": CommandRow(
@@ -120,15 +120,15 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     ),
     "rfi": CommandRow(
         "units",
-        "commands.teamwork.rfi",
+        "commands.questions.rfi",
         noted("manage requests for information; the deadline runs from receipt: 8 h, 3 days or 7 days"),
     ),
     "sop": CommandRow(
-        "units", "commands.teamwork.sop", noted("manage standing procedures, and see who has acknowledged them")
+        "units", "commands.questions.sop", noted("manage standing procedures, and see who has acknowledged them")
     ),
-    "asset": CommandRow("units", "commands.teamwork.asset", noted("track equipment: who holds it, and its condition")),
-    "roster": CommandRow("units", "commands.teamwork.roster", noted("keep the roster of who serves where")),
-    "sitrep": CommandRow("units", "commands.teamwork.sitrep", noted("write and read the situation reports of units")),
+    "asset": CommandRow("units", "commands.exhibits.asset", noted("track equipment: who holds it, and its condition")),
+    "roster": CommandRow("units", "commands.operations.roster", noted("keep the roster of who serves where")),
+    "sitrep": CommandRow("units", "commands.operations.sitrep", noted("write and read the situation reports of units")),
     "audit": CommandRow(
         "check", "commands.audit.audit", noted("check every signature chain, trusting only the charter")
     ),

@@ -39,16 +39,16 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         return _print_welcome(session)
     # Imported late: a machine without a node, and a mistyped command, need none of this.
     from node.api.calls.status import StatusRequest
+    from node.app.alerts.signal_cards import load_signal_cards
     from node.app.core.kept_entries import send_kept_entries
     from node.app.hits.news import read_hit_news
     from node.app.network.freshness import check_freshness
+    from node.app.news.decisions import count_reviews_due
+    from node.app.news.endings import list_endings, load_lapsing_alerts
+    from node.app.news.inbox import load_inbox
+    from node.app.news.news import certificate_notices
+    from node.app.questions.waiting import ScreenLimits, own_unit
     from node.app.reading.reader import open_reading
-    from node.app.teamwork.decisions import count_reviews_due
-    from node.app.teamwork.endings import list_endings, load_lapsing_alerts
-    from node.app.teamwork.inbox import load_inbox
-    from node.app.teamwork.news import certificate_notices
-    from node.app.teamwork.signal_cards import load_signal_cards
-    from node.app.teamwork.waiting import ScreenLimits, own_unit
     from node.cli.views.endings import ending_lines
     from node.cli.views.gaps import doubt_lines
     from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
@@ -191,7 +191,7 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
     # Imported late: the first screen needs neither, and the second loads the search code.
-    from node.app.ids.typed_ids import typed_id
+    from node.app.reading.typed_ids import typed_id
     from node.cli.toplevel.command_words import commands_called
 
     similar = (commands_called(word) if can_ask() else []) or near(word, COMMANDS)

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from ledger.search.sqlite.import_notes import NOTES_FILE
-from node.api.calls.imports import ImportAnswer
+from node.api.calls.tables import ImportAnswer
 from node.api.incomplete import STATUS
 from node.cli.terminal.output import alarm, note, print_json, say
 from node.cli.terminal.prompter import print_notices

@@ -1,6 +1,6 @@
 """Lay out the handovers of cases for the news at a terminal."""
 
-from node.app.teamwork.case_handovers import CaseNews, WaitingCase
+from node.app.news.case_handovers import CaseNews, WaitingCase
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.case_handovers import describe_offer, describe_wait
 from node.text.summaries import row_text, with_protections

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from node.app.teamwork.endings import Ending
+from node.app.news.endings import Ending
 from node.cli.terminal.output import bold, red, terminal_width
 from node.cli.views.news_lines import with_command_at_edge
 from node.text.cut_list import cut_list

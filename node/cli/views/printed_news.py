@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from node.app.teamwork.case_handovers import CaseHandovers, CaseNews
-from node.app.teamwork.inbox import InboxRow, OfficerInbox, inbox_row
-from node.app.teamwork.signal_cards import SignalCard
+from node.app.alerts.signal_cards import SignalCard
+from node.app.news.case_handovers import CaseHandovers, CaseNews
+from node.app.news.inbox import InboxRow, OfficerInbox, inbox_row
 from node.cli.views.news_lines import pressing_sections
 from node.cli.views.signal_card_lines import leave_out_shown_steps, select_printed_cards, urgent_section
 

@@ -2,7 +2,7 @@
 
 from typing import Final, cast
 
-from node.api.calls.inquiries import KnowledgeAnswer, KnowledgeEvent, NamingRecord
+from node.api.calls.auditing import KnowledgeAnswer, KnowledgeEvent, NamingRecord
 from node.api.calls.readings import ConsultationsAnswer, LoggedReading, ReadingRow
 from node.cli.terminal.output import red, say
 from node.text.formatting import abbreviate_list, when, who_of

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterable
 
-from node.app.teamwork.alert_card_changes import choose_word
-from node.app.teamwork.alert_cards import AlertCard
-from node.app.teamwork.inbox import InboxRow, OfficerInbox
-from node.app.teamwork.signal_cards import SignalCard
+from node.app.alerts.alert_card_changes import choose_word
+from node.app.alerts.alert_cards import AlertCard
+from node.app.alerts.signal_cards import SignalCard
+from node.app.news.inbox import InboxRow, OfficerInbox
 from node.cli.terminal.output import bold, hanging_lines, red
 from node.text.i18n import _
 from node.text.labels import code_label

@@ -15,9 +15,9 @@ from node.daemon.health_watch import own_clock
 from node.engine.link_choice import is_metered
 from node.home.last_seen import cut_off_ms
 from node.home.layout import why_settings_are_invalid
+from node.requests.core.rows import author_row
+from node.requests.core.sources import Sources
 from node.requests.status.handler import IndexFacts, failed_part, failed_parts, find_waiting_readings, ledger_status
-from node.requests.views.rows import author_row
-from node.requests.views.sources import Sources
 from node.system.clock import now, wall_ms
 from node.text.clock_warnings import is_clock_wrong
 from protocol.limits import CLOCK_OFF_MS

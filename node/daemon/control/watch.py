@@ -13,8 +13,8 @@ from node.api.request import as_value
 from node.api.table import spec_of
 from node.daemon.indexer.process import Indexing
 from node.requests.backend import Backend, SendItems, count_unopened, count_unsearched, merge_sealed_records
+from node.requests.core.rows import held_log_rows
 from node.requests.dispatch import fault_notes
-from node.requests.views.rows import held_log_rows
 from node.requests.watched_records import WatchedRecords
 from protocol.limits import SEQ_MAX
 

@@ -13,7 +13,7 @@ import trio
 from keys.signing import PublicKey
 from node.daemon.support.signal import RepeatingEvent
 from node.engine.peer import Peer
-from node.requests.handlers.outbox import UnsentEntries
+from node.requests.writing.outbox import UnsentEntries
 from protocol.entry import Entry
 from protocol.message import Probe, encode_message
 

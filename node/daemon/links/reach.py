@@ -16,8 +16,8 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.search.index import Index
 from node.engine.routes import RouteTable
+from node.requests.core.checkpoints import CheckpointRequests
 from node.requests.status.checkpoint_lines import late_from_ms
-from node.requests.views.checkpoints import CheckpointRequests
 from node.system.clock import mono_ns, wall_ms
 from protocol.body import time_of
 

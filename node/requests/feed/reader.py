@@ -14,7 +14,7 @@ from node.api.feed_cursor import parse_cursor
 from node.api.request import Purpose
 from node.api.table import spec_of
 from node.requests.backend import Backend, count_unopened, merge_sealed_records
-from node.requests.handlers.changed_ids import ChangedIds, ChangedIdsRequest
+from node.requests.changed_ids import ChangedIds, ChangedIdsRequest
 
 _ATTEMPTS: Final = 3
 

@@ -28,7 +28,7 @@ from node.api.calls.status import UnopenedAtDesk
 from node.requests.sealed.hit_records import SourceRecords
 from node.requests.sealed.hit_rows import hits_view
 from node.requests.sealed.reader import ReaderSnapshot, SealedReader
-from node.requests.views.reader_names import spaces_for
+from node.requests.sealed.reader_names import spaces_for
 from protocol.compartment import Definition, hit_definition, is_for_hits
 from protocol.entry import EntryId
 from protocol.hit import HIT_KINDS, encode_hit, hit_kind_of

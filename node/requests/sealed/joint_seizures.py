@@ -28,10 +28,10 @@ from node.api.calls.seizures import (
 )
 from node.api.request import Purpose
 from node.api.table import Joins, spec_of
-from node.requests.handlers import seizures
+from node.requests.core.sources import Sources
 from node.requests.readings.marked_search import compare_amounts
-from node.requests.views.same_event import InPlain, read_same
-from node.requests.views.sources import Sources
+from node.requests.search import seizures
+from node.requests.search.same_event import InPlain, read_same
 from protocol.codec import Value
 
 Below = Callable[[Request], Value]  # answers a request from the indexes below this one; None if it cannot

@@ -12,8 +12,8 @@ from ledger.compartments.scope import effective_changes
 from node.api.calls.rows import KeysAwaited
 from node.api.calls.sealed import CrossedListChange, ListChange
 from node.api.calls.status import ReaderLackingKeys, SoleReader
-from node.requests.views.reader_names import list_text, reader_text
-from node.requests.views.rows import author_row
+from node.requests.core.rows import author_row
+from node.requests.sealed.reader_names import list_text, reader_text
 from protocol import list_limits
 from protocol.compartment import Addition, Definition
 from protocol.entry import EntryId

@@ -15,9 +15,9 @@ from ledger.search.query import Query
 from node.api.arguments import Request
 from node.api.calls.search import FindRequest
 from node.api.table import Joins
-from node.requests.handlers.search import parse_search
+from node.requests.core.sources import Sources
 from node.requests.sealed.open_records import DecryptedRecords
-from node.requests.views.sources import Sources
+from node.requests.search.search import parse_search
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX

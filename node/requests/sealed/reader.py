@@ -44,6 +44,7 @@ from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
 from node.api.table import Joins, spec_of
+from node.requests.core.rows import author_row
 from node.requests.sealed.index import DecryptedIndex, DecryptionKeys
 from node.requests.sealed.key_reports import (
     awaited_view,
@@ -53,9 +54,8 @@ from node.requests.sealed.key_reports import (
     sole_readers_view,
 )
 from node.requests.sealed.key_sharing import KeyDistributor, UnsharedKeys
-from node.requests.views.reader_names import DefiningEntry, access_view, granted_entries, spaces_for
-from node.requests.views.rows import author_row
-from node.requests.views.sealed_rows import first_forks
+from node.requests.sealed.reader_names import DefiningEntry, access_view, granted_entries, spaces_for
+from node.requests.sealed.sealed_rows import first_forks
 from protocol.codec import Value
 from protocol.compartment import Definition, Space, is_for_hits, parse_readers
 from protocol.compartment import definition as definition_of

@@ -16,12 +16,12 @@ from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.scrub import why_stopped_node_is_unwiped
 from node.home.write_check import why_unwritable
+from node.requests.core.rows import author_row, held_log_rows
+from node.requests.core.sources import Sources
+from node.requests.members.teams import teams_view
 from node.requests.readings.journal import ReadingJournal
+from node.requests.status.clocks import clock_view
 from node.requests.status.void_records import find_void_records
-from node.requests.views.clocks import clock_view
-from node.requests.views.rows import author_row, held_log_rows
-from node.requests.views.sources import Sources
-from node.requests.views.teams import teams_view
 from node.system.clock import wall_ms
 from protocol.limits import ROOT_ENTRIES_MAX
 

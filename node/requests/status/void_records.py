@@ -7,8 +7,8 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import fold_steps
 from ledger.search.operations import list_uncounted, step_operations
 from node.api.calls.status import WRITTEN_AGAIN, VoidRecord, VoidRecords
-from node.requests.views.rows import entry_row
-from node.requests.views.sources import Sources
+from node.requests.core.rows import entry_row
+from node.requests.core.sources import Sources
 from protocol import list_limits
 from protocol.entry import Entry
 

@@ -26,9 +26,9 @@ from node.app.core.session import Session
 from node.app.network.delivery import delivery_notice
 from node.app.network.overview import unreachable_units
 from node.app.network.status import status_notice, trouble_notices
+from node.app.news.news import certificate_notices
 from node.app.presentation.record_names import load_record_names
 from node.app.reading.reader import ReadingNode
-from node.app.teamwork.news import certificate_notices
 from node.client import Node
 from node.client.delivery import unsent_notice
 from node.client.running_program import warn_if_not_restarted

@@ -6,12 +6,12 @@ from starlette.responses import Response
 
 from node.api.calls.records import ShowRequest
 from node.api.request import send
+from node.app.alerts import alarm_cards
 from node.app.core.input_errors import parse_id_prefix
+from node.app.news.decisions import load_decisions
 from node.app.operations.overlaps import load_overlaps
+from node.app.questions.waiting import count_unlisted_duties, is_duty, own_unit, unlisted_work
 from node.app.reading.reader import ReadingNode
-from node.app.teamwork import alarm_cards
-from node.app.teamwork.decisions import load_decisions
-from node.app.teamwork.waiting import count_unlisted_duties, is_duty, own_unit, unlisted_work
 from node.client import Node
 from node.web.core.request import PageCall, Responder
 from node.web.screens.typed import forget_erased_forms

@@ -9,18 +9,18 @@ from starlette.responses import Response
 
 from keys.errors import UsageError
 from ledger.records.field_values import names
+from node.app.alerts.alert_ends import load_chain
+from node.app.alerts.alert_updates import list_kept_fields, list_replaced_alerts
+from node.app.alerts.alerts import send_alert
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.named_marks import list_edited_parts
 from node.app.core.results import WriteResult
 from node.app.forms.questions import Question
 from node.app.merging.three_way import ThreeWayMerge
+from node.app.questions.sending import Audience
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
 from node.app.submission.all_fields import all_questions
 from node.app.submission.answers import move_plate_words
-from node.app.teamwork.alert_ends import load_chain
-from node.app.teamwork.alert_updates import list_kept_fields, list_replaced_alerts
-from node.app.teamwork.alerts import send_alert
-from node.app.teamwork.sending import Audience
 from node.app.writing.path import write_changes
 from node.app.writing.target import Target, target_of
 from node.system.clock import wall_ms

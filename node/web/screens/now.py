@@ -11,19 +11,19 @@ from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup
 from node.api.calls.seizures import StatsRequest
 from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import send
+from node.app.alerts.alarm_cards import AlarmCards
+from node.app.alerts.signal_cards import SignalCard, reveal_marked
 from node.app.core.interaction import notify
 from node.app.core.kept_entries import send_kept_entries
 from node.app.core.results import WriteResult
 from node.app.forms.points import describe_vicinity
 from node.app.hits.summaries import target_text
+from node.app.news.decisions import load_decisions
+from node.app.news.endings import list_endings, load_lapsing_alerts
+from node.app.news.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
+from node.app.news.news import reader_list_notices
+from node.app.questions.waiting import ScreenLimits, count_unlisted_duties, own_unit
 from node.app.records.local_cleanup import forget_erased_locally
-from node.app.teamwork.alarm_cards import AlarmCards
-from node.app.teamwork.decisions import load_decisions
-from node.app.teamwork.endings import list_endings, load_lapsing_alerts
-from node.app.teamwork.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
-from node.app.teamwork.news import reader_list_notices
-from node.app.teamwork.signal_cards import SignalCard, reveal_marked
-from node.app.teamwork.waiting import ScreenLimits, count_unlisted_duties, own_unit
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.cut_list import CutList, cut_list

@@ -21,6 +21,7 @@ from node.app.cases.membership import relation_to_case
 from node.app.forms.points import describe_vicinity
 from node.app.merging.conflict_choices import worded_conflicts
 from node.app.presentation.record_actions import RecordSituation, is_joint_team, load_request_rows, offer_actions
+from node.app.questions.waiting import own_unit
 from node.app.reading.linked import load_linked
 from node.app.records.history import AUTOMATIC_STEPS, exhibit_handover_warnings
 from node.app.records.links import removable_links
@@ -28,7 +29,6 @@ from node.app.records.show import displayed_fields, load_entry
 from node.app.records.steps import list_withdrawable_steps, removable_tags
 from node.app.subjects.identity import mentions_in
 from node.app.submission.link_lines import USUAL_RELATIONS
-from node.app.teamwork.waiting import own_unit
 from node.app.writing.duplicates import TwinCheck
 from node.text.notices import Notice
 from node.web.core.request import PageCall, Responder

@@ -10,18 +10,18 @@ from ledger.search.language.target_parts import list_target_choices, split_targe
 from ledger.search.wanted_list import Sought, find_target_of, is_meant_target, read_sought
 from node.api.calls.states import StateRow
 from node.api.wanted_alerts import list_alert_targets
+from node.app.alerts.alert_updates import list_kept_fields
+from node.app.alerts.alerts import send_alert
 from node.app.analysis.dossier import load_dossier
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.interaction import YesOrNo, agreed, notify
 from node.app.core.results import WriteResult
 from node.app.forms.points import parse_point
 from node.app.forms.questions import step_questions
+from node.app.questions.sending import Audience, declined, stated_fields
 from node.app.records.show import load_entry
 from node.app.subjects.identity import Subject, read_subject
 from node.app.subjects.wanted import to_sought
-from node.app.teamwork.alert_updates import list_kept_fields
-from node.app.teamwork.alerts import send_alert
-from node.app.teamwork.sending import Audience, declined, stated_fields
 from node.app.writing.path import write_step
 from node.app.writing.summary import SUMMARY
 from node.app.writing.target import target_of

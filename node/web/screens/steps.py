@@ -11,19 +11,14 @@ from ledger.records.document import FIELD
 from ledger.records.exhibit_accounts import MISSING
 from ledger.records.field_values import decimal
 from node.api.calls.records import ShowAnswer
+from node.app.alerts.alert_ends import restore_alert
+from node.app.alerts.alerts import send_alert
+from node.app.alerts.wanted_lists import acknowledge_list
 from node.app.case_contents.exhibit_condition import ExhibitCondition
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
-from node.app.forms.defaults import other_units
-from node.app.forms.item_lines import parse_grams
-from node.app.forms.questions import MASS_FIELDS, Question, step_questions
-from node.app.records.erase import erase_texts
-from node.app.records.proposals import accept, settle_target
-from node.app.records.steps import check_has_no_command, comment, retract
-from node.app.teamwork.alert_ends import restore_alert
-from node.app.teamwork.alerts import send_alert
-from node.app.teamwork.assets import move_asset, record_service
-from node.app.teamwork.exhibits import (
+from node.app.exhibits.assets import move_asset, record_service
+from node.app.exhibits.exhibits import (
     begin_calling_off,
     begin_taking,
     call_off_exhibit_handover,
@@ -31,13 +26,18 @@ from node.app.teamwork.exhibits import (
     give_exhibit,
     take_exhibit,
 )
-from node.app.teamwork.lab_results import write_statement
-from node.app.teamwork.reviews import keep_records
-from node.app.teamwork.rfi import delay, refuse, reply_to
-from node.app.teamwork.sending import Audience, check_unchanged, stated_fields
-from node.app.teamwork.steps import acknowledge
-from node.app.teamwork.tasks import report_done
-from node.app.teamwork.wanted_lists import acknowledge_list
+from node.app.exhibits.lab_results import write_statement
+from node.app.forms.defaults import other_units
+from node.app.forms.item_lines import parse_grams
+from node.app.forms.questions import MASS_FIELDS, Question, step_questions
+from node.app.news.reviews import keep_records
+from node.app.presentation.steps import acknowledge
+from node.app.questions.rfi import delay, refuse, reply_to
+from node.app.questions.sending import Audience, check_unchanged, stated_fields
+from node.app.questions.tasks import report_done
+from node.app.records.erase import erase_texts
+from node.app.records.proposals import accept, settle_target
+from node.app.records.steps import check_has_no_command, comment, retract
 from node.app.writing.exhibit_protection import share_records
 from node.app.writing.path import write_step
 from node.app.writing.receivers import list_receivers

@@ -10,10 +10,10 @@ from node.api.request import send
 from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
 from node.app.cases.task_sending import send_tasks
 from node.app.core.results import WriteResult
+from node.app.exhibits.lab_results import correct_drug
 from node.app.forms.questions import field_questions
-from node.app.teamwork.lab_results import correct_drug
-from node.app.teamwork.sending import Audience, stated_fields
-from node.app.teamwork.tasks import choose_assignees
+from node.app.questions.sending import Audience, stated_fields
+from node.app.questions.tasks import choose_assignees
 from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.web.core.form_errors import read_every

@@ -8,7 +8,7 @@ import pytest
 from keys.signing import SigningKey
 from ledger.search.sqlite.projection import Projection
 from node.cli.views.key_changes import key_warning_lines
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.acts import Certify, Unit
 from protocol.body import encode_record
 from protocol.entry import EntryId

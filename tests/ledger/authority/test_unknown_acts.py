@@ -13,10 +13,10 @@ from ledger.entries.recount import remeasure_logs
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.layout import MEASURED
 from node.app.network.status import troubles
-from node.requests.handlers.router import RequestRouter
+from node.requests.core.checkpoint_writer import is_due
+from node.requests.router import RequestRouter
 from node.requests.status.facts import always_fails, requires_attention
 from node.requests.status.handler import ledger_status
-from node.requests.views.checkpoint_writer import is_due
 from node.text.i18n import use
 from protocol.acts import is_unknown_act, required_capability
 from protocol.codec import encode

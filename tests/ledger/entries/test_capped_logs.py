@@ -11,7 +11,7 @@ from keys.errors import AdmissionError
 from keys.signing import SigningKey
 from ledger.entries.what_if import why_not_root
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.status.facts import lines, requires_attention
 from node.requests.status.handler import ledger_status
 from node.text.i18n import use
@@ -37,7 +37,7 @@ def office(monkeypatch: pytest.MonkeyPatch) -> Office:
     """mia's officer has written three entries; a council key's log ends after six."""
     made = Office()
     import_module("node.requests.status.handler")  # all that names the limit must be loaded before it is changed
-    import_module("node.requests.handlers.next_entry")
+    import_module("node.requests.writing.next_entry")
     for module in list(sys.modules.values()):
         if "ROOT_ENTRIES_MAX" in getattr(module, "__dict__", ()):
             monkeypatch.setattr(module, "ROOT_ENTRIES_MAX", LIMIT)

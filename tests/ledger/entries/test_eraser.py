@@ -18,8 +18,8 @@ from ledger.storage.layout import FORMAT, FORMAT_ERASED
 from node.files.store import FileStore
 from node.home import Home
 from node.home.scrub import drop_sealed_files, scrub
-from node.requests.handlers.router import RequestRouter
-from node.requests.views.erasures import erasure_view
+from node.requests.erasures.erasures import erasure_view
+from node.requests.router import RequestRouter
 from protocol.acts import Certify
 from protocol.body import encode_address
 from protocol.entry import Entry, EntryId

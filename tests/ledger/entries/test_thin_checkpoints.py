@@ -29,11 +29,11 @@ from ledger.search.sqlite.projection import Projection
 from node.api.calls.checkpoints import NoteRequest, ReceiptsRequest
 from node.app.stick.needs import MissingEntries
 from node.engine.peer import Peer
-from node.requests.handlers.outbox import UnsentEntries
-from node.requests.handlers.router import RequestRouter
-from node.requests.handlers.witness_note import sign_witness_note
-from node.requests.views.checkpoints import CheckpointRequests
-from node.requests.views.erasures import erasure_view
+from node.requests.auditing.witness_note import sign_witness_note
+from node.requests.core.checkpoints import CheckpointRequests
+from node.requests.erasures.erasures import erasure_view
+from node.requests.router import RequestRouter
+from node.requests.writing.outbox import UnsentEntries
 from protocol.body import encode_address, encode_record
 from protocol.checkpoint import check_note, parse_checkpoint, read_note
 from protocol.entry import EntryId, Place

@@ -15,7 +15,7 @@ from ledger.proof.summary import proof_view
 from ledger.proof.verdict import verify_proof
 from node.home.derived import build_index
 from node.reports.custody import describe_limits, list_chain
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.body import encode_record, encode_step, with_acts
 from protocol.team import encode_team, team
 from tests.support.exhibit_world import ExhibitWorld

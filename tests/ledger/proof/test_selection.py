@@ -6,7 +6,7 @@ import pytest
 
 from ledger.proof.selection import select_steps
 from node.home.derived import build_index
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.body import encode_record
 from protocol.entry import sign_row
 from protocol.frame import Run

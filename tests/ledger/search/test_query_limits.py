@@ -8,7 +8,7 @@ from keys.errors import UsageError
 from keys.quoting import QUOTED_CHARS_MAX
 from ledger.search.query import parse_query
 from ledger.search.query_limits import check_query, fit_query
-from node.api.calls.inquiries import KnowledgeRequest
+from node.api.calls.auditing import KnowledgeRequest
 from node.api.calls.search import FindRequest
 from protocol.limits import QUERIES_MAX, QUERY_CHARS_MAX, QUERY_WORDS_MAX, WORD_CHARS_MAX
 

@@ -9,7 +9,7 @@ import pytest
 from keys.signing import SigningKey
 from ledger.search.reviews import DAY_MS, MONTH_MS, day_of
 from ledger.search.sqlite.projection import Projection
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from protocol.body import encode_record
 from protocol.codec import Value
 from protocol.entry import EntryId

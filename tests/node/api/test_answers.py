@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from keys.errors import BusyError, UsageError
+from node.api.calls import auditing as inquiries
 from node.api.calls import (
     cases,
     changes,
@@ -18,8 +19,6 @@ from node.api.calls import (
     files,
     heard,
     hits,
-    imports,
-    inquiries,
     logs,
     match_table,
     members,
@@ -39,6 +38,7 @@ from node.api.calls import (
     upkeep,
     writing,
 )
+from node.api.calls import tables as imports
 from node.api.calls.program import ProgramRequest
 from node.api.request import follow, send
 from node.api.signed_reading import sign_reading

@@ -11,8 +11,8 @@ from keys.signing import SigningKey
 from ledger.entries.ledger import create
 from ledger.search.sqlite.projection import Projection
 from node.api.signed_reading import check_purpose, check_read, sign_reading
-from node.requests.handlers.router import RequestRouter
 from node.requests.readings.journal import ReadingJournal
+from node.requests.router import RequestRouter
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_consultation, encode_record, encode_search
 from protocol.codec import Value

@@ -17,8 +17,8 @@ from node.daemon.control.handlers import LiveRequests
 from node.daemon.indexer.process import Indexing
 from node.daemon.support.signal import RepeatingEvent
 from node.requests.dispatch import dispatch_now
-from node.requests.handlers.router import RequestRouter
 from node.requests.readings.journal import ReadingJournal
+from node.requests.router import RequestRouter
 from node.requests.sealed.reader import SealedReader
 from node.text.prompter import prompting
 from tests.support.sealed_writers import AMBER, Writers

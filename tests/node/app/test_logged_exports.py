@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from ledger.records.logged_exports import LoggedExport, name_export, read_export
-from node.app.bundles import bundle_files as bundles
+from node.app.admin import bundle_files as bundles
 from node.text.i18n import _, speaking
 from protocol.body import Consultation
 from protocol.limits import CONSULTED_MAX

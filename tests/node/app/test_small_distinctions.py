@@ -138,7 +138,7 @@ def test_watch_shows_a_corrected_record_as_it_is_now(town):
 
 
 def test_bundle_of_a_node_that_is_behind_says_so(town):
-    with patch("node.app.bundles.bundle_files.count_missing_from", return_value=417):
+    with patch("node.app.admin.bundle_files.count_missing_from", return_value=417):
         assert "417" in town.ok("export stick")
 
 

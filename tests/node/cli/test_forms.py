@@ -40,7 +40,7 @@ def sit(town, monkeypatch, capsys):
                 "cli.terminal.prompt",
                 "cli.terminal.prompter",
                 "cli.views.questionnaire",
-                "cli.commands.teamwork.exhibit_questions",
+                "cli.commands.exhibits.exhibit_questions",
             ):
                 patch.setattr(f"node.{module}.line", line)
             patch.setattr("getpass.getpass", lambda _prompt: "a long pass phrase 1")

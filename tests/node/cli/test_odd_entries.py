@@ -10,7 +10,7 @@ from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.app.core.session import Session
 from node.cli import main
-from node.cli.commands.teamwork import exhibit_questions
+from node.cli.commands.exhibits import exhibit_questions
 from node.system.clock import wall_ms
 from protocol.body import encode_record, encode_step
 from protocol.frame import sign_run

@@ -3,7 +3,7 @@
 from typing import Any
 
 from ledger.search.sqlite.projection import MemoryIndex
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from tests.support.indexed_ledger import Book, ledger_with
 
 

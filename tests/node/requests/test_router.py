@@ -12,7 +12,7 @@ from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
 from node.api.table import REQUESTS
-from node.requests.handlers.router import RequestRouter
+from node.requests.router import RequestRouter
 from node.requests.status.handler import ledger_status
 from protocol.acts import Certify, Rekey, Unit, encode_act
 from protocol.body import encode_record, encode_step

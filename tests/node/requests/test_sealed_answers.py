@@ -16,8 +16,8 @@ from ledger.entries.follower import Follower
 from ledger.storage.layout import PLACE
 from node.api.incomplete import Coverage
 from node.app.core.session import SessionMemory
+from node.app.news.inbox import load_inbox, mark_read
 from node.app.records.stats import double_count_notices
-from node.app.teamwork.inbox import load_inbox, mark_read
 from node.daemon.indexer.channel import IndexerChannel
 from node.daemon.indexer.sealed_handler import SealedQuestionHandler
 from node.requests.sealed.merge import joined_status

@@ -8,7 +8,7 @@ import pytest
 from node.api.table import REQUESTS, TABLE
 from node.client.offline import StoppedNode, _load_actions
 from node.daemon.control.handlers import ACTIONS, STREAMS, LiveRequests
-from node.requests.handlers.table import _TABLES, _load_subject, find_handler
+from node.requests.handlers_by_name import _TABLES, _load_subject, find_handler
 from node.requests.sealed.merge import JOINED
 from tests.support.answer_types import request_classes
 
@@ -43,7 +43,7 @@ def test_sealed_records_are_merged_only_into_requests_that_exist() -> None:
 @pytest.mark.ci
 def test_a_stopped_node_loads_only_the_request_classes_that_it_needs() -> None:
     program = (
-        "import sys, node.client.offline; from node.requests.handlers.table import find_handler; find_handler('find');"
+        "import sys, node.client.offline; from node.requests.handlers_by_name import find_handler; find_handler('find');"
         "print(*sorted(name.rpartition('.')[2] for name in sys.modules if name.startswith('node.api.calls.')))"
     )
     assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["rows", "search"]

@@ -12,8 +12,8 @@ from ledger.entries.ledger import Ledger, create, load
 from ledger.records.field_values import HOUR_MS
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
-from node.requests.handlers.router import RequestRouter
-from node.requests.views.clocks import clock_view
+from node.requests.router import RequestRouter
+from node.requests.status.clocks import clock_view
 from node.text.clock_warnings import check_clock, check_founding_date, clock_rows
 from protocol.acts import Certify, encode_act
 from protocol.body import encode_record, encode_step, parse_record, parse_step, time_of, with_time, written_ms

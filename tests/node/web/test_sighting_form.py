@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
-from node.app.teamwork.sightings import report_sighting
+from node.app.alerts.sightings import report_sighting
 from node.web.screens.sighting import _find_looked_up
 from tests.support.page_world import AGREE, serving_officer, without_socket_table
 from tests.support.sealed_town import PASSPHRASE

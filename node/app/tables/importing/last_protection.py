@@ -7,7 +7,7 @@ imported there, and whether the last table with each header was sealed.
 from typing import Final
 
 from ledger.records.handling import handling_level, is_weaker, strictest
-from node.api.calls.imports import ImportProtection
+from node.api.calls.tables import ImportProtection
 from node.api.source_ids import list_source_ids
 from node.app.core.interaction import QuestionKind, YesOrNo, insist, notify
 from node.app.core.session import Session

@@ -20,7 +20,7 @@ from typing import Final, cast
 from keys.errors import FormatError
 from ledger.records.field_values import names
 from ledger.records.imported import describe_edition
-from node.api.calls.imports import ImportedRecordRow
+from node.api.calls.tables import ImportedRecordRow
 from node.app.core.session import Session
 from node.app.tables.importing.changed_rows import Correction, compare_exported, compare_row, has_same_mark
 from node.app.tables.importing.checked_rows import CheckedRow, NewRow, RowIdentity

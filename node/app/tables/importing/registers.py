@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from ledger.records.imported import generate_name, register_key
-from node.api.calls.imports import ImportedRecordRow
+from node.api.calls.tables import ImportedRecordRow
 from node.app.tables.importing.lookalikes import Lookalikes
 from node.app.tables.importing.options import ImportOptions
 from node.app.tables.importing.read_rows import ReadRows

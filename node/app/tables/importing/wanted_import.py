@@ -11,10 +11,10 @@ from keys.translatable import translatable
 from ledger.search.language.folding import fold
 from node.app.core.interaction import agreed, ask_text, can_ask
 from node.app.core.session import Session
+from node.app.questions.sending import check_addressees, resolve_units
 from node.app.tables.column_maps import FieldSource, Map
 from node.app.tables.table_rows import Table
 from node.app.tables.wanted_columns import is_wanted_list
-from node.app.teamwork.sending import check_addressees, resolve_units
 from node.text.i18n import _
 from node.text.notices import Notice
 

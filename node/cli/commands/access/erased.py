@@ -1,8 +1,8 @@
 """`hamkor erased`: show who erased a text and why, and which nodes have erased it; or list all removals."""
 
 from keys.errors import UsageError
+from node.api.calls.auditing import RemovedRequest
 from node.api.calls.erasures import ErasureAnswer
-from node.api.calls.inquiries import RemovedRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.reading.reader import open_reading

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from node.app.bundles.bundle_files import write_heads
+from node.app.admin.bundle_files import write_heads
 from node.cli.parsing.arguments import Parser, runs
 from node.cli.terminal.output import print_json, say
 from node.cli.terminal.session import TerminalSession

@@ -7,9 +7,9 @@ from typing import Any
 from ledger.proof.selection import NOT_SELECTED
 from ledger.proof.verdict import PROVEN
 from node.api.request import as_value
+from node.app.auditing.await_proof import WAIT_S
+from node.app.auditing.prove import ProofResult, write_proof_file
 from node.app.core.interaction import can_ask
-from node.app.proving.await_proof import WAIT_S
-from node.app.proving.prove import ProofResult, write_proof_file
 from node.cli.parsing.arguments import Parser, add_own_key, add_why, runs
 from node.cli.terminal.output import note, print_json, say
 from node.cli.terminal.session import TerminalSession

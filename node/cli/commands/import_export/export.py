@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from keys.errors import StorageError, UsageError
-from node.app.bundles.bundle_files import export_bundle
+from node.app.admin.bundle_files import export_bundle
 from node.app.subjects.unfollowed_names import describe_unfollowed
 from node.app.tables.export_formats import FORMATS, format_of
 from node.app.tables.export_table import export_records

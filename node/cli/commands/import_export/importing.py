@@ -64,7 +64,7 @@ def _explain_stick_file(session: TerminalSession, file: Path, error: LocalError)
 
 
 def import_bundle(session: TerminalSession, *, file: Path) -> int:
-    from node.app.bundles.bundle_files import admit_bundle  # imported late: it loads what runs a stopped node
+    from node.app.admin.bundle_files import admit_bundle  # imported late: it loads what runs a stopped node
 
     answer = admit_bundle(session, file)
     if session.json:

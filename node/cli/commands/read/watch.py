@@ -11,16 +11,16 @@ from node.api.calls.search import IndexLagItem, SearchMatch
 from node.api.calls.status import StatusRequest
 from node.api.incomplete import REASONS, Claim, Coverage
 from node.api.request import send
+from node.app.alerts.alarm_cards import load_cards_to_print
 from node.app.core.interaction import can_ask
 from node.app.network.freshness import check_freshness
+from node.app.news.inbox import inbox_row, load_inbox
+from node.app.questions.waiting import own_unit
 from node.app.reading.reader import open_reading
 from node.app.records.find import read_search
 from node.app.subjects.linked_records import LinkedRecord
 from node.app.subjects.name_watch import watch_query
 from node.app.subjects.other_names import describe_hit
-from node.app.teamwork.alarm_cards import load_cards_to_print
-from node.app.teamwork.inbox import inbox_row, load_inbox
-from node.app.teamwork.waiting import own_unit
 from node.cli.parsing.arguments import Parser, add_why, list_of, runs
 from node.cli.terminal.output import alarm, bold, hanging_lines, note, print_json, say_lines, screen_height
 from node.cli.terminal.prompter import print_notices

@@ -12,10 +12,10 @@ from node.api.calls.search import FindRequest
 from node.api.calls.status import StatusRequest
 from node.api.request import send
 from node.app.cases.membership import add_to_case, remove_from_case
+from node.app.news.inbox import load_inbox
 from node.app.reading.all_matches import find_all
 from node.app.reading.case_links import load_cases_of
 from node.app.reading.reader import open_reading
-from node.app.teamwork.inbox import load_inbox
 from node.app.writing import path as write_path
 from tests.support.sealed_town import PASSPHRASE, REPORT, Town, answering, town
 from tests.support.writing_officers import KARIMOV, TOSHEVA, UMAROV

@@ -7,11 +7,11 @@ import pytest
 
 from ledger.search.record_persons import find_person
 from ledger.search.wanted_list import Sought, WantedAlert, WantedList, describe_suspect, read_sought
+from node.app.alerts.sightings import _compare_with_wanted
 from node.app.analysis.connections import add_own_alerts
 from node.app.analysis.wanted_alerts import compare_look_up
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
-from node.app.teamwork.sightings import _compare_with_wanted
 from node.cli.views.other_names import print_connections
 from tests.support.alert_chains import add_alert
 from tests.support.sealed_town import REPORT

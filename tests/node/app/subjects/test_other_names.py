@@ -7,9 +7,9 @@ import pytest
 
 import hamkor
 from node.app.core.session import Session
+from node.app.news.inbox import _match_saved_searches
 from node.app.reading.reader import open_reading
 from node.app.subjects import linked_records, person_groups
-from node.app.teamwork.inbox import _match_saved_searches
 from tests.histories.answers import _at_terminal
 from tests.support.persons import town
 from tests.support.sealed_town import answering

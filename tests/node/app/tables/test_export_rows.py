@@ -2,7 +2,7 @@
 
 from ledger.search.current import CurrentStates
 from node.app.tables.export_rows import export_row, read_plain
-from node.requests.views.states import state_row
+from node.requests.records.state_rows import state_row
 from tests.support.changing_ledger import ChangingLedger, drug
 
 

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from ledger.proof.verdict import PROVEN, Proved, Verdict
-from node.app.proving import await_proof
+from node.app.auditing import await_proof
 from protocol import verify_proof
 from tests.support.raw_writing import attest_everywhere
 from tests.support.sealed_town import Town, town  # noqa: F401  the fixture

@@ -14,8 +14,8 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.app.records.find import save_search
 from node.cli.run import main
 from node.home import open_home
-from node.requests.views.boards import Boards
-from node.requests.views.news import News
+from node.requests.core.boards import Boards
+from node.requests.news.news import News
 from protocol.body import encode_record
 from tests.bench.work import admit
 from tests.support.cluster import Cluster, seeded, sign_run

@@ -4,9 +4,9 @@ import pytest
 
 from node.api.calls.status import StatusRequest
 from node.api.request import send
+from node.app.alerts.alarm_cards import load_cards_to_print
+from node.app.news.inbox import load_inbox
 from node.app.reading.reader import open_reading
-from node.app.teamwork.alarm_cards import load_cards_to_print
-from node.app.teamwork.inbox import load_inbox
 from node.cli.views.printed_news import PrintedNews
 from tests.support.writing_officers import KARIMOV, TOSHEVA, town
 

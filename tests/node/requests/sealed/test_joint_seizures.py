@@ -6,7 +6,7 @@ import pytest
 
 from ledger.search.index import SeizureReport
 from node.requests.sealed.joint_seizures import count_across
-from node.requests.views.same_event import InPlain
+from node.requests.search.same_event import InPlain
 from tests.support.sealed_writers import AMBER, BOTH, Writers
 
 pytestmark = pytest.mark.usefixtures("_in_2026")

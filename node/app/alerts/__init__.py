@@ -1,0 +1,1 @@
+"""Alerts, sightings and other signals, and the cards that show them. Start with `alerts.py` or `alarm_cards.py`."""

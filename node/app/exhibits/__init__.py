@@ -1,0 +1,1 @@
+"""Exhibits, what laboratories find in them, and equipment."""

@@ -1,1 +1,0 @@
-"""Turns what an officer types for a record into its id."""

@@ -1,1 +1,0 @@
-"""Writes the proof of a record. Start with `prove.py`."""

@@ -1,0 +1,1 @@
+"""Questions, tasks and procedures, and what waits for a unit."""

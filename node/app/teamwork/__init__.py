@@ -1,1 +1,0 @@
-"""Work between units: alerts, requests, operations, exhibits, news and reviews."""

@@ -1,0 +1,1 @@
+"""Commands for news, the next shift and reviews."""

@@ -1,1 +1,0 @@
-"""Commands for work between units: alerts, requests, operations, exhibits and news."""

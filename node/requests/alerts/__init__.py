@@ -1,0 +1,1 @@
+"""Answers about alerts, sightings and other signals."""

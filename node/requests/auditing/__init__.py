@@ -1,0 +1,1 @@
+"""Answers for auditors: checkpoints, readings, who knew what, and what was removed."""

@@ -1,0 +1,1 @@
+"""Answers about erased and void entries."""

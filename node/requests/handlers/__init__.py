@@ -1,1 +1,0 @@
-"""The functions that answer requests, grouped by subject."""

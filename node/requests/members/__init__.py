@@ -1,0 +1,1 @@
+"""Answers about keys, agencies, units and teams."""

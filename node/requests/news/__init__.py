@@ -1,0 +1,1 @@
+"""Answers about what has arrived, and what is due."""

@@ -1,0 +1,1 @@
+"""Answers about questions and procedures, and about what waits for a unit."""

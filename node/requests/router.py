@@ -1,0 +1,45 @@
+"""Routes a request to its handler, and answers it from one ledger and its index."""
+
+from copy import copy
+
+from keys.errors import UsageError
+from node.api.arguments import Request
+from node.api.request import as_value
+from node.requests.core.sources import Sources
+from node.requests.elsewhere import read_elsewhere
+from node.requests.handlers_by_name import find_handler
+from protocol.codec import Value
+
+
+class RequestRouter(Sources):
+    """Answers requests of the form {"op": name, ...}.
+
+    It neither waits for the index nor opens sealed entries: `node/requests/dispatch.py` does that.
+    """
+
+    def answer(self, request: Request) -> Value:
+        """Return the answer as it may be shown. Raises UsageError for an unknown request, and what a handler raises."""
+        return self.disclose(request, self.look_up(request))
+
+    def look_up(self, request: Request) -> Value:
+        """Return the answer including the content of marked records. Pass it through `disclose` before it is shown.
+
+        Slow requests may call this from a thread.
+        """
+        op = str(request.get("op"))
+        handler = find_handler(op)
+        if handler is None:
+            raise UsageError(
+                "unknown request {request}; the command and the running node have different versions",
+                request=repr(op[:24]),
+            )
+        if "elsewhere" not in request:
+            return as_value(handler(self, request))
+        sources, outside = copy(self), read_elsewhere(self.ledger, request)
+        sources.searched = self.searched.with_outside(outside)
+        answer = as_value(handler(sources, request))
+        return {**answer, "adopted": [*outside.records()]} if outside.steps and isinstance(answer, dict) else answer
+
+    def disclose(self, request: Request, answer: Value, *, follows: bool = False) -> Value:
+        """Log who reads the marked records in an answer, or else hide them. See `Disclosure.disclose`."""
+        return self.disclosure.disclose(request, answer, follows=follows)

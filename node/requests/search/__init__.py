@@ -1,0 +1,1 @@
+"""Answers that search, select and count records."""

@@ -1,1 +1,0 @@
-"""Builds the rows of answers from the ledger and the search index."""
