@@ -4,8 +4,10 @@ from collections.abc import Collection, Iterable, Sequence
 from typing import cast
 
 from ledger.search.language.folding import fold
+from node.api.calls.alerts import AlertRow
+from node.api.calls.exhibits import CustodyMove, CustodyStep, ExhibitRow
+from node.api.calls.questions import RfiRow
 from node.api.calls.rows import Author, RecordRow
-from node.api.calls.teamwork import AlertRow, CustodyMove, CustodyStep, ExhibitRow, RfiRow
 from node.api.row_state import has_answered, workplace_in
 
 

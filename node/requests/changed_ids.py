@@ -1,7 +1,7 @@
 """Lists the ids of the changed records in one ledger. The process that holds the decrypted entries runs this too."""
 
 from collections.abc import Sequence
-from typing import TypedDict
+from typing import Final, TypedDict
 
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
@@ -10,7 +10,7 @@ from ledger.search.index import Index
 from node.api.arguments import LIMIT_MAX, RowLimit
 from node.api.feed_cursor import Cursor, format_cursor, parse_cursor
 from node.api.request import NodeRequest
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 
 
 class ChangedIds(TypedDict):
@@ -49,3 +49,7 @@ def list_changed_ids(
     touched = find_dependents([*request.touched, *page.touched], [(ledger, index), *beside], marked=bool(request.why))
     cursor = Cursor(cursor.plain, page.position) if is_sealed else Cursor(page.position, cursor.sealed)
     return {"older": [*page.older], "touched": [*touched], "cursor": format_cursor(cursor), "is_full": page.is_full}
+
+
+_HANDLER: Final = ChangedIdsRequest.answered_by(list_changed_ids)[1]
+HANDLERS: Handlers = [("changes", _HANDLER), ("wanted", _HANDLER)]

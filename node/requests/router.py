@@ -1,14 +1,30 @@
 """Routes a request to its handler, and answers it from one ledger and its index."""
 
 from copy import copy
+from importlib import import_module
 
 from keys.errors import UsageError
 from node.api.arguments import Request
-from node.api.request import as_value
+from node.api.request import Handler, as_value
+from node.api.table import load_all_specs, spec_of
 from node.requests.core.sources import Sources
 from node.requests.elsewhere import read_elsewhere
-from node.requests.handlers_by_name import find_handler
 from protocol.codec import Value
+
+
+def find_handler(op: str) -> Handler[Sources] | None:
+    """Return the function that checks a request and answers it; None if the ledger alone cannot answer `op`.
+
+    Its code is loaded only now, because a stopped node answers in the command's own process.
+    """
+    module = spec_of(op).answered_in
+    return dict(import_module(f"node.requests.{module}").HANDLERS)[op] if module else None
+
+
+def load_all_handlers() -> None:
+    """Load the code of every handler. A daemon does so when it starts, as an upgrade may replace the files later."""
+    for op in load_all_specs():
+        find_handler(op)
 
 
 class RequestRouter(Sources):

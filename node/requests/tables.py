@@ -51,7 +51,7 @@ from node.api.calls.tables import (
 )
 from node.home import Home
 from node.requests.core.rows import author_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from protocol.body import Record, parse_record, parse_step
 from protocol.entry import Entry, EntryId
 
@@ -248,3 +248,10 @@ def _notes_from_records(ledger: Ledger, records: Sequence[bytes]) -> Iterator[Ro
 
 def _open(path: Path) -> AbstractContextManager[ImportNotes]:
     return open_import_notes(path, system_entropy(32))
+
+
+HANDLERS: Handlers = [
+    ImportedRowsRequest.answered_by(imported_rows),
+    RegistersRequest.answered_by(registers),
+    EditionsRequest.answered_by(editions),
+]

@@ -25,9 +25,9 @@ from protocol.codec import Value
 from protocol.own_fields import OWN
 
 if TYPE_CHECKING:
+    from node.api.calls.exhibits import CustodyStep
     from node.api.calls.news import NewsStep
     from node.api.calls.rows import EntryView, Fields, ProposedChange, RecordRow, StepCaveat
-    from node.api.calls.teamwork import CustodyStep
 
 _CAVEATS: Final = {
     "changed_since": noted("the text has CHANGED SINCE"),

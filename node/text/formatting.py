@@ -11,10 +11,12 @@ from node.text.prompter import current_prompter
 from protocol.zone import written
 
 if TYPE_CHECKING:
+    from node.api.calls.alerts import AlertUnit
     from node.api.calls.any_row import AnyAuthoredRow
+    from node.api.calls.exhibits import CustodyMove, ExhibitRow
     from node.api.calls.heard import QuietLink
+    from node.api.calls.questions import RfiUnit
     from node.api.calls.rows import EntryView, Maskable, SilentNode, TransferRow
-    from node.api.calls.teamwork import AlertUnit, CustodyMove, ExhibitRow, RfiUnit
     from protocol.codec import Value  # help uses this module, so it must load nothing slow
 
 

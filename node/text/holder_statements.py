@@ -21,8 +21,8 @@ from node.text.record_state import sender_name
 from protocol.country import LANGUAGES
 
 if TYPE_CHECKING:
+    from node.api.calls.exhibits import ExhibitRow, StatementRow
     from node.api.calls.rows import Author
-    from node.api.calls.teamwork import ExhibitRow, StatementRow
 
 DIFFERS_FROM_HANDOVER: Final = noted("THE MASS THAT IT LEAVES DIFFERS from the one that its unit has handed on")
 PRECEDES_RECEIPT: Final = noted("signed before its unit had signed for the exhibit, so its mass is NOT COMPARED")

@@ -16,9 +16,9 @@ from protocol import list_limits
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
+    from node.api.calls.operations import OperationRow
     from node.api.calls.records import ShowAnswer
     from node.api.calls.rows import Author, EntryView, Fields, FieldValue, OverlappingOperation, Validity
-    from node.api.calls.teamwork import OperationRow
 
 
 def row_text(row: "AnyRecordRow") -> str:

@@ -12,7 +12,7 @@ from node.text.record_state import clock_time
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
-    from node.api.calls.teamwork import RfiUnit
+    from node.api.calls.questions import RfiUnit
 
 
 def is_task(row: "AnyRecordRow") -> bool:

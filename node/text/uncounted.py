@@ -10,8 +10,8 @@ from node.text.labels import step_label
 from protocol import list_limits
 
 if TYPE_CHECKING:
+    from node.api.calls.exhibits import MissingStep
     from node.api.calls.rows import UncountedStep
-    from node.api.calls.teamwork import MissingStep
 
 _REASONS: Final = {
     "void": noted("VOID, because its signer's key was revoked from before it"),

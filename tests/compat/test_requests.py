@@ -89,7 +89,7 @@ print(json.dumps(answers, default=bytes.hex))
 """
 LIST_REQUESTS = """
 import json
-from node.requests.table import REQUESTS, TABLE
+from node.api.table import REQUESTS, TABLE
 
 print(json.dumps({"REQUESTS": list(REQUESTS), "TABLE": list(TABLE)}))
 """

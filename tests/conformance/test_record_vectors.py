@@ -15,7 +15,10 @@ from ledger.search.query import Query
 from ledger.search.reviews import review_ms
 from ledger.search.sqlite.projection import MemoryIndex
 from ledger.search.sqlite.sqlite_index import Search
-from node.requests.core.boards import Boards, receipts_due
+from node.requests.alerts.board import AlertBoard
+from node.requests.core.sources import Sources
+from node.requests.questions.board import QuestionBoard
+from node.requests.writing.receipts import receipts_due
 from tests.conformance.bundles import Case, imported, name_of, valid
 
 
@@ -53,9 +56,10 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
     if what == "reviews":
         due_ms = index.terms().due_ms(review_ms(document, ledger.charter.founded_ms), document.agency, type_name)
         return [due_ms, index.terms().closes_ms(due_ms, document.agency, type_name)]
-    boards = Boards(ledger, index, None, list)
+    sources = Sources(ledger, index)
+    build_rows = QuestionBoard(sources).request_rows if what == "requests" else AlertBoard(sources).alert_rows
     with patch.object(index, "voices", partial(Search.voices, index)):  # as for plain records
-        row: Any = next((boards.request_rows if what == "requests" else boards.alert_rows)([document], 0))
+        row: Any = next(build_rows([document], 0))
     if what == "ended":
         return sorted(one["id"] for one in row.get("followed_by", ()) if one["binding"])
     names = ("state", "received_ms", "due_ms") if what == "requests" else ("delivered_ms", "read_ms", "acknowledged_ms")

@@ -2,12 +2,12 @@
 
 import pytest
 
-from node.api.table import REQUESTS
 from node.app.tables.export_formats import FORMATS
 from tests.histories.machine import LONG_RUN_SEEDS, play
 from tests.histories.model import Event, View
 from tests.histories.outputs import CHECKS, EXPORT_CHECKS, contentless_requests
 from tests.histories.page import list_unknown_screens
+from tests.support.request_table import REQUESTS
 
 
 def test_every_output_is_compared() -> None:

@@ -22,7 +22,6 @@ import pytest
 from python_calamine import CalamineWorkbook
 
 import hamkor
-from node.api.table import TABLE
 from node.app.reading.reader import ReadingNode
 from node.app.tables.export_formats import FORMATS
 from node.cli.parsing.reading_commands import READING
@@ -38,6 +37,7 @@ from tests.support.cluster import until
 from tests.support.page_world import serving_home
 from tests.support.paths import ROOT
 from tests.support.purposes import agreed_purpose
+from tests.support.request_table import TABLE
 from tests.support.sealed_town import PASSPHRASE, Town
 
 # What is typed for each command. A line is repeated for each {word}, {name} or {record}, for the first {few} records,

@@ -6,9 +6,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from node.api.table import SEALED_QUESTIONS, TABLE, Joins, SealedScope
+from node.api.table import SEALED_QUESTIONS, Joins, SealedScope
 from tests.support.catalogues import parsed, walked
 from tests.support.paths import ROOT
+from tests.support.request_table import TABLE
 
 NAMES = {*TABLE, *SEALED_QUESTIONS}
 NAME_OF_REQUEST = re.compile(r"(str\()?(op|\w+_op|(request|question)\.op|[\w.]+\['op'\]|[\w.]+\.get\('op'\))\)?")

@@ -3,7 +3,7 @@
 import gc
 from importlib import import_module
 
-from node.requests.handlers_by_name import load_all_handlers
+from node.requests.router import load_all_handlers
 from tests.support.forked_indexer import INDEXER
 
 for module in ("node.daemon.main", "node.cli.commands.admin.run", "node.cli.toplevel.dispatch", INDEXER):

@@ -6,9 +6,9 @@ so that `row.get(key)` passes the type checker for those keys and fails for a mi
 
 from node.api.calls.erasures import VoidAnswer
 from node.api.calls.news import NewsRow
+from node.api.calls.records import ConflictRow
 from node.api.calls.rows import Authored, RecordRow, SealedAccess
 from node.api.calls.search import SearchMatch
-from node.api.calls.upkeep import ConflictRow
 from node.api.calls.writing import UnsentEntryRow
 
 AnyRecordRow = RecordRow | SearchMatch | NewsRow

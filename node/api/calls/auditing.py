@@ -6,6 +6,7 @@ from node.api.arguments import AnyText, MatchLimit, SoughtText, WholeNumber
 from node.api.calls.readings import LoggedReading, ReadingRow
 from node.api.calls.rows import Author, Maskable
 from node.api.request import NodeRequest
+from node.api.table import AS_SIGNED, RequestSpec
 
 
 class NamingRecord(Maskable):
@@ -62,6 +63,7 @@ class KnowledgeRequest(NodeRequest[KnowledgeAnswer | None]):
     """
 
     op = "knowledge"
+    spec = RequestSpec("records", answered_in="auditing.knowledge", patient=True, searches=True, no_join=AS_SIGNED)
     words: AnyText | None = None  # a query
     is_name: bool = False  # the words are one person's name
     person: SoughtText | None = None  # with `is_name`: all that is known, such as a patronymic or a date of birth
@@ -105,6 +107,7 @@ class RemovedRequest(NodeRequest[RemovedAnswer]):
     """List the texts that were erased or closed. Steps that went with their record are not listed."""
 
     op = "removed"
+    spec = RequestSpec("rows", answered_in="auditing.removals", patient=True, searches=True, no_join=AS_SIGNED)
     all: bool = False  # also what is retracted or void
     since: AnyText | None = None  # a time as in a query, for the time of removal
     until: AnyText | None = None

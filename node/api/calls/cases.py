@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from node.api.arguments import AnyText
 from node.api.calls.rows import SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
+from node.api.table import RequestSpec
 
 
 class TransferredCaseRow(SummaryRow):
@@ -21,5 +22,6 @@ class TransfersRequest(NodeRequest[TransfersAnswer]):
     """List the cases that an agency has transferred or was offered, and its own that continue an erased one."""
 
     op = "transfers"
+    spec = RequestSpec("rows", answered_in="news.transfers", join="rows")
     agency: AnyText = ""
     only: Sequence[bytes] = ()  # list these cases instead

@@ -19,6 +19,7 @@ from node.api.calls.rows import (
     WrongClock,
 )
 from node.api.request import NodeRequest
+from node.api.table import IS_FEED, RequestSpec
 from protocol.codec import Value
 
 
@@ -80,6 +81,7 @@ class ChangesRequest(NodeRequest[Page]):
     """Get the current state of the records that have changed since a cursor."""
 
     op = "changes"
+    spec = RequestSpec("rows", answered_in="changed_ids", counts=True, feed=True, no_join=IS_FEED)
     since: AnyText = ""  # empty for all records
     types: Annotated[Sequence[str], _read_types] = ()  # empty for all types
     limit: RowLimit = LIMIT_MAX  # a page is longer if it has sealed records, or records that depend on others
@@ -119,4 +121,5 @@ class WantedRequest(NodeRequest[Wanted | Unchanged]):
     """Get the targets of all alerts in force. However long the list is, it counts as one reading."""
 
     op = "wanted"
+    spec = RequestSpec("targets", answered_in="changed_ids", counts=True, feed=True, searches=True, no_join=IS_FEED)
     since: AnyText = ""

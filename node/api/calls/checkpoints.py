@@ -6,6 +6,7 @@ from typing import NotRequired, TypedDict
 from node.api.arguments import AnyText
 from node.api.calls.rows import Author
 from node.api.request import NodeRequest
+from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec
 
 
 class CheckpointRow(TypedDict):
@@ -77,6 +78,7 @@ class CheckpointsRequest(NodeRequest[list[NodeCheckpoints]]):
     """Get the last checkpoint of every certified node."""
 
     op = "checkpoints"
+    spec = RequestSpec(answered_in="auditing.receipts", patient=True, no_join=NO_RECORDS)
 
 
 class AttestedHead(Author):
@@ -110,6 +112,7 @@ class CheckpointRequest(NodeRequest[CheckpointAnswer | None]):
     """Get one checkpoint; None if the node has written none."""
 
     op = "checkpoint"
+    spec = RequestSpec(answered_in="auditing.receipts", patient=True, no_join=NO_RECORDS)
     name: AnyText | None = None  # the first digits of its id, or a node for its last one; by default this node
 
 
@@ -131,6 +134,7 @@ class ReceiptsRequest(NodeRequest[list[ReceiptsRow] | None]):
     """Ask which nodes have attested an entry; None if no id has that prefix."""
 
     op = "receipts"
+    spec = RequestSpec(answered_in="auditing.receipts", patient=True, no_join=AS_SIGNED)
     prefix: AnyText
     all: bool = False  # add a row for each step on that record
 
@@ -139,6 +143,7 @@ class NoteRequest(NodeRequest[str | None]):
     """Get a checkpoint of this node as a note for witnesses; None if it is another node's, or the key is locked."""
 
     op = "note"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     id: str | None
     old: int | None = None  # the log size that a witness last saw; the answer is then the request to that witness
 
@@ -151,4 +156,5 @@ class AttestRequest(NodeRequest[AttestAnswer]):
     """Have the running node ask one node of each agency to sign a checkpoint now."""
 
     op = "attest"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     but: Sequence[str] = ()  # the agencies to leave out

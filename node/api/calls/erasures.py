@@ -7,6 +7,7 @@ from node.api.arguments import AnyText, RequiredText
 from node.api.calls.records import ErasureOrderRow
 from node.api.calls.rows import Author, Fields, RecordRow, SealedCoverage
 from node.api.request import NodeRequest
+from node.api.table import AS_SIGNED, RequestSpec, SealedScope
 
 
 class LinkingRecord(TypedDict):
@@ -71,6 +72,9 @@ class ErasureRequest(NodeRequest[ErasureAnswer | None]):
     """Get the facts to review before erasing a text, and the progress afterwards; None if no id has that prefix."""
 
     op = "erasure"
+    spec = RequestSpec(
+        answered_in="records.record", patient=True, join="erasure", scope=SealedScope.NAMED_ENTRIES, counts_unread=False
+    )
     prefix: AnyText
     key: bytes | None = None  # the caller's
 
@@ -88,6 +92,7 @@ class VoidRequest(NodeRequest[VoidAnswer]):
     """List the void entries of a revoked key whose texts are still here."""
 
     op = "void"
+    spec = RequestSpec(answered_in="erasures.erasures", patient=True, no_join=AS_SIGNED)
     name: RequiredText  # the key's owner, or its first digits
     key: bytes | None = None  # the caller's
 
@@ -96,6 +101,7 @@ class GoneRequest(NodeRequest[list[bytes]]):
     """Ask which of these entries have had their text erased here."""
 
     op = "gone"
+    spec = RequestSpec(answered_in="erasures.erasures", index=False, answers=False, no_join=AS_SIGNED)
     ids: Sequence[bytes]
 
 
@@ -139,6 +145,14 @@ class ReturningRequest(NodeRequest[ReturningAnswer]):
     """Ask what would come back if some entries were erased, or if logs counted only up to these sizes."""
 
     op = "returning"
+    spec = RequestSpec(
+        "rows",
+        answered_in="erasures.returning",
+        whole=True,
+        answers=False,
+        join="returning",
+        scope=SealedScope.NAMED_ENTRIES,
+    )
     ids: Sequence[bytes] = ()
     keys: Sequence[bytes] = ()
     sizes: Sequence[int] = ()  # one for each of `keys`

@@ -3,6 +3,7 @@
 from typing import NotRequired, TypedDict
 
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class FetchAnswer(TypedDict):
@@ -15,6 +16,7 @@ class FetchRequest(NodeRequest[FetchAnswer]):
     """Have the node download a file from its peers, and get the progress."""
 
     op = "fetch"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     chunks: bytes  # the hash of the file's list of chunks
 
 
@@ -25,6 +27,7 @@ class ChunkRequest(NodeRequest[bytes | None]):
     """
 
     op = "chunk"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     content: bytes | None = None  # to store
     chunk: bytes | None = None  # the hash of the chunk to get
     pin: bool = False  # that chunk is the list of a sealed file that is being attached

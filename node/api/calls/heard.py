@@ -4,6 +4,7 @@ from typing import TypedDict
 
 from node.api.calls.rows import SilentNode
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class QuietLink(TypedDict):
@@ -22,6 +23,7 @@ class HeardRequest(NodeRequest[HeardAnswer]):
     """Have the node check which of its links work right now."""
 
     op = "heard"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
 
 
 class HoldingRow(TypedDict):
@@ -41,3 +43,4 @@ class HoldingsRequest(NodeRequest[HoldingsAnswer]):
     """Ask a running node what its peers hold beyond its own ledger."""
 
     op = "holdings"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)

@@ -6,6 +6,7 @@ from typing import Final, NotRequired, TypedDict
 from node.api.arguments import Truthy
 from node.api.calls.rows import Author, Maskable, SignedRow
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 PROGRESS: Final = ("none", "waits", "partly", "done")  # how far a desk has got with a target, in ascending order
 ID_DIGITS_MIN: Final = 6  # a shorter word is not taken as the start of an id
@@ -15,6 +16,7 @@ class DesksRequest(NodeRequest[list[SignedRow]]):
     """Get the entries by which agencies name their desks, as they were signed."""
 
     op = "desks"
+    spec = RequestSpec(answered_in="sealed.sealed_rows", index=False, answers=False, no_join=NO_RECORDS)
 
 
 class HitCallRow(TypedDict):
@@ -131,6 +133,7 @@ class HitsRequest(NodeRequest[HitsAnswer]):
     """List the targets that a key may read."""
 
     op = "hits"
+    spec = RequestSpec(action=True, no_join="`node/requests/sealed/hit_desk.py` answers it from sealed entries alone")
     key: bytes | None = None  # the officer's; by default the node's
     ids: Sequence[bytes] | None = None  # only these targets
     news: Truthy = False  # the targets that had a hit or were asked about, and those in `ids`

@@ -6,6 +6,7 @@ from node.api.arguments import AnyText, RowLimit, WholeNumber, read_required_tex
 from node.api.calls.readings import ConsultationsAnswer
 from node.api.calls.rows import Author, EntryView, SealedCoverage
 from node.api.request import NodeRequest, StreamRequest
+from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec, SealedScope
 
 _KeyName = Annotated[str, lambda raw, name: read_required_text(raw, name) if raw else None]
 
@@ -31,6 +32,9 @@ class LogRequest(NodeRequest[LogAnswer]):
     """List entries in the order in which they arrived here, or one key's entries in the order of its log."""
 
     op = "log"
+    spec = RequestSpec(
+        "entries", answered_in="records.logs", stream=True, index=False, join="log", scope=SealedScope.NAMED_ENTRIES
+    )
     cursor: WholeNumber = 0  # the first arrival, or with `key` the first seq
     limit: RowLimit = 100
     key: _KeyName | None = None  # the key's owner, or its first digits
@@ -53,6 +57,7 @@ class ArrivalsRequest(StreamRequest[int]):
     """Follow the number of entries that have arrived: it is sent at once, and whenever it grows."""
 
     op = "arrivals"
+    spec = RequestSpec(stream=True, index=False, no_join=NO_RECORDS)
 
 
 class ForkRow(TypedDict):
@@ -65,3 +70,4 @@ class ForksRequest(NodeRequest[list[ForkRow]]):
     """List the keys that are proved to have signed two entries at the same position."""
 
     op = "forks"
+    spec = RequestSpec(answered_in="records.logs", index=False, no_join=AS_SIGNED)

@@ -7,6 +7,7 @@ from node.api.arguments import RequiredText
 from node.api.calls.rows import SealedCoverage
 from node.api.calls.states import SealedRecordRow
 from node.api.request import NodeRequest
+from node.api.table import SELECTING, RequestSpec
 from protocol.codec import Value
 
 ORDERS: Final = ("date", "amount", "type", "region", "unit")
@@ -44,6 +45,9 @@ class MatchTableRequest(NodeRequest[MatchTableAnswer]):
     """
 
     op = "match_table"
+    spec = RequestSpec(
+        "rows", answered_in="search.match_table", searches=True, lists_matches=True, join="match_table", joins=SELECTING
+    )
     words: RequiredText
     order: Annotated[str, _read_order] = "date"
     ascending: bool = False

@@ -6,6 +6,7 @@ from typing import Annotated, NotRequired, TypedDict
 from node.api.arguments import RequiredText, Truthy
 from node.api.calls.rows import Author, SignedRow
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class KeyEnd(TypedDict):
@@ -39,6 +40,7 @@ class WhoRequest(NodeRequest[list[list[KeyStanding]]]):
     """Get the certificate chain of each key that matches, from that key up to the charter."""
 
     op = "who"
+    spec = RequestSpec(answered_in="members.members", index=False, no_join=NO_RECORDS)
     name: RequiredText  # a person, an agency, a unit or the first digits of a key
     history: Truthy = False  # if `name` is a whole key, also get what a new certificate for it would affect
 
@@ -47,6 +49,7 @@ class AgenciesRequest(NodeRequest[dict[str, str]]):
     """Get the title of each agency, by its code."""
 
     op = "agencies"
+    spec = RequestSpec(answered_in="members.members", index=False, answers=False, no_join=NO_RECORDS)
 
 
 class TeamRow(TypedDict):
@@ -67,6 +70,7 @@ class TeamsRequest(NodeRequest[TeamsAnswer]):
     """List the joint teams (SPEC.md 11.1)."""
 
     op = "teams"
+    spec = RequestSpec(answered_in="members.members", index=False, no_join=NO_RECORDS)
 
 
 class UnitRow(TypedDict):
@@ -79,6 +83,7 @@ class UnitsRequest(NodeRequest[list[UnitRow]]):
     """List the units. An agency is listed as a unit if some of its people have none."""
 
     op = "units"
+    spec = RequestSpec(answered_in="members.members", index=False, no_join=NO_RECORDS)
     former: Truthy = False  # also those at which nobody serves any more
     with_programs: bool = False  # 0.9.0 sends it, and does without an answer
 
@@ -91,6 +96,7 @@ class CannotRequest(NodeRequest[list[OutdatedNode]]):
     """List the nodes that lack a capability (SPEC.md 4.5), among those at which these keys read."""
 
     op = "cannot"
+    spec = RequestSpec(answered_in="members.members", index=False, answers=False, long=False, no_join=NO_RECORDS)
     can: RequiredText
     keys: Sequence[bytes] = ()
 
@@ -115,6 +121,7 @@ class VisitRequest(NodeRequest[VisitAnswer]):
     """Open a meeting for a newcomer with a one-time code, change its state, or see who has come."""
 
     op = "visit"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)
     secret: Annotated[bytes, _read_unchecked] | None = None  # of an open meeting; by default a new one is opened
     state: Annotated[str, _read_unchecked] | None = None
     file: bytes | None = None  # what visitors are given

@@ -6,6 +6,7 @@ from typing import Final, NotRequired, TypedDict
 from node.api.arguments import AnyText
 from node.api.calls.rows import Author, EntryView, Fields, FieldValue, SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
+from node.api.table import Joins, RequestSpec
 
 IMPORTED_ROWS_MIN: Final = 4  # from this many on, a screen may show the rows of one imported file as one line
 ANSWER_STEPS: Final = ("reply", "refuse", "delay")  # the steps that count as an answer to a request for information
@@ -88,6 +89,7 @@ class NewsRequest(NodeRequest[NewsAnswer]):
     """List the records that arrived or got new steps. It uses arrival order: old entries may arrive late."""
 
     op = "news"
+    spec = RequestSpec("rows", answered_in="news.news", join="news", joins=Joins.NEW_STEPS)
     after: int | None = None  # an arrival
     since: AnyText | None = None  # a time as in a query, such as "24h"; it takes precedence over `after`
     by: bytes | None = None  # the caller's key

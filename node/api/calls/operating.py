@@ -5,6 +5,7 @@ from typing import Annotated, NotRequired, TypedDict
 from node.api.arguments import Truthy
 from node.api.calls.checkpoints import EntryBacklog
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class MonthBytes(TypedDict):
@@ -72,6 +73,7 @@ class PeersRequest(NodeRequest[PeersAnswer]):
     """Get the state of the running node's link to every other node."""
 
     op = "peers"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
 
 
 class LinksAnswer(TypedDict):
@@ -82,6 +84,7 @@ class LinksRequest(NodeRequest[LinksAnswer]):
     """Take the running node offline, or bring it back online."""
 
     op = "links"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)
     up: bool
 
 
@@ -93,6 +96,7 @@ class UnlinkRequest(NodeRequest[UnlinkAnswer]):
     """Stop linking with the nodes of an agency."""
 
     op = "unlink"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)
     agency: Annotated[str, lambda raw, _name: str(raw)]
     undo: Truthy = False  # link with them again
 
@@ -105,3 +109,4 @@ class ReindexRequest(NodeRequest[ReindexAnswer]):
     """Have the running node rebuild its search index. It answers once the old index is gone."""
 
     op = "reindex"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)

@@ -3,6 +3,7 @@
 from typing import TypedDict
 
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class ProgramAnswer(TypedDict):
@@ -14,3 +15,4 @@ class ProgramRequest(NodeRequest[ProgramAnswer]):
     """Ask a running node for its release."""
 
     op = "program"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)

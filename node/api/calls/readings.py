@@ -11,6 +11,7 @@ from typing import Any, NotRequired, TypedDict
 from node.api.arguments import AnyText, MatchLimit
 from node.api.calls.rows import Author, SealedCoverage
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, RequestSpec
 
 
 class RecordReference(TypedDict):
@@ -58,6 +59,7 @@ class ConsultationsRequest(NodeRequest[ConsultationsAnswer]):
     """List who has read marked records."""
 
     op = "consultations"
+    spec = RequestSpec(answered_in="auditing.consultations", patient=True, reads_journal=True, join="rows")
     about: AnyText | None = None  # the first digits of a record's id, an officer or an account
     keys: Sequence[bytes] = ()  # in place of `about`: exactly these officers
     since: AnyText | None = None  # a time as in a query
@@ -87,6 +89,7 @@ class ConsultRequest(NodeRequest[int | SignatureWanted]):
     """
 
     op = "consult"
+    spec = RequestSpec(answered_in="auditing.consultations", answers=False, long=False, no_join=NO_RECORDS)
     records: Sequence[bytes]
     searched: bool = False  # log it even if none of them is here
     is_private: bool = False  # as in a search
@@ -104,6 +107,16 @@ class SignedRequest(NodeRequest[SignedAnswer]):
     """Send the signature for a `ReadingStatement`, and get the answer that was held back for it."""
 
     op = "signed"
+    spec = RequestSpec(
+        answered_in="auditing.consultations",
+        index=False,
+        answers=False,
+        long=False,
+        releases=True,
+        writes_journal=True,
+        gives_receipt=True,
+        no_join=NO_RECORDS,
+    )
     time_ms: int
     signature: bytes
 
@@ -112,3 +125,11 @@ class EndReadingRequest(NodeRequest[None]):
     """Say that no further request will have this `reading`, so that the node writes it into its log without delay."""
 
     op = "end_reading"
+    spec = RequestSpec(
+        answered_in="auditing.consultations",
+        index=False,
+        answers=False,
+        long=False,
+        writes_journal=True,
+        no_join=NO_RECORDS,
+    )

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import NotRequired, TypedDict, final
 
-from node.api.arguments import RequiredText
+from node.api.arguments import AnyText, RequiredText
 from node.api.calls.element_conflicts import PartlyMergedField
 from node.api.calls.rows import (
     Author,
@@ -12,6 +12,7 @@ from node.api.calls.rows import (
     FieldValue,
     FieldVersion,
     LinkRow,
+    Maskable,
     OverlappingOperation,
     ProposedChange,
     SentenceParts,
@@ -19,6 +20,7 @@ from node.api.calls.rows import (
     Validity,
 )
 from node.api.request import NodeRequest
+from node.api.table import WRITER_DECRYPTS, Joins, RequestSpec, SealedScope
 
 # A link from another record to this one. "from" is a keyword, so the class syntax cannot declare it.
 BackLink = TypedDict(
@@ -147,6 +149,15 @@ class ShowRequest(NodeRequest[ShowAnswer | None]):
     """Get an entry, or a record as it stands now with its steps."""
 
     op = "show"
+    spec = RequestSpec(
+        "",
+        answered_in="records.record",
+        join="show",
+        joins=Joins.READERS,
+        scope=SealedScope.ONE_RECORD,
+        counts_unread=False,
+        gives_receipt=True,
+    )
     prefix: RequiredText
     history: bool = False  # include the history, so that both count as one reading
     is_unshown: bool = False  # nobody will see the record, so an exercise does not count it as read
@@ -179,6 +190,9 @@ class HistoryRequest(NodeRequest[HistoryAnswer | UnopenedRecord | None]):
     """Get everything that happened to a record: who changed which field when, and its earlier value."""
 
     op = "history"
+    spec = RequestSpec(
+        "", answered_in="records.record", join="history", scope=SealedScope.ONE_RECORD, counts_unread=False
+    )
     prefix: RequiredText
 
 
@@ -245,6 +259,7 @@ class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):
     """Get what is needed to write a step on a record. `prefix` may also name a step on that record."""
 
     op = "record"
+    spec = RequestSpec("", answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
     prefix: RequiredText
     merge_proposal: bool = True  # prepare to accept the proposal that `prefix` names, or the named record's only one
 
@@ -253,4 +268,26 @@ class MarksRequest(NodeRequest[list[str]]):
     """Get the handling marks of records, in the same order; "" for a record without one."""
 
     op = "marks"
+    spec = RequestSpec(answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
     records: Sequence[bytes]
+
+
+class ConflictRow(Maskable):
+    id: str
+    short: str
+    type: str
+    agency: str
+    summary: str
+    conflicts: dict[str, list[FieldVersion]]
+    element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # the conflicts that concern only some elements
+    proposals: list[ProposedChange]
+    rivals: NotRequired[list[str]]  # as in `Validity`
+    sealed: NotRequired[bool]
+
+
+class ConflictsRequest(NodeRequest[list[ConflictRow]]):
+    """List the records that have a field with several values, or a proposal that nobody has answered."""
+
+    op = "conflicts"
+    spec = RequestSpec("[]", answered_in="search.search", join="list")
+    prefix: AnyText | None = None  # only records whose id begins with this

@@ -337,3 +337,29 @@ class IncomingEntries(TypedDict):
     seconds: int | None  # the estimated time left
     linked: bool
     only_node_logs: NotRequired[bool]  # people's logs are here. The answer is still incomplete
+
+
+class BoardRow(SummaryRow):
+    """What the rows of all boards have."""
+
+    to: list[str]
+    for_us: bool  # it is addressed to this node's unit
+    conflicts: int | None  # how many fields have several values
+    uncounted: NotRequired[list[UncountedStep]]  # only if there are any; those that answer a handover are in its move
+
+
+class BoardAnswer(SealedCoverage):
+    """What the answers of all boards have besides their rows."""
+
+    total: int  # there may be more records than rows
+    not_heard: list[SilentNode]
+    open_unlisted: NotRequired[int]  # of a short list: how many of the records without a row still need attention
+
+
+class UnauthorisedStep(TypedDict):
+    """A step written in a unit's name by somebody who may not speak for it."""
+
+    short: str
+    time_ms: int
+    step: str
+    author: Author

@@ -7,6 +7,7 @@ from typing import Annotated, Any, Final, NotRequired, TypedDict
 from keys.errors import UsageError
 from node.api.calls.rows import Author, KeysAwaited, SignedRow
 from node.api.request import NodeRequest
+from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec
 from protocol.codec import Value
 
 LogPosition = list[Any]  # [key, seq]
@@ -31,6 +32,7 @@ class ActsRequest(NodeRequest[ActsAnswer]):
     """Get a page of acts as they were signed, ordered by key and seq."""
 
     op = "acts"
+    spec = RequestSpec(answered_in="sealed.sealed_rows", index=False, answers=False, no_join=NO_RECORDS)
     after: Annotated[LogPosition, _read_position] | None = None
 
 
@@ -55,6 +57,7 @@ class SealedRequest(NodeRequest[SealedAnswer]):
     """Get a page of the entries of kinds `readers`, `keys` and `sealed`, as they were signed."""
 
     op = "sealed"
+    spec = RequestSpec(answered_in="sealed.sealed_rows", index=False, answers=False, no_join=AS_SIGNED)
     cursor: Annotated[int, _read_cursor] = 0  # the first arrival
     only: Sequence[int] | None = None  # the arrivals of the `sealed` entries to send; by default all
     but: Sequence[bytes] = ()  # the compartments whose `sealed` entries are not to be sent
@@ -101,6 +104,7 @@ class UnreadForRequest(NodeRequest[UnreadForAnswer]):
     """Ask which sealed entries the node cannot read and an officer's key may."""
 
     op = "unread_for"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     key: bytes | None
     brief: bool = False  # one of the arrivals is enough
     about: Sequence[bytes] = ()  # the ids of sealed records or steps
@@ -115,3 +119,4 @@ class SealedStateRequest(NodeRequest[SealedStateAnswer]):
     """Ask a running node whether a cache of opened entries is still valid."""
 
     op = "sealed_state"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)

@@ -17,6 +17,7 @@ from node.api.calls.rows import (
     WrongClock,
 )
 from node.api.request import NodeRequest, StreamRequest
+from node.api.table import Joins, RequestSpec
 
 
 @final
@@ -85,6 +86,15 @@ class FindRequest(NodeRequest[FindAnswer]):
     """Search for the records that match a query."""
 
     op = "find"
+    spec = RequestSpec(
+        "hits",
+        answered_in="search.search",
+        counts=True,
+        searches=True,
+        lists_matches=True,
+        join="matches",
+        joins=Joins.MATCHING_STEPS | Joins.LONE_STEPS | Joins.AWAITED_KEYS,
+    )
     words: RequiredText
     limit: MatchLimit = 50
     after: int | None = None  # only records that arrived or changed after this arrival
@@ -144,6 +154,11 @@ class WatchRequest(StreamRequest[SearchMatch | IndexLagItem]):
     """
 
     op = "watch"
+    spec = RequestSpec(
+        stream=True,
+        rows_of="find",
+        no_join='it sends the rows of "find"; `node/app/reading/sealed_stream.py` adds those of the officer\'s key',
+    )
     words: RequiredText
     tell_behind: Truthy = False  # send an `IndexLagItem` for each new reason to doubt the matches
     unread_for: bytes | None = None

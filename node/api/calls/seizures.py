@@ -18,6 +18,7 @@ from node.api.calls.rows import (
     WrongClock,
 )
 from node.api.request import NodeRequest
+from node.api.table import SELECTING, Joins, RequestSpec
 from protocol.codec import Value
 
 
@@ -106,6 +107,15 @@ class StatsRequest(NodeRequest[StatsAnswer]):
     """Count the seizures that match a query. A joint seizure is counted once."""
 
     op = "stats"
+    spec = RequestSpec(
+        answered_in="search.search",
+        counts=True,
+        patient=True,
+        searches=True,
+        sums_up=True,
+        join="totals",
+        joins=SELECTING,
+    )
     by: Annotated[str, _read_grouping]
     also_by: Annotated[Sequence[str], _read_groupings] = ()  # further groupings, which cost less than a request each
     words: str = ""
@@ -138,6 +148,7 @@ class SameRequest(NodeRequest[SameAnswer]):
     """List the seizures that are among `records`, or that are linked to a report which the node cannot read."""
 
     op = "same"
+    spec = RequestSpec("rows", answered_in="search.seizures", answers=False, join="same", joins=Joins.LINKED_REPORTS)
     records: Sequence[bytes] = ()
     with_retracted: bool = False  # also list retracted reports, which still join the others
     words: str = ""  # a query for statistics
@@ -154,6 +165,11 @@ class SeizureFactsRequest(NodeRequest[SeizureFactsAnswer]):
     """Get the facts by which seizures are compared, except for those that `unit` of `agency` reported."""
 
     op = "seizure_facts"
+    spec = RequestSpec(
+        answered_in="search.seizures",
+        answers=False,
+        no_join="a new plain record gets a link to what it finds, which would reveal a sealed one",
+    )
     days: Sequence[int]  # since 1970
     agency: str | None = None
     unit: str | None = None
@@ -176,6 +192,7 @@ class SeizureBriefsRequest(NodeRequest[list[SeizureBrief | None]]):
     """
 
     op = "seizure_briefs"
+    spec = RequestSpec("[]", answered_in="search.seizures", answers=False, join="briefs")
     records: Sequence[bytes]
 
 
@@ -193,5 +210,6 @@ class SeizureQuestionsRequest(NodeRequest[SeizureQuestionsAnswer]):
     """List the seizures of `agency` that another agency calls the same as its own, where `agency` has not answered."""
 
     op = "seizure_questions"
+    spec = RequestSpec("rows", answered_in="search.seizures", join="pairs")
     agency: RequiredText
     alike: Truthy = False  # also list the pairs that look the same and that nobody has linked

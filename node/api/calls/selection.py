@@ -4,6 +4,7 @@ from typing import NotRequired
 
 from node.api.calls.rows import Maskable, SealedCoverage
 from node.api.request import NodeRequest
+from node.api.table import SELECTING, RequestSpec
 
 
 class SelectedMarkedRecord(Maskable):
@@ -29,6 +30,9 @@ class SelectRequest(NodeRequest[SelectAnswer]):
     """
 
     op = "select"
+    spec = RequestSpec(
+        "rows", answered_in="search.selection", patient=True, searches=True, join="selection", joins=SELECTING
+    )
     words: str = ""  # empty for all records
     counted: bool = False  # only the seizures that "stats" takes, with second reports and those closed to searches
     only_added: bool = False  # only what the answer would lack if the request said "plain"

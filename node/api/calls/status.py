@@ -9,6 +9,7 @@ from node.api.calls.rows import Author, HeldLog, IncomingEntries, SentenceParts,
 from node.api.calls.sealed import CrossedListChange
 from node.api.calls.writing import ClockDoubt, SentAnswer
 from node.api.request import NodeRequest
+from node.api.table import RequestSpec
 
 
 class FailedPart(TypedDict):
@@ -167,6 +168,12 @@ class StatusAnswer(LedgerStatus):
 
 class StatusRequest(NodeRequest[StatusAnswer]):
     op = "status"
+    spec = RequestSpec(
+        answered_in="status.handler",
+        action=True,
+        describes_node=True,
+        no_join="it describes the node, so it counts only what the node decrypts",
+    )
     settle: Truthy = False  # a running node waits longer for its index
     brief: Truthy = False  # a stopped node does without its index if that is far behind
     with_sent: Truthy = False  # a running node adds the answer to "sent", which saves a request

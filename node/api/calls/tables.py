@@ -6,6 +6,7 @@ from typing import Annotated, Literal, NotRequired, Required, TypedDict
 from keys.errors import LocalError
 from node.api.arguments import AnyText
 from node.api.request import NodeRequest
+from node.api.table import NO_RECORDS, WRITER_DECRYPTS, RequestSpec
 from protocol.codec import Value
 
 
@@ -30,6 +31,7 @@ class ImportRequest(NodeRequest[ImportAnswer]):
     """Admit the bundle in a file, wholly or not at all."""
 
     op = "import"
+    spec = RequestSpec(action=True, operating=True, file_argument="path", no_join=NO_RECORDS)
     path: Annotated[str, _read_path]
 
 
@@ -64,6 +66,7 @@ class ImportedRowsRequest(NodeRequest[list[ImportedRecordRow]]):
     """
 
     op = "imported_rows"
+    spec = RequestSpec(answered_in="tables", whole=True, answers=False, no_join=WRITER_DECRYPTS)
     records: Sequence[bytes] = ()
     digests: Sequence[bytes] = ()  # also find the records that have, or were signed with, such a `row_digest`
     with_fields: bool = False
@@ -79,6 +82,7 @@ class RegistersRequest(NodeRequest[list[RegisterRow]]):
     """List an agency's registers of one type, the latest first."""
 
     op = "registers"
+    spec = RequestSpec(answered_in="tables", whole=True, answers=False, no_join=WRITER_DECRYPTS)
     agency: AnyText
     type: AnyText
     whole: Sequence[int] = ()  # these come with all their records, the latest first; if none, the latest get a few
@@ -100,6 +104,7 @@ class EditionsRequest(NodeRequest[list[EditionRow]]):
     """List an agency's editions, the oldest first. The file of marked records is read only if a purpose is given."""
 
     op = "editions"
+    spec = RequestSpec(answered_in="tables", whole=True, answers=False, no_join=WRITER_DECRYPTS)
     agency: AnyText
     entries_of: AnyText | None = None  # list only this edition, with its entries
 
@@ -124,6 +129,7 @@ class RowNotesRequest(NodeRequest[RowNotesAnswer]):
     """Look up which records this node has noted for imported rows. All ids and digests are hashes of 16 bytes."""
 
     op = "row_notes"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     ids: Sequence[bytes] = ()
     digests: Sequence[bytes] = ()
     source: bytes | None = None  # leave out the ids that were noted for another one
@@ -135,6 +141,7 @@ class NoteImportsRequest(NodeRequest[None]):
     """Note durably which rows become which records. A client does so before it submits those records."""
 
     op = "note_imports"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     rows: Sequence[bytes] = ()  # each is the row's id, its record's id and its digest
     source: bytes | None = None
     are_sealed: bool = False
@@ -147,6 +154,7 @@ class StickRequest(NodeRequest[None]):
     """Tell the node what other nodes have reported on a stick. Both lists are pairs of a key and a big-endian u64."""
 
     op = "stick"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)
     heard: bytes | None  # when each node was last heard, in ms
     held: bytes | None  # how many entries of each log another node holds
     whole: Sequence[bytes] = ()  # the nodes of whose report this one now holds all that it would take
@@ -157,5 +165,6 @@ class StickKeyRequest(NodeRequest[bytes | None]):
     """Have the running node use its key for a stick. Give one of the two arguments, 32 bytes each."""
 
     op = "stick_key"
+    spec = RequestSpec(action=True, operating=True, no_join=NO_RECORDS)
     ephemeral: bytes | None = None  # get the pad of the node's box for this ephemeral key; None if it is unusable
     digest: bytes | None = None  # get the node's signature on the report with this digest

@@ -6,6 +6,7 @@ from typing import Annotated, NotRequired, Self, TypedDict
 from keys.errors import FormatError
 from node.api.calls.rows import SilentNode
 from node.api.request import NodeRequest
+from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec
 from protocol.codec import Value
 
 
@@ -42,6 +43,7 @@ class PrepareRequest(NodeRequest[PrepareAnswer]):
     """Ask where a key's next entry goes. The node raises AdmissionError if the key may not write this kind."""
 
     op = "prepare"
+    spec = RequestSpec(answered_in="writing.next_entry", index=False, answers=False, long=False, no_join=NO_RECORDS)
     key: Annotated[bytes, _read_public_key]
     kind: Annotated[str, lambda raw, _name: str(raw)] = "record"
     can: Sequence[str] = ()  # the capabilities that every node must have to read the entry correctly
@@ -52,6 +54,7 @@ class StoredRequest(NodeRequest[bool]):
     """Ask whether the node's store has an entry. Unlike "prepare", this is answered for a key that may not write."""
 
     op = "stored"
+    spec = RequestSpec(answered_in="writing.next_entry", index=False, answers=False, long=False, no_join=AS_SIGNED)
     id: bytes
 
 
@@ -64,6 +67,7 @@ class SubmitRequest(NodeRequest[SubmitAnswer]):
     """Hand in signed entries of one log. The node answers once they are durable."""
 
     op = "submit"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     key: bytes
     seq: int  # of the first row
     prev: bytes | None  # the id of the entry before it
@@ -113,5 +117,6 @@ class SentRequest(NodeRequest[SentAnswer]):
     """Ask what waits to be sent, and which linked nodes hold an entry."""
 
     op = "sent"
+    spec = RequestSpec(action=True, no_join=NO_RECORDS)
     id: bytes | None = None
     named: bool = False  # list the oldest unsent entries

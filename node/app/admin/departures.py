@@ -5,8 +5,9 @@ from typing import NamedTuple, TypedDict, cast
 
 from ledger.authority.careers import staffed_units
 from ledger.authority.evaluate import Authority, Standing
+from node.api.calls.exhibits import ExhibitRow
+from node.api.calls.questions import RfisRequest, WaitingRequest, WaitingRow
 from node.api.calls.rows import SilentNode
-from node.api.calls.teamwork import ExhibitRow, RfisRequest, WaitingRequest, WaitingRow
 from node.api.request import send
 from node.api.row_duties import holders, is_held_by, pending_gives
 from node.client import Node

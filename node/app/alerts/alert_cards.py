@@ -12,10 +12,11 @@ from typing import Final, NamedTuple
 from ledger.records.field_values import names
 from ledger.records.signals import list_raised_precedences, rank_precedence
 from node.api.arguments import MATCHES_MAX
+from node.api.calls.alerts import AlertRow
+from node.api.calls.questions import WaitingAnswer, WaitingRequest
 from node.api.calls.rows import Author
 from node.api.calls.search import FindRequest
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import AlertRow, WaitingAnswer, WaitingRequest
 from node.api.request import send
 from node.api.row_state import binding_successor, is_in_force
 from node.api.wanted_alerts import list_alert_targets

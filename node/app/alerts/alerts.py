@@ -9,8 +9,8 @@ from ledger.records.field_values import expiry_ms, extract_message, names
 from ledger.records.handling import handling_level, is_weaker, keep_mark
 from ledger.search.language.ids_in_text import find_ids
 from ledger.search.reviews import asked_ms, day_of
+from node.api.calls.alerts import AlertRow, AlertsRequest
 from node.api.calls.members import UnitsRequest
-from node.api.calls.teamwork import AlertRow, AlertsRequest
 from node.api.request import send
 from node.api.row_state import is_in_force
 from node.app.alerts.alert_ends import list_alerts_to_cancel, load_chain, load_own_updates, warn_of_foreign_updates

@@ -12,8 +12,8 @@ from typing import Final, TypeAlias
 
 from ledger.records.field_values import time_ms
 from ledger.search.wanted_list import WantedList, list_all_sought
+from node.api.calls.alerts import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.records import ShowRequest
-from node.api.calls.signals import NewSeizuresAnswer, NewSeizuresRequest, SignalsAnswer
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.request import send
 from node.api.wanted_alerts import build_wanted_list, read_wanted_alert

@@ -11,9 +11,9 @@ from hashlib import sha256
 from typing import Final, NotRequired, TypedDict, get_args
 
 from ledger.records.signals import rank_precedence
+from node.api.calls.questions import RfiRow
 from node.api.calls.rows import Author, Fields
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import RfiRow
 from node.app.alerts.signal_memory import (
     Places,
     RememberedSignalCard,

@@ -21,11 +21,11 @@ from dataclasses import dataclass, replace
 from typing import Final, Literal, TypeAlias, cast
 
 from ledger.records.field_values import list_replaced_answers, names, time_ms
+from node.api.calls.alerts import SignalRow, SignalsAnswer, SignalsRequest
 from node.api.calls.news import ANSWER_STEPS
+from node.api.calls.questions import RfiRow, RfisRequest
 from node.api.calls.rows import EntryView, RecordRow
-from node.api.calls.signals import SignalRow, SignalsAnswer, SignalsRequest
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import RfiRow, RfisRequest
 from node.api.request import Purpose, send
 from node.api.row_state import is_in_force, list_update_ids
 from node.app.reading.linked import load_states_by_id

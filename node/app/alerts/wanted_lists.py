@@ -1,7 +1,8 @@
 """Acknowledges all rows of an imported wanted list at once."""
 
+from node.api.calls.alerts import OwedList
+from node.api.calls.questions import WaitingRequest
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import OwedList, WaitingRequest
 from node.api.request import send
 from node.app.core.results import WriteResult
 from node.app.core.session import Session

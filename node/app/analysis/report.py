@@ -57,8 +57,8 @@ from protocol.limits import NEVER_MS
 from protocol.schema import event_time_fields, happened
 
 if TYPE_CHECKING:
-    from node.api.calls.teamwork import RfiRow
-    from node.api.calls.upkeep import ConflictRow
+    from node.api.calls.questions import RfiRow
+    from node.api.calls.records import ConflictRow
 
 COUNTED_BY: Final = ("region", "substance", "month", "agency")
 _SUMMARY_CHARS_MAX: Final = 600
@@ -320,8 +320,8 @@ def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: i
 
 def _fetch_open_matters(node: Node, scope: _Scope) -> tuple[list[ConflictRow], list[RfiRow]]:
     """Return the open conflicts and the unanswered requests."""
-    from node.api.calls.teamwork import RfisRequest  # imported late: only the working page needs them
-    from node.api.calls.upkeep import ConflictsRequest
+    from node.api.calls.questions import RfisRequest  # imported late: only the working page needs them
+    from node.api.calls.records import ConflictsRequest
 
     return send(node, ConflictsRequest(**scope)), send(node, RfisRequest(due=True, **scope))["rows"]
 

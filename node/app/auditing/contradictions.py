@@ -2,8 +2,8 @@
 
 from ledger.records.exhibit_accounts import RESULT
 from ledger.records.handling import is_weaker
+from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.records import ShowAnswer, ShowRequest
-from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
 from node.app.case_contents.drug_difference import load_drug_differences, load_exhibits_of, warning_of_marked_exhibits
 from node.app.core.interaction import notify

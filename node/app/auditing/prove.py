@@ -17,8 +17,8 @@ from ledger.proof.summary import describe_omitted, proof_view, with_units
 from ledger.proof.verdict import PROVEN, REFUSED, Verdict, verify_file, verify_proof
 from ledger.records.view import author_view, plain_map, short_id
 from ledger.search.marked_records import record_marks
+from node.api.calls.exhibits import CustodyRequest
 from node.api.calls.rows import UncountedStep
-from node.api.calls.teamwork import CustodyRequest
 from node.api.request import send
 from node.app.auditing.await_proof import await_proof
 from node.app.auditing.contradictions import list_contradictions

@@ -3,11 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from node.api.calls.exhibits import ExhibitRow
+from node.api.calls.questions import RfiRow, RfisRequest
 from node.api.calls.records import ShowAnswer, ShowRequest
 from node.api.calls.rows import TransferRow
 from node.api.calls.search import FindRequest
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.case_rows import list_takeovers
 from node.api.incomplete import Claim
 from node.api.request import send

@@ -10,9 +10,9 @@ from ledger.records.field_values import decimal
 from ledger.records.holder_statements import LATER
 from ledger.search.language.findings import confirms, read_finding
 from ledger.search.language.gazetteer import substance_name
+from node.api.calls.exhibits import ExhibitRow, ResultRow
 from node.api.calls.records import ShowAnswer
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ExhibitRow, ResultRow
 from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits
 from node.app.core.interaction import notify
 from node.app.core.session import Session

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from ledger.records.exhibit_accounts import has_claim
-from node.api.calls.teamwork import CustodyStep, ExhibitRow
+from node.api.calls.exhibits import CustodyStep, ExhibitRow
 from node.text.holder_statements import list_statements
 from node.text.i18n import _
 from node.text.labels import format_amount_for_reader

@@ -8,10 +8,11 @@ from dataclasses import dataclass
 from typing import Final, NamedTuple, cast
 
 from ledger.records.case_words import CASE_HANDOVER_STEPS
+from node.api.calls.exhibits import ExhibitRow
+from node.api.calls.questions import RfiRow
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, TransferRow
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ExhibitRow, RfiRow
 from node.api.case_rows import continued_case_id, list_transfers
 from node.api.row_duties import has_uncounted_take, holder, units_owing
 from node.api.row_state import cause_in, is_withdrawn

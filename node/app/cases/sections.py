@@ -2,7 +2,8 @@
 
 from typing import NamedTuple
 
-from node.api.calls.teamwork import ExhibitRow, RfiRow
+from node.api.calls.exhibits import ExhibitRow
+from node.api.calls.questions import RfiRow
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.open_items import describe_conflicts
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping

@@ -9,7 +9,8 @@ from dataclasses import dataclass
 
 from keys.errors import UsageError
 from keys.translatable import translatable
-from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow, RecordsRequest
+from node.api.calls.exhibits import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow
+from node.api.calls.operations import RecordsRequest
 from node.api.request import send
 from node.api.row_duties import has_uncounted_take, holder, holders, is_pending
 from node.app.case_contents.exhibit_condition import ExhibitCondition, condition_in, last_condition

@@ -10,9 +10,8 @@ from node.text.prompter import shows_codes
 
 if TYPE_CHECKING:
     from node.api.calls.element_conflicts import ElementConflict
-    from node.api.calls.records import ShowAnswer
+    from node.api.calls.records import ConflictRow, ShowAnswer
     from node.api.calls.rows import FieldValue, FieldVersion
-    from node.api.calls.upkeep import ConflictRow
 
 
 class ConflictChoice(NamedTuple):

@@ -4,9 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from keys.keyfile import KeyOwner
+from node.api.calls.questions import ProcedureRow, ProceduresRequest
+from node.api.calls.records import ConflictRow, ConflictsRequest
+from node.api.calls.reviews import ReviewRequest
 from node.api.calls.status import StatusAnswer
-from node.api.calls.teamwork import ProcedureRow, ProceduresRequest
-from node.api.calls.upkeep import ConflictRow, ConflictsRequest, ReviewRequest
 from node.api.request import send
 from node.client import Node
 

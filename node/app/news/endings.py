@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from ledger.search.reviews import day_of
 from node.api.calls.hits import EndingWatchRow
-from node.api.calls.upkeep import ReviewRequest
+from node.api.calls.reviews import ReviewRequest
 from node.api.request import Purpose, send
 from node.api.row_state import is_in_force, is_lapsed, public_cause_in
 from node.app.core.officer_files import officer_of

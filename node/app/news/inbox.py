@@ -11,24 +11,16 @@ from ledger.records.signals import rank_precedence
 from ledger.search.language.moments import span
 from ledger.search.query_limits import fit_query
 from node.api.arguments import MATCHES_MAX
+from node.api.calls.alerts import AlertRow, AlertUnit
+from node.api.calls.exhibits import CustodyMove, CustodyStep
 from node.api.calls.news import ANSWER_STEPS, LostStepsRow, NewsAnswer, NewsGroup, NewsRequest, NewsRow, NewsStep
+from node.api.calls.operations import OperationRow
+from node.api.calls.questions import RfiRow, RfiUnit, StandInRow, UnlistedWork, WaitingRequest
 from node.api.calls.rows import FieldValue, SummaryRow
 from node.api.calls.sealed import UnreadForAnswer, UnreadForRequest
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.seizures import SeizureBrief, SeizureQuestionsRequest
 from node.api.calls.status import StatusAnswer
-from node.api.calls.teamwork import (
-    AlertRow,
-    AlertUnit,
-    CustodyMove,
-    CustodyStep,
-    OperationRow,
-    RfiRow,
-    RfiUnit,
-    StandInRow,
-    UnlistedWork,
-    WaitingRequest,
-)
 from node.api.request import send
 from node.api.row_duties import is_meant_for, pending_gives_to, units_owing
 from node.app.core.officer_files import (

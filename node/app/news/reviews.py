@@ -6,7 +6,7 @@ from keys.errors import UsageError
 from keys.translatable import translatable
 from ledger.search.language.moments import span
 from ledger.search.reviews import MONTH_MS, day_of
-from node.api.calls.upkeep import ReviewAnswer, ReviewRequest, months_of
+from node.api.calls.reviews import ReviewAnswer, ReviewRequest, months_of
 from node.api.request import send
 from node.app.core.officer_files import officer_of
 from node.app.core.results import WriteResult

@@ -3,18 +3,12 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from node.api.calls.alerts import AlertRow, AlertsRequest
+from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.news import NewsGroup, NewsRequest, NewsRow
+from node.api.calls.operations import OperationRow, OperationsRequest
+from node.api.calls.questions import RfiRow, UnlistedWork, WaitingRequest
 from node.api.calls.status import StatusAnswer
-from node.api.calls.teamwork import (
-    AlertRow,
-    AlertsRequest,
-    ExhibitRow,
-    OperationRow,
-    OperationsRequest,
-    RfiRow,
-    UnlistedWork,
-    WaitingRequest,
-)
 from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives_to, units_owing
 from node.api.row_state import is_in_force

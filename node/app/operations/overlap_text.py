@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from node.api.calls.teamwork import OperationRow, OperationsAnswer
+from node.api.calls.operations import OperationRow, OperationsAnswer
 from node.app.core.session import Session
 from node.text.i18n import _
 

@@ -4,8 +4,8 @@ The requests state no purpose. Who announced a marked operation, its lead unit a
 """
 
 from ledger.records.field_values import names
+from node.api.calls.operations import OperationRow, OperationsRequest
 from node.api.calls.rows import OverlappingOperation
-from node.api.calls.teamwork import OperationRow, OperationsRequest
 from node.api.request import send
 from node.client import Node
 

@@ -10,9 +10,10 @@ from typing import Final, TypeAlias
 
 from keys.keyfile import KeyOwner
 from keys.workplace import workplace_of
+from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.members import UnitsRequest
+from node.api.calls.questions import RfiRow, RfisRequest
 from node.api.calls.records import ShowAnswer
-from node.api.calls.teamwork import ExhibitRow, RfiRow, RfisRequest
 from node.api.case_rows import case_status, continued_case_id
 from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives, units_owing

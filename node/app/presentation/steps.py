@@ -4,8 +4,9 @@ from collections.abc import Mapping
 from typing import Final
 
 from ledger.records.field_values import names
+from node.api.calls.alerts import AlertRow
+from node.api.calls.questions import RfiRow
 from node.api.calls.records import ShowAnswer
-from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.case_rows import list_due_steps
 from node.api.row_state import binding_successor, cause_in, is_in_force, is_lapsed
 from node.app.core.results import WriteResult

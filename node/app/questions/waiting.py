@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import TypedDict
 
 from node.api.calls.news import NewsAnswer
+from node.api.calls.questions import UnlistedWork, WaitingAnswer, WaitingRequest, WaitingRow
 from node.api.calls.status import StatusAnswer
-from node.api.calls.teamwork import UnlistedWork, WaitingAnswer, WaitingRequest, WaitingRow
 from node.api.request import send
 from node.api.row_duties import pending_gives_to, units_owing
 from node.app.core.officer_files import officer_of

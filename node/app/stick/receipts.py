@@ -19,9 +19,9 @@ from node.app.stick.statements import KnownWords
 from node.client.offline import open_direct
 from node.home import Home
 from node.home.lost_store import complete
-from node.requests.core.boards import receipts_due
 from node.requests.core.rows import doubt_row
 from node.requests.stick import leave_met_note
+from node.requests.writing.receipts import receipts_due
 from node.system.clock import wall_ms
 from node.text.clock_warnings import describe_clock_doubt
 from protocol.body import encode_step

@@ -43,8 +43,8 @@ from node.home import Home
 from node.home.blocked_agencies import load_unlinked
 from node.home.lost_store import is_awaited, renew
 from node.home.sureness import mark_sure
-from node.requests.core.boards import RECEIPTED, URGENT_AGE_MS
 from node.requests.stick import has_met_note
+from node.requests.writing.receipts import RECEIPTED, URGENT_AGE_MS
 from node.system.clock import wall_ms
 from protocol.limits import STICK_BYTES_MIN
 from protocol.stick import PartKind, StickWriter, box_pad, open_stick

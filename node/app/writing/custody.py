@@ -9,9 +9,9 @@ from keys.keyfile import KeyOwner
 from keys.translatable import translatable
 from keys.workplace import workplace_of
 from ledger.records.exhibit_accounts import MISSING
+from node.api.calls.exhibits import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow
 from node.api.calls.members import TeamsRequest, WhoRequest
 from node.api.calls.rows import Author
-from node.api.calls.teamwork import CustodyMove, CustodyRequest, CustodyStep, ExhibitRow
 from node.api.errors import not_understood
 from node.api.request import NodeRequest, send
 from node.api.row_duties import holders, is_pending

@@ -8,7 +8,7 @@ Such a step can take effect long after it has arrived, so it is remembered by it
 from collections.abc import Sequence
 from typing import Final
 
-from node.api.calls.teamwork import StandInRow
+from node.api.calls.questions import StandInRow
 from node.app.core.officer_files import changing_seen, read_seen
 from node.app.core.session import Session
 from node.text.formatting import who_of

@@ -7,22 +7,12 @@ from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
 from keys.errors import UsageError
+from node.api.calls.alerts import AlertRow, AlertsAnswer
+from node.api.calls.exhibits import CustodyAnswer
+from node.api.calls.operations import InventoryRow, OperationsAnswer, RecordsAnswer, RecordsRequest
+from node.api.calls.questions import ProceduresAnswer, RfiRow, RfisAnswer, WaitingRequest, WaitingRow
+from node.api.calls.rows import BoardAnswer
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import (
-    AlertRow,
-    AlertsAnswer,
-    BoardAnswer,
-    CustodyAnswer,
-    InventoryRow,
-    OperationsAnswer,
-    ProceduresAnswer,
-    RecordsAnswer,
-    RecordsRequest,
-    RfiRow,
-    RfisAnswer,
-    WaitingRequest,
-    WaitingRow,
-)
 from node.api.incomplete import Claim
 from node.api.request import NodeRequest, as_value, send
 from node.app.core.interaction import Unranked, choose

@@ -10,8 +10,7 @@ from ledger.search.alert_chain import AlertChains
 from ledger.search.marked_records import record_marks
 from ledger.search.open_work import AlarmCardReader
 from ledger.search.operations import step_operations
-from node.api.calls.rows import EntryView
-from node.api.calls.signals import (
+from node.api.calls.alerts import (
     NewSeizureRow,
     NewSeizuresAnswer,
     NewSeizuresRequest,
@@ -21,7 +20,8 @@ from node.api.calls.signals import (
     SignalsAnswer,
     SignalsRequest,
 )
-from node.requests.core.sources import Sources
+from node.api.calls.rows import EntryView
+from node.requests.core.sources import Handlers, Sources
 from node.requests.records.record import marked_views, record_of_row
 from protocol import list_limits
 from protocol.body import time_of
@@ -112,7 +112,7 @@ def _build_signal_rows(sources: Sources, steps: Sequence[EntryView], *, has_purp
 
 def _load_documents(sources: Sources, steps: Sequence[EntryView]) -> dict[bytes, Document]:
     records = [*dict.fromkeys(map(record_of_row, steps))]
-    return {document.record: document for document in sources.boards.documents(records)}
+    return {document.record: document for document in sources.documents(records)}
 
 
 def _with_lone_steps(
@@ -140,3 +140,10 @@ def _find_statement(sources: Sources, withdrawal: EntryView, documents: dict[byt
         if is_own and _is_taken_back(statement, documents) != (withdrawal["fields"].get("undo") is True):
             return statement
     return None
+
+
+HANDLERS: Handlers = [
+    SignalsRequest.answered_by(list_signals),
+    SightingsRequest.answered_by(list_sightings),
+    NewSeizuresRequest.answered_by(list_new_seizures),
+]

@@ -15,7 +15,7 @@ from node.requests.auditing.reading_rows import ReadingLister, may_have_held
 from node.requests.core.key_lookup import standings_named
 from node.requests.core.periods import period_ms
 from node.requests.core.rows import entry_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.readings.journal_lines import JournalLine
 from node.requests.records.record import entry_at, record_of_row
 from protocol.entry import EntryId
@@ -86,3 +86,11 @@ def signed(sources: Sources, request: SignedRequest) -> SignedAnswer:
 def end_reading(sources: Sources, request: EndReadingRequest) -> None:
     if sources.journal is not None and request.reading:
         sources.journal.end(request.reading)
+
+
+HANDLERS: Handlers = [
+    ConsultationsRequest.answered_by(consultations),
+    ConsultRequest.answered_by(consult),
+    SignedRequest.answered_by(signed),
+    EndReadingRequest.answered_by(end_reading),
+]

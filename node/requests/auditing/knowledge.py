@@ -22,7 +22,7 @@ from node.requests.auditing.consultations import find_record
 from node.requests.auditing.knowledge_events import RecordEvents, list_ends, make_reading_event
 from node.requests.auditing.reading_rows import ReadingLister, may_have_held
 from node.requests.core.periods import period_ms
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.readings.journal_lines import JournalLine
 from node.requests.records.record import marked_views
 from protocol.body import time_of
@@ -248,3 +248,6 @@ def _list_readings(
 
     for pending in lister.list_pending(is_wanted)[0]:
         yield make_reading_event(pending, (sources.me or b"").hex(), listed, dates_ms)
+
+
+HANDLERS: Handlers = [KnowledgeRequest.answered_by(knowledge)]

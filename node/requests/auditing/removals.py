@@ -16,7 +16,7 @@ from ledger.search.operations import step_operations
 from node.api.calls.auditing import RemovedAnswer, RemovedRequest, RemovedRow, Remover
 from node.requests.core.periods import period_ms
 from node.requests.core.rows import writer_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.erasures.erasures import gone_view
 from protocol.body import time_of
 from protocol.entry import Entry, EntryId
@@ -152,3 +152,6 @@ def _make_row(ledger: Ledger, removal: _Removal) -> RemovedRow:
         "removed_ms": removal.time_ms,
         "by": removal.by,
     }
+
+
+HANDLERS: Handlers = [RemovedRequest.answered_by(removed)]

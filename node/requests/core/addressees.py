@@ -11,7 +11,9 @@ from ledger.search.language.folding import fold
 from protocol.entry import EntryId
 
 if TYPE_CHECKING:
-    from node.api.calls.teamwork import AlertUnit, CustodyMove, RfiUnit
+    from node.api.calls.alerts import AlertUnit
+    from node.api.calls.exhibits import CustodyMove
+    from node.api.calls.questions import RfiUnit
 
 
 def add_obstacles(ledger: Ledger, record: EntryId, silent_units: "Sequence[AlertUnit | RfiUnit]") -> None:

@@ -15,8 +15,7 @@ from ledger.search.index import Due
 from ledger.search.reviews import MONTH_MS, Term, last_review, review_ms
 from node.api.row_state import is_lapsed, public_cause_in
 from node.requests.core.alert_chain import alert_message, validity
-from node.requests.core.boards import clamp_rows
-from node.requests.core.rows import writer_row
+from node.requests.core.rows import clamp_rows, writer_row
 from protocol.entry import EntryId
 from protocol.limits import NEVER_MS
 from protocol.schema import review_months
@@ -31,7 +30,7 @@ if TYPE_CHECKING:
     from ledger.search.index import Index
     from ledger.search.query import Query
     from node.api.calls.records import ReviewState
-    from node.api.calls.upkeep import ReviewAnswer, ReviewRequest, ReviewRow
+    from node.api.calls.reviews import ReviewAnswer, ReviewRequest, ReviewRow
 
 
 class Reviews:

@@ -6,7 +6,20 @@ tests/node/api/test_answers.py checks it against a real node.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypedDict, cast, overload
+from typing import TYPE_CHECKING, cast
+
+from protocol.limits import SEQ_MAX
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from keys.signing import PublicKey
+    from ledger.entries.ledger import Ledger
+    from ledger.records.document import Document, Operation
+    from node.api.calls.rows import Author, Fields
+    from protocol.codec import Value
+
+from typing import TYPE_CHECKING, TypedDict, overload
 
 from keys.patterns import WHOLE_ID
 from ledger.records import view
@@ -131,3 +144,8 @@ def held_log_rows(ledger: Ledger) -> list[HeldLog]:
     """Return the logs that are held back for lack of space, the largest first."""
     runs = sorted(ledger.room.held.values() if ledger.room is not None else (), key=lambda run: -run.stored_bytes)
     return [{**author_row(ledger.authority, run.key), "stored_bytes": run.stored_bytes} for run in runs]
+
+
+def clamp_rows(limit: int | None) -> int:
+    """Return how many rows a request gets for its limit, which may be missing or out of range."""
+    return SEQ_MAX if limit is None else min(max(0, limit), SEQ_MAX)

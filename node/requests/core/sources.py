@@ -1,15 +1,16 @@
 """Everything from which answers are built. Each handler of a request takes this as its first argument."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Final, cast
 
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
+from ledger.records.document import Document
 from ledger.search.current import CurrentStates
 from ledger.search.index import Index
-from node.requests.core.boards import Boards
+from node.api.request import Handler
 from node.requests.core.reviews import Reviews
 from node.requests.readings.disclosure import Disclosure, Readings
 from node.requests.readings.marked_search import Searched
@@ -20,6 +21,8 @@ from protocol.version import Version
 if TYPE_CHECKING:
     from node.api.calls.rows import SilentNode
     from node.requests.core.checkpoints import CheckpointRequests, Held
+
+_BATCH_SIZE: Final = 256  # documents that are in memory at once
 
 Absent = Callable[[], list[Value]]
 Programs = Callable[[], Mapping[PublicKey, Version]]
@@ -68,7 +71,6 @@ class Sources:
         self.programs = programs or (lambda: versions(ledger))
         self.searched = Searched(ledger, projection, clock, journal.marks if past and journal is not None else None)
         self.disclosure = Disclosure(ledger, projection, me, journal)
-        self.boards = Boards(ledger, projection, me, self.absent)
         self.reviews = Reviews(ledger, projection, me, clock)
         self._held = held
 
@@ -77,9 +79,18 @@ class Sources:
         elsewhere = partial(self.searched.elsewhere, marked)
         return CurrentStates(self.ledger, self.index, self.clock(), marked=marked, elsewhere=elsewhere)
 
+    def documents(self, ids: Sequence[bytes]) -> Iterator[Document]:
+        """Yield the current state of the records with these ids, loading them in batches."""
+        for start in range(0, len(ids), _BATCH_SIZE):
+            batch = self.index.documents(self.ledger, ids[start : start + _BATCH_SIZE])
+            yield from [document for _type, _entry, document in batch]
+
     @cached_property
     def checkpoints(self) -> "CheckpointRequests":
         """The answers about checkpoints. Their code is loaded on first use, since most requests do not need it."""
         from node.requests.core.checkpoints import CheckpointRequests
 
         return CheckpointRequests(self.ledger, self.index, self.me, self._held)
+
+
+Handlers = list[tuple[str, Handler[Sources]]]  # each module that answers requests has such a list, as HANDLERS

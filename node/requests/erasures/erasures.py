@@ -14,8 +14,10 @@ from ledger.entries.versions import versions
 from ledger.records.custody_tags import PLAIN_SECRET
 from ledger.records.view import short_id
 from ledger.search.marked_records import record_marks
+from node.api.calls.erasures import GoneRequest, VoidRequest
 from node.requests.core.key_lookup import best_matching_keys, key_name_error
 from node.requests.core.rows import author_row, reader_row, writer_row
+from node.requests.core.sources import Handlers
 from node.requests.erasures.order_tags import find_pending_way, make_chain_tags, make_custody_tags
 from node.requests.erasures.repeated_exports import group_entries
 from protocol.body import parse_consultation
@@ -295,3 +297,9 @@ def _has_attested(
         if len(agreed(ledger.authority, agencies, included)) >= KEYS_MIN:
             return True
     return False
+
+
+HANDLERS: Handlers = [
+    VoidRequest.answered_by(lambda sources, request: void_view(sources.ledger, request.name, request.key)),
+    GoneRequest.answered_by(lambda sources, request: gone(sources.ledger, request.ids)),
+]

@@ -12,6 +12,7 @@ from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
 from node.requests.core.rows import writer_row
+from node.requests.core.sources import Handlers
 from protocol import list_limits
 from protocol.body import is_alert_end, rebuild_alert_end
 from protocol.entry import Entry
@@ -82,3 +83,10 @@ def _list_going(ledger: Ledger, request: ReturningRequest) -> Iterator[Entry]:
             yield from page
             if len(page) < _PAGE_ENTRIES:
                 break
+
+
+HANDLERS: Handlers = [
+    ReturningRequest.answered_by(
+        lambda sources, request: list_returning(sources.ledger, sources.index, request, sources.clock())
+    )
+]

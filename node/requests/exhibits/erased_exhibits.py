@@ -20,7 +20,7 @@ from protocol.peeking import may_have_word
 
 if TYPE_CHECKING:
     from ledger.search.index import Index
-    from node.api.calls.teamwork import ExhibitRow
+    from node.api.calls.exhibits import ExhibitRow
 
 
 def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:

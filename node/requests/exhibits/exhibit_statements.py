@@ -24,7 +24,7 @@ from node.requests.core.rows import writer_row
 from protocol.entry import EntryId
 
 if TYPE_CHECKING:
-    from node.api.calls.teamwork import AccountRow, MissingStep, ResultRow, StatementRow
+    from node.api.calls.exhibits import AccountRow, MissingStep, ResultRow, StatementRow
 
 _OWN_FIELDS: Final = {
     RESULT: ("substance", "substance_as_written", "report_no", "purity_pct"),

@@ -11,14 +11,15 @@ from node.api.calls.members import (
     CannotRequest,
     KeyStanding,
     OutdatedNode,
+    TeamsRequest,
     UnitRow,
     UnitsRequest,
     WhoRequest,
 )
 from node.requests.core.key_lookup import standings_named
 from node.requests.core.rows import author_row, standing_row
-from node.requests.core.sources import Sources
-from node.requests.members.teams import units_view
+from node.requests.core.sources import Handlers, Sources
+from node.requests.members.teams import teams_view, units_view
 from protocol.acts import Certify
 
 
@@ -70,3 +71,12 @@ def units(sources: Sources, request: UnitsRequest) -> list[UnitRow]:
 def agencies(sources: Sources, _request: AgenciesRequest) -> dict[str, str]:
     standings = sources.ledger.authority.standings.values()
     return {standing.agency: standing.name for standing in standings if standing.rank == "agency"}
+
+
+HANDLERS: Handlers = [
+    WhoRequest.answered_by(who),
+    AgenciesRequest.answered_by(agencies),
+    TeamsRequest.answered_by(lambda sources, _: teams_view(sources.ledger)),
+    UnitsRequest.answered_by(units),
+    CannotRequest.answered_by(cannot),
+]

@@ -16,7 +16,7 @@ from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
 from node.api.calls.rows import Author
 from node.requests.alerts.passing_updates import find_passing_news
-from node.requests.core.boards import clamp_rows
+from node.requests.core.rows import clamp_rows
 from protocol import list_limits
 from protocol.entry import EntryId
 

@@ -24,9 +24,10 @@ from ledger.search.index import Index
 from ledger.search.language.moments import span
 from ledger.search.query import OutsideStep
 from node.api.calls.news import LostStepsRow, NewsAnswer, NewsGroup, NewsPage, NewsRequest, NewsRow, NewsStep
+from node.api.calls.reviews import ReviewRequest
 from node.requests.core.alert_chain import alert_message, validity
-from node.requests.core.boards import clamp_rows
-from node.requests.core.rows import entry_row, writer_row
+from node.requests.core.rows import clamp_rows, entry_row, writer_row
+from node.requests.core.sources import Handlers, Sources
 from node.requests.news.brief_news import select_news
 from node.requests.records.caveats import add_caveats
 from node.text.entities import people_in
@@ -252,3 +253,14 @@ class News:
             if give_row["type"] == "give" and give_row.get("record") == step.get("record"):  # another may be marked
                 step["given"] = give_row["fields"]
         return step
+
+
+def _list_news(sources: Sources, request: NewsRequest) -> NewsAnswer:
+    news = News(sources.ledger, sources.index, sources.me, is_past=sources.is_past)
+    return news.list_news(request, sources.clock(), sources.searched.outside.steps.get("", ()))
+
+
+HANDLERS: Handlers = [
+    NewsRequest.answered_by(_list_news),
+    ReviewRequest.answered_by(lambda sources, request: sources.reviews.list_due(request)),
+]

@@ -11,7 +11,7 @@ from node.api.calls.cases import TransferredCaseRow, TransfersAnswer, TransfersR
 from node.api.calls.rows import CaseHandoverRow
 from node.requests.core.case_handovers import describe_case_handover
 from node.requests.core.rows import writer_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 
 
 def list_transferred(sources: Sources, request: TransfersRequest) -> TransfersAnswer:
@@ -47,3 +47,6 @@ def _case_row(ledger: Ledger, index: Index, case: Document, handover: CaseHandov
         "handover": handover,
         "reasons": reasons,
     }
+
+
+HANDLERS: Handlers = [TransfersRequest.answered_by(list_transferred)]

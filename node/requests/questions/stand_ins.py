@@ -14,9 +14,10 @@ from ledger.records.view import short_id
 from ledger.search.alert_ends import list_ends
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
 from ledger.search.operations import step_operations
-from node.api.calls.teamwork import StandInRow
+from node.api.calls.questions import StandInRow
 from node.requests.core.rows import writer_row
 from node.requests.core.sources import Sources
+from node.requests.exhibits.board import ExhibitBoard
 
 
 def list_stand_ins(sources: Sources, unit: str, agency: str) -> list[StandInRow]:
@@ -27,7 +28,7 @@ def list_stand_ins(sources: Sources, unit: str, agency: str) -> list[StandInRow]
         if type_name == "alert":
             steps = [("end", end.op, end.author) for end in _list_foreign_ends(sources, record, agency)[:1]]
         else:
-            receivers = sources.boards.receivers()
+            receivers = ExhibitBoard(sources).receivers()
             operations = step_operations(ledger, sources.index.workflow_steps_of(record.record))
             state = compute_exhibit_state(record.record, record.author, operations, receivers)
             losses = [*_list_losses(state, unit or agency, receivers)][:1]

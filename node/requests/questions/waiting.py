@@ -10,22 +10,17 @@ from keys.signing import PublicKey
 from ledger.records.called import is_called
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
-from node.api.calls.teamwork import (
-    AlertRow,
-    OwedList,
-    ProgressAnswer,
-    ProgressRequest,
-    UnlistedWork,
-    WaitingAnswer,
-    WaitingRequest,
-    WaitingRow,
-)
+from node.api.calls.alerts import AlertRow, OwedList, ProgressAnswer, ProgressRequest
+from node.api.calls.questions import UnlistedWork, WaitingAnswer, WaitingRequest, WaitingRow
 from node.api.row_duties import have_name_in_common, is_held_by, pending_gives_to, units_owing
+from node.requests.alerts.board import AlertBoard
 from node.requests.core.addressees import list_called_names
-from node.requests.core.boards import clamp_rows
-from node.requests.core.rows import writer_row
-from node.requests.core.sources import Sources
+from node.requests.core.boards import Board
+from node.requests.core.rows import clamp_rows, writer_row
+from node.requests.core.sources import Handlers, Sources
+from node.requests.exhibits.board import ExhibitBoard
 from node.requests.exhibits.erased_exhibits import list_erased_exhibits
+from node.requests.questions.board import QuestionBoard
 from node.requests.questions.stand_ins import list_stand_ins
 from protocol import list_limits
 from protocol.ids import EntryId
@@ -66,7 +61,7 @@ def _add_messages(
     sources: Sources, request: WaitingRequest, type_name: str, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> tuple[int, int]:
     """Add the rows of the open alerts or questions to the two lists. Return how many more belong in each."""
-    unit, boards, index = request.unit, sources.boards, sources.index
+    unit, boards, index = request.unit, Board(sources), sources.index
     now_ms, has_purpose = sources.clock(), bool(request.why)
     own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
@@ -75,9 +70,9 @@ def _add_messages(
     select_owed = partial(index.owed, type_name, unit, now_ms, has_purpose=has_purpose, with_lists=not joins_lists)
     to_answer = select_owed(owed_max)
     awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
-    build_rows = boards.alert_rows if type_name == "alert" else boards.request_rows
+    build_rows = AlertBoard(sources).alert_rows if type_name == "alert" else QuestionBoard(sources).request_rows
     ids = [record.id for record in sorted({*to_answer.records, *awaited.records})]
-    for row in build_rows(boards.documents(ids), now_ms):
+    for row in build_rows(sources.documents(ids), now_ms):
         owing = units_owing(row, marked_too=False)
         if unit in owing:
             incoming.append(row)
@@ -90,7 +85,7 @@ def _add_messages(
     wanted_ids -= {record.id for record in to_answer.records}
     if unlisted_count and wanted_ids:
         all_owed = select_owed(SEQ_MAX).records
-        for row in build_rows(boards.documents([record.id for record in all_owed if record.id in wanted_ids]), now_ms):
+        for row in build_rows(sources.documents([record.id for record in all_owed if record.id in wanted_ids]), now_ms):
             incoming.append(row)
             unlisted_count -= 1
     if joins_lists:
@@ -105,7 +100,7 @@ def _list_wanted_lists(sources: Sources, request: WaitingRequest) -> Iterator[Al
         owed = OwedList(name=name, size=len(ids))
         if not asked_ids.isdisjoint(ids):
             owed["ids"] = [id_.hex() for id_ in ids[: list_limits.LIST_ROWS_ACKNOWLEDGED]]
-        for row in sources.boards.alert_rows(sources.boards.documents(ids[:1]), now_ms):
+        for row in AlertBoard(sources).alert_rows(sources.documents(ids[:1]), now_ms):
             yield {**row, "wanted_list": owed}
 
 
@@ -128,7 +123,7 @@ def _add_recent_alerts(
     recent = index.recent_alerts(unit, now_ms, clamp_rows(request.recent_max))
     undismissed_ids = (id_ for id_, is_amended in recent if is_amended or id_ not in dismissed_ids)
     ids = [id_ for id_ in undismissed_ids if id_.hex() not in listed_ids]
-    rows = sources.boards.alert_rows(sources.boards.documents(ids), now_ms)
+    rows = AlertBoard(sources).alert_rows(sources.documents(ids), now_ms)
     outgoing += [row for row in rows if unit not in units_owing(row, marked_too=False)]
     _name_acknowledgers(sources, unit, outgoing)
 
@@ -151,14 +146,14 @@ def _add_exhibits(
     sources: Sources, request: WaitingRequest, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> int:
     """Add the rows of the exhibits that the unit must take or holds. Return how many more it holds."""
-    boards, unlisted_count = sources.boards, 0
+    boards, unlisted_count = ExhibitBoard(sources), 0
     exhibit_row = partial(boards.exhibit_row, receivers=boards.receivers(), caller=request.by)
     if request.exhibits:
         with_marked = bool(request.why) or request.own_max is None  # who holds a marked one is part of its content
         holdings, unlisted_count = sources.index.held(
             request.unit, clamp_rows(request.own_max), with_marked=with_marked
         )
-        exhibits = map(exhibit_row, boards.documents([record.id for record in holdings]))
+        exhibits = map(exhibit_row, sources.documents([record.id for record in holdings]))
         outgoing += [exhibit for exhibit in exhibits if exhibit["marked"] or is_held_by(exhibit, request.unit)]
         outgoing += [
             exhibit
@@ -170,7 +165,7 @@ def _add_exhibits(
         for to in (sources.index.list_receivers() if request.given else ())
         if have_name_in_common(list_called_names(sources.ledger, to), request.given)
     ]
-    for exhibit in map(exhibit_row, boards.documents(sources.index.given_to(receivers))):
+    for exhibit in map(exhibit_row, sources.documents(sources.index.given_to(receivers))):
         may_be_listed = request.why or not exhibit["marked"]  # and so is to whom it was given
         if may_be_listed and pending_gives_to(exhibit, request.given) and exhibit not in outgoing:
             incoming.append(exhibit)
@@ -178,5 +173,8 @@ def _add_exhibits(
 
 
 def progress(sources: Sources, request: ProgressRequest) -> ProgressAnswer:
-    rows = sources.boards.alert_rows(sources.boards.documents(request.records), sources.clock())
+    rows = AlertBoard(sources).alert_rows(sources.documents(request.records), sources.clock())
     return {"rows": [{"id": row["id"], "time_ms": row["time_ms"], "units": row["units"]} for row in rows]}
+
+
+HANDLERS: Handlers = [WaitingRequest.answered_by(waiting), ProgressRequest.answered_by(progress)]

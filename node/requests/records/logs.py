@@ -10,7 +10,7 @@ from node.api.calls.rows import EntryView
 from node.requests.core.key_lookup import keys_of_one_owner, one_standing
 from node.requests.core.periods import period_ms
 from node.requests.core.rows import author_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.records.record import marked_views
 from protocol.body import time_of
 from protocol.entry import entry_id
@@ -91,3 +91,6 @@ def forks(sources: Sources, _request: ForksRequest) -> list[ForkRow]:
         }
         for key, seq, proof in sources.ledger.forks()
     ]
+
+
+HANDLERS: Handlers = [LogRequest.answered_by(log), ForksRequest.answered_by(forks)]

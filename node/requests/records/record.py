@@ -16,9 +16,12 @@ from ledger.search.marked_records import record_marks
 from ledger.search.merges import pack_proposal_merges
 from ledger.search.operations import operation, step_operations
 from ledger.search.reviews import stated_ms
+from node.api.calls.erasures import ErasureRequest
+from node.api.calls.records import HistoryRequest, MarksRequest, RecordRequest, ShowRequest
 from node.requests.core.alert_chain import chain_members, validity, validity_of
 from node.requests.core.boards import amendment_ids
 from node.requests.core.rows import author_row, document_state, entry_row, history_rows, writer_row
+from node.requests.core.sources import Handlers
 from node.requests.erasures.erasures import check_there, erasure_view, gone_view
 from node.requests.records.caveats import add_caveats, add_replaced, order_steps
 from node.requests.records.named_step import describe_named_step
@@ -30,7 +33,7 @@ if TYPE_CHECKING:
 
     from ledger.records.document import Document, SlotValue
     from node.api.calls import records
-    from node.api.calls.erasures import ErasureAnswer, ErasureRequest
+    from node.api.calls.erasures import ErasureAnswer
     from node.api.calls.rows import EntryView, FieldValue
     from node.requests.core.sources import Sources
     from protocol.entry import Entry
@@ -289,7 +292,7 @@ def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[EntryView]:
     for view, record_id in zip(with_content, record_ids, strict=True):
         view["marked"] = current_marks[record_id]
         if view["kind"] == "record" and view["type"] == "alert":
-            for alert in sources.boards.documents([record_id]):
+            for alert in sources.documents([record_id]):
                 view.update({**validity(states, "alert", alert)})
     return views
 
@@ -297,3 +300,12 @@ def marked_views(sources: Sources, entries: Iterable[Entry]) -> list[EntryView]:
 def record_of_row(view: EntryView) -> bytes:
     """Return the id of the record that a step is on; for any other entry, its own id."""
     return bytes.fromhex(view.get("record") or view["id"])
+
+
+HANDLERS: Handlers = [
+    ShowRequest.answered_by(show),
+    HistoryRequest.answered_by(history),
+    RecordRequest.answered_by(record),
+    MarksRequest.answered_by(marks),
+    ErasureRequest.answered_by(erasure),
+]

@@ -3,8 +3,8 @@
 from keys.errors import UsageError
 from ledger.entries.in_memory import InMemory
 from node.api.arguments import LIMIT_MAX
-from node.api.calls.states import StatesAnswer, StatesRequest
-from node.requests.core.sources import Sources
+from node.api.calls.states import PlainStatesRequest, StatesAnswer, StatesRequest
+from node.requests.core.sources import Handlers, Sources
 from node.requests.records.state_rows import state_row
 
 
@@ -22,3 +22,6 @@ def states(sources: Sources, request: StatesRequest) -> StatesAnswer:
             if (arrival := sources.index.arrival_of(ledger, bytes.fromhex(row["id"]))) is not None:
                 row["arrival"] = arrival
     return {"rows": rows}
+
+
+HANDLERS: Handlers = [StatesRequest.answered_by(states), PlainStatesRequest.answered_by(states)]

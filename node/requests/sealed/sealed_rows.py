@@ -12,7 +12,9 @@ from keys.errors import FormatError, StorageError
 from ledger.compartments.teams import entries
 from ledger.entries.rows import stretches
 from ledger.search.sqlite.index_rows import SEALING
-from node.api.calls.sealed import MENTION
+from node.api.calls.hits import DesksRequest
+from node.api.calls.sealed import MENTION, ActsRequest, SealedRequest
+from node.requests.core.sources import Handlers
 from protocol.sealed_body import EPOCH_IN_BODY
 from protocol.sealed_keys import parse_keys
 
@@ -24,7 +26,7 @@ if TYPE_CHECKING:
     from ledger.entries.rows import StoredEntry
     from ledger.search.index import Index
     from node.api.calls.rows import SignedRow
-    from node.api.calls.sealed import ActsAnswer, ActsRequest, SealedAnswer, SealedRequest
+    from node.api.calls.sealed import ActsAnswer, SealedAnswer
     from protocol.entry import Entry
     from protocol.sealed_keys import KnownPosition
 
@@ -189,3 +191,10 @@ def _headers_at(ledger: Ledger, places: set[KnownPosition]) -> Iterator[SignedRo
 
 def _signed_row(entry: Entry) -> SignedRow:
     return [entry.header, entry.signature, entry.body]
+
+
+HANDLERS: Handlers = [
+    DesksRequest.answered_by(lambda sources, _: list_desks(sources.ledger)),
+    ActsRequest.answered_by(lambda sources, request: list_acts(sources.ledger, request)),
+    SealedRequest.answered_by(lambda sources, request: list_sealed(sources.ledger, sources.index, request)),
+]

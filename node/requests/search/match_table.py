@@ -9,7 +9,7 @@ from ledger.search.index import MatchOrder, MatchTally
 from ledger.search.marked_records import record_marks
 from ledger.search.query import parse_query, wanted_authors
 from node.api.calls.match_table import MatchTableAnswer, MatchTableRequest, SortedMatch
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from protocol.limits import SEQ_MAX
 
 
@@ -48,3 +48,6 @@ def first_matches(matches: Iterable[SortedMatch], request: MatchTableRequest) ->
 def add_counts(first: Mapping[str, dict[str, int]], second: Mapping[str, dict[str, int]]) -> dict[str, dict[str, int]]:
     """Return the sum of the "counts" of two answers."""
     return {name: dict(Counter(counts) + Counter(second.get(name))) for name, counts in first.items()}
+
+
+HANDLERS: Handlers = [MatchTableRequest.answered_by(match_table)]

@@ -17,12 +17,16 @@ from ledger.search.language.person_comparison import Sameness
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
 from ledger.search.record_persons import find_person
+from node.api.calls.records import ConflictsRequest
 from node.api.calls.rows import REMARK_STEPS
+from node.api.calls.search import FindRequest
+from node.api.calls.seizures import StatsRequest
 from node.requests.alerts.passing_updates import find_without_passing_updates
 from node.requests.alerts.stops import list_stops
 from node.requests.alerts.wanted import list_candidate_alerts, select_wanted_records, select_wanting_alerts
 from node.requests.core.alert_chain import list_rival_updates, validity_of
 from node.requests.core.rows import author_row, document_state, entry_row, header_row
+from node.requests.core.sources import Handlers
 from node.requests.records.caveats import add_caveats, add_replaced
 from node.requests.records.named_step import describe_named_step
 from node.requests.records.record import marked_views
@@ -41,9 +45,9 @@ if TYPE_CHECKING:
     from ledger.search.index import Hit
     from ledger.search.language.person_comparison import PersonDescription
     from ledger.search.query import Query
-    from node.api.calls.search import FindAnswer, FindRequest, SearchMatch
-    from node.api.calls.seizures import StatsAnswer, StatsRequest
-    from node.api.calls.upkeep import ConflictRow, ConflictsRequest
+    from node.api.calls.records import ConflictRow
+    from node.api.calls.search import FindAnswer, SearchMatch
+    from node.api.calls.seizures import StatsAnswer
     from node.requests.core.sources import Sources
     from protocol.entry import Entry, EntryId
 
@@ -240,7 +244,7 @@ def _newly_ended_alerts(
         after + 1, SEQ_MAX if query.before is None else query.before, ["alert"], SEQ_MAX
     )
     new_ids = [alert.record for alert in new_alerts if alert.record not in listed_ids]
-    ending_ids = {alert.record for alert in sources.boards.documents(new_ids) if earlier_alerts(alert)}
+    ending_ids = {alert.record for alert in sources.documents(new_ids) if earlier_alerts(alert)}
     hits = (
         sources.searched.find(replace(query, types=("alert",), before=None), SEQ_MAX, authors, -1) if ending_ids else []
     )
@@ -248,7 +252,7 @@ def _newly_ended_alerts(
     chains = AlertChains(sources.ledger, sources.index)
     ended_ids = {
         alert.record
-        for alert in sources.boards.documents(unlisted_ids)
+        for alert in sources.documents(unlisted_ids)
         if any(later.alert.record in ending_ids for later in chains.follow(alert.record, alert.agency))
     }
     return [replace(hit, matched=()) for hit in hits if hit.id in ended_ids]
@@ -414,3 +418,10 @@ def agency_of(sources: Sources, record: bytes) -> str:
     """Return the agency of a record's author, or "" if the record is not here or its author is not certified."""
     entry = sources.ledger.entry(record)
     return "" if entry is None else author_row(sources.ledger.authority, entry.key)["agency"]
+
+
+HANDLERS: Handlers = [
+    FindRequest.answered_by(find),
+    StatsRequest.answered_by(stats),
+    ConflictsRequest.answered_by(conflicts),
+]

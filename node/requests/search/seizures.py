@@ -24,7 +24,7 @@ from node.api.calls.seizures import (
     SeizureQuestionsRequest,
 )
 from node.requests.core.rows import writer_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.readings.marked_search import list_seized_items
 from node.requests.search.same_event import list_same_seizures
 from node.requests.search.search import agency_of
@@ -157,3 +157,11 @@ def _load_brief(sources: Sources, record: bytes, *, marked: bool) -> SeizureBrie
             }
             return {**brief, "marked": mark} if mark else brief
     return None
+
+
+HANDLERS: Handlers = [
+    SameRequest.answered_by(same),
+    SeizureFactsRequest.answered_by(facts),
+    SeizureBriefsRequest.answered_by(briefs),
+    SeizureQuestionsRequest.answered_by(questions),
+]

@@ -6,7 +6,7 @@ from ledger.entries.in_memory import InMemory
 from ledger.search.marked_records import record_marks
 from ledger.search.query import Query, parse_query, wanted_authors
 from node.api.calls.selection import SelectAnswer, SelectRequest
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.elsewhere import Elsewhere
 from node.requests.readings.marked_search import Authors, Searched
 from protocol.entry import EntryId
@@ -101,3 +101,6 @@ def _select_matches(
     joined = [state.id for state in counting if state.cause != "unreviewed"]
     alike = {record for record, kind in matches.items() if kind.is_alike}.difference(seizures)
     return _Selected([*matches, *joined], alike, len(closed) + len(counting) - len(joined))
+
+
+HANDLERS: Handlers = [SelectRequest.answered_by(select)]

@@ -11,13 +11,21 @@ from ledger.entries.capped_logs import find_capped_logs
 from ledger.entries.what_if import not_for_all
 from node.api.calls.checkpoints import CheckpointStatus
 from node.api.calls.rows import IncomingEntries, SentenceParts
-from node.api.calls.status import CappedLogRow, FailedPart, LedgerStatus, StatusAnswer, VoidRecords, WaitingReadings
+from node.api.calls.status import (
+    CappedLogRow,
+    FailedPart,
+    LedgerStatus,
+    StatusAnswer,
+    StatusRequest,
+    VoidRecords,
+    WaitingReadings,
+)
 from node.home import Home
 from node.home.health import list_failed_parts, why_cannot_sign
 from node.home.scrub import why_stopped_node_is_unwiped
 from node.home.write_check import why_unwritable
 from node.requests.core.rows import author_row, held_log_rows
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.requests.members.teams import teams_view
 from node.requests.readings.journal import ReadingJournal
 from node.requests.status.clocks import clock_view
@@ -211,3 +219,7 @@ def _long_logs(sources: Sources) -> list[str]:
 def _is_of_own_agency(sources: Sources, key: PublicKey) -> bool:
     first_root = sources.ledger.authority.first_root
     return sources.me is not None and first_root(key) == first_root(sources.me)
+
+
+# For a ledger that belongs to no node. A node answers "status" itself, with more facts.
+HANDLERS: Handlers = [(StatusRequest.op, lambda sources, _: ledger_status(sources))]

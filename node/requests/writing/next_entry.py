@@ -15,7 +15,7 @@ from node.api.calls.writing import PrepareAnswer, PrepareRequest, StoredRequest
 from node.api.submit import log_is_full
 from node.home.lost_store import check_store_in_place
 from node.requests.core.rows import doubt_row
-from node.requests.core.sources import Sources
+from node.requests.core.sources import Handlers, Sources
 from node.system.clock import wall_ms
 from node.text.i18n import noted
 from protocol.kinds import KINDS
@@ -121,3 +121,6 @@ def _check_all_nodes_can_read(sources: Sources, capabilities: Sequence[str]) -> 
 def alone(authority: Authority, me: PublicKey | None) -> bool:
     """Return whether no other node is certified. In that case no node can hold an entry that this one lacks."""
     return not any(authority.is_node(key) for key in authority.standings if key != me)
+
+
+HANDLERS: Handlers = [PrepareRequest.answered_by(prepare), StoredRequest.answered_by(is_stored)]

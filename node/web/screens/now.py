@@ -7,9 +7,10 @@ from typing import Final, NamedTuple
 from starlette.responses import Response
 
 from keys.errors import UsageError
+from node.api.calls.alerts import AlertRow
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup
+from node.api.calls.questions import RfiRow
 from node.api.calls.seizures import StatsRequest
-from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.request import send
 from node.app.alerts.alarm_cards import AlarmCards
 from node.app.alerts.signal_cards import SignalCard, reveal_marked

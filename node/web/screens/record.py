@@ -8,11 +8,11 @@ from typing import Final
 from starlette.responses import Response
 
 from ledger.records.field_values import names
+from node.api.calls.alerts import ProgressRequest, ProgressRow
 from node.api.calls.readings import ConsultRequest
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import Fields
 from node.api.calls.states import StateRow
-from node.api.calls.teamwork import ProgressRequest, ProgressRow
 from node.api.request import as_value, send
 from node.api.signed_reading import check_purpose
 from node.app.case_contents.exhibits import find_exhibit_ids, load_exhibits

@@ -5,8 +5,8 @@ from typing import Final, TypeVar
 
 from starlette.responses import Response
 
+from node.api.calls.alerts import ProgressRequest
 from node.api.calls.records import ShowRequest
-from node.api.calls.teamwork import ProgressRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.analysis.dossier import Dossier, SubjectEvent, load_dossier

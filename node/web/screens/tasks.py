@@ -4,8 +4,8 @@ import re
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.members import UnitsRequest
-from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
 from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
 from node.app.cases.task_sending import send_tasks

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from keys.errors import BusyError, UsageError
+from node.api.calls import alerts as signals
 from node.api.calls import auditing as inquiries
 from node.api.calls import (
     cases,
@@ -31,13 +32,12 @@ from node.api.calls import (
     search,
     seizures,
     selection,
-    signals,
     states,
     status,
-    teamwork,
-    upkeep,
     writing,
 )
+from node.api.calls import questions as teamwork
+from node.api.calls import reviews as upkeep
 from node.api.calls import tables as imports
 from node.api.calls.program import ProgramRequest
 from node.api.request import follow, send

@@ -11,14 +11,14 @@ from keys.errors import FormatError, UsageError
 from node.api.calls.hits import HitsRequest
 from node.api.calls.logs import ArrivalsRequest, LogRequest
 from node.api.calls.members import UnitsRequest
+from node.api.calls.questions import WaitingRequest
 from node.api.calls.records import MarksRequest, ShowRequest
 from node.api.calls.search import FindRequest, IndexLag
-from node.api.calls.teamwork import WaitingRequest
 from node.api.calls.writing import SubmitRequest
 from node.api.request import follow, send
-from node.api.table import TABLE
 from tests.support.answer_types import answer_classes, request_classes, type_errors
 from tests.support.paths import ROOT
+from tests.support.request_table import TABLE
 
 
 class RecordingNode:

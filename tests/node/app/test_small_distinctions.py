@@ -7,7 +7,7 @@ import pytest
 
 from keys.errors import UsageError
 from ledger.search.wanted_list import is_meant_target, read_sought
-from node.api.calls.signals import SightingsRequest
+from node.api.calls.alerts import SightingsRequest
 from node.api.request import send
 from node.app.analysis.dossier import load_dossier
 from node.app.core.draft_cipher import can_decrypt_unasked

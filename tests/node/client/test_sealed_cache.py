@@ -17,8 +17,8 @@ import pytest
 
 from keys.unlocked_key import SOCKET, find_unlocked_key, own_folder
 from ledger.search.index import SHORT_BACKLOG
+from node.api.calls.alerts import AlertsRequest
 from node.api.calls.search import FindRequest
-from node.api.calls.teamwork import AlertsRequest
 from node.api.framing import framed
 from node.app.reading.reader import open_reading
 from node.cli.terminal.session import TerminalSession

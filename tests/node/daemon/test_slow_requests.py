@@ -8,8 +8,8 @@ from unittest.mock import MagicMock
 import trio
 import trio.testing
 
-from node.api.table import REQUESTS
 from node.daemon.control.handlers import LiveRequests
+from tests.support.request_table import REQUESTS
 
 
 def requests_with(look_up: object, monkeypatch: Any) -> LiveRequests:

@@ -18,7 +18,7 @@ import pytest
 from ledger.entries.ledger import load
 from ledger.storage.lmdb_store import open_lmdb
 from node.api.calls.match_table import ORDERS
-from node.api.table import DIRECT_STORE_READERS, REQUESTS
+from node.api.table import DIRECT_STORE_READERS
 from node.cli.toplevel.parser import build_parser
 from node.client import open_node
 from node.text.formatting import shorten_ids
@@ -32,6 +32,7 @@ from tests.support.office import SECRET
 from tests.support.office import SEIZURE as WHOLE
 from tests.support.page_world import serving_home
 from tests.support.past import DAY_MS, FIRST_MS, Past
+from tests.support.request_table import REQUESTS
 
 SEIZURE = tuple(word for word in WHOLE if not word.startswith("region"))
 

@@ -11,7 +11,6 @@ from ledger.entries.ledger import Ledger, create
 from ledger.search.language.folding import fold
 from ledger.search.query import NAMES, Query, parse_query
 from ledger.search.sqlite.projection import Projection
-from node.api.table import REQUESTS
 from node.requests.router import RequestRouter
 from node.requests.status.handler import ledger_status
 from protocol.acts import Certify, Rekey, Unit, encode_act
@@ -22,6 +21,7 @@ from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of, sign_run
 from tests.support.changing_ledger import ChangingLedger
 from tests.support.ledgers import ids_of
+from tests.support.request_table import REQUESTS
 
 pytestmark = pytest.mark.usefixtures("_in_2026")
 NAME = "desk tests"

@@ -2,29 +2,22 @@
 
 import subprocess
 import sys
+from importlib import import_module
 
 import pytest
 
-from node.api.table import REQUESTS, TABLE
 from node.client.offline import StoppedNode, _load_actions
 from node.daemon.control.handlers import ACTIONS, STREAMS, LiveRequests
-from node.requests.handlers_by_name import _TABLES, _load_subject, find_handler
-from node.requests.sealed.merge import JOINED
-from tests.support.answer_types import request_classes
+from node.requests.router import find_handler
+from tests.support.request_table import REQUESTS, TABLE
 
 
 def test_each_subject_has_a_handler_for_exactly_its_requests() -> None:
-    assert {op: subject for subject in _TABLES for op in _load_subject(subject)} == {
-        op: row.subject for op, row in REQUESTS.items()
-    }
+    modules = {row.answered_in for row in REQUESTS.values()}
+    handled = {op: name for name in modules for op, _handler in import_module(f"node.requests.{name}").HANDLERS}
+    assert handled == {op: row.answered_in for op, row in REQUESTS.items()}
     assert find_handler("peers") is None
     assert find_handler("unheard of") is None
-
-
-def test_the_subject_of_a_request_is_the_module_of_its_class() -> None:
-    for request_class in request_classes():
-        if request_class.op in REQUESTS:
-            assert request_class.__module__ == f"node.api.calls.{REQUESTS[request_class.op].subject}"
 
 
 def test_every_action_and_stream_of_a_node_is_in_the_table() -> None:
@@ -36,14 +29,15 @@ def test_every_action_and_stream_of_a_node_is_in_the_table() -> None:
 
 
 def test_sealed_records_are_merged_only_into_requests_that_exist() -> None:
-    assert REQUESTS.keys() >= JOINED
+    assert REQUESTS.keys() >= {op for op, row in TABLE.items() if row.join}
 
 
 @pytest.mark.slow
 @pytest.mark.ci
 def test_a_stopped_node_loads_only_the_request_classes_that_it_needs() -> None:
     program = (
-        "import sys, node.client.offline; from node.requests.handlers_by_name import find_handler; find_handler('find');"
+        "import sys, node.client.offline, node.api.calls.search;"
+        "from node.requests.router import find_handler; find_handler('find');"
         "print(*sorted(name.rpartition('.')[2] for name in sys.modules if name.startswith('node.api.calls.')))"
     )
     assert subprocess.check_output([sys.executable, "-c", program], text=True).split() == ["rows", "search"]

@@ -10,7 +10,7 @@ from keys.translatable import translatable
 from ledger.records.causes import ENDING_RELATIONS, alert_is_in_force
 from ledger.records.field_values import expiry_ms, names
 from ledger.search.reviews import DAY_MS, MONTH_MS, asked_ms, day_of
-from node.api.calls.upkeep import ReviewRequest, months_of
+from node.api.calls.reviews import ReviewRequest, months_of
 from node.api.request import send
 from node.app.core.interaction import QuestionKind, notify
 from node.app.core.session import Session

@@ -15,8 +15,8 @@ from ledger.records.field_values import decimal, names
 from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.records.qualifiers import with_qualifiers
 from ledger.records.seized_items import mass_of
+from node.api.calls.exhibits import CustodyMove
 from node.api.calls.records import ShowRequest
-from node.api.calls.teamwork import CustodyMove
 from node.api.request import send
 from node.api.row_state import workplace_in
 from node.app.case_contents.exhibit_condition import condition_in, find_receipt, last_condition

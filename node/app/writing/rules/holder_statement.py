@@ -29,7 +29,7 @@ from ledger.records.exhibit_accounts import (
 from ledger.records.exhibits import RECALL
 from ledger.records.field_values import decimal
 from ledger.records.holder_statements import LATER
-from node.api.calls.teamwork import CustodyMove, ExhibitRow, StatementRow
+from node.api.calls.exhibits import CustodyMove, ExhibitRow, StatementRow
 from node.api.row_duties import holder, holding_units, is_pending
 from node.app.case_contents.drug_difference import compare_drug, list_drugs_in_report, list_possible_drugs
 from node.app.case_contents.exhibit_condition import condition_since, find_receipt, last_condition

@@ -10,7 +10,7 @@ from ledger.authority.units import owner_of
 from ledger.records.called import list_called_officers, list_meant_officers
 from ledger.records.field_values import REPLACING_STEPS, named_officer, names, request_kind
 from ledger.search.language.folding import fold
-from node.api.calls.teamwork import RfisRequest
+from node.api.calls.questions import RfisRequest
 from node.api.request import send
 from node.app.core.interaction import QuestionKind, YesOrNo
 from node.app.writing.change import RecordChange

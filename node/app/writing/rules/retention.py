@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from ledger.search.reviews import DAY_MS, MONTH_MS, day_of, terms_of
-from node.api.calls.upkeep import ReviewRequest
+from node.api.calls.reviews import ReviewRequest
 from node.api.request import send
 from node.app.core.interaction import QuestionKind
 from node.app.writing.change import RecordChange

@@ -1,7 +1,7 @@
 """`hamkor alert`: alerts to units, and who has received and read each."""
 
 from keys.errors import UsageError
-from node.api.calls.teamwork import AlertRow, AlertsAnswer, AlertsRequest
+from node.api.calls.alerts import AlertRow, AlertsAnswer, AlertsRequest
 from node.api.row_duties import units_owing
 from node.api.row_state import is_in_force
 from node.app.alerts.alert_ends import restore_alert

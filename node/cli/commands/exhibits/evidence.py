@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from node.api.calls.teamwork import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
+from node.api.calls.exhibits import CustodyAnswer, CustodyMove, CustodyRequest, ExhibitRow
 from node.api.row_duties import pending_gives
 from node.app.case_contents.exhibit_condition import condition_in, last_condition
 from node.app.core.interaction import QuestionKind, Unranked, can_ask, choose

@@ -4,8 +4,8 @@ import re
 from typing import Final
 
 from keys.errors import UsageError
+from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.records import RecordRequest
-from node.api.calls.teamwork import ExhibitRow
 from node.api.request import send
 from node.api.row_duties import pending_gives
 from node.app.case_contents.exhibit_condition import ExhibitCondition

@@ -6,8 +6,8 @@ from typing import Any, Final
 
 from keys.errors import UsageError
 from ledger.records.exhibit_accounts import ACCOUNT, CAME_BACK, CLAIM_FIELDS, DRIED, HAPPENINGS, MISSING, RESULT
+from node.api.calls.exhibits import ExhibitRow, StatementRow
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import ExhibitRow, StatementRow
 from node.api.request import send
 from node.app.case_contents.drug_difference import load_drug_differences
 from node.app.case_contents.exhibit_condition import last_condition

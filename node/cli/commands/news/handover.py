@@ -7,9 +7,10 @@ from shlex import quote
 from typing import Final
 
 from keys.unlocked_key import find_unlocked_key
+from node.api.calls.alerts import AlertRow
 from node.api.calls.news import NewsGroup, NewsRow
+from node.api.calls.questions import RfiRow
 from node.api.calls.status import StatusRequest
-from node.api.calls.teamwork import AlertRow, RfiRow
 from node.api.incomplete import Claim
 from node.api.request import as_value, send
 from node.api.row_duties import pending_gives, units_owing

@@ -2,7 +2,7 @@
 
 from keys.errors import UsageError
 from ledger.search.reviews import CLOSED_DAYS
-from node.api.calls.upkeep import ReviewRequest, ReviewRow
+from node.api.calls.reviews import ReviewRequest, ReviewRow
 from node.api.incomplete import Claim
 from node.api.request import as_value, send
 from node.app.core.results import WriteResult

@@ -3,7 +3,7 @@
 from functools import partial
 
 from keys.errors import UsageError
-from node.api.calls.teamwork import OperationsAnswer, OperationsRequest
+from node.api.calls.operations import OperationsAnswer, OperationsRequest
 from node.app.operations.overlap_text import describe_overlaps
 from node.app.writing.path import write_record
 from node.app.writing.rules.operation import OverlapNotice

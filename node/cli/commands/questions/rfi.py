@@ -3,7 +3,7 @@
 import sys
 from functools import partial
 
-from node.api.calls.teamwork import RfiRow, RfisAnswer, RfisRequest
+from node.api.calls.questions import RfiRow, RfisAnswer, RfisRequest
 from node.api.row_duties import units_owing
 from node.app.core.results import WriteResult
 from node.app.forms.fields import parse_fields

@@ -1,6 +1,6 @@
 """`hamkor sop`: standing procedures, and who has acknowledged them."""
 
-from node.api.calls.teamwork import ProceduresAnswer, ProceduresRequest
+from node.api.calls.questions import ProceduresAnswer, ProceduresRequest
 from node.app.core.results import WriteResult
 from node.app.forms.fields import parse_fields
 from node.app.presentation.steps import acknowledge

@@ -71,7 +71,7 @@ def _describe_task(node: Node, request: ShowAnswer) -> list[str]:
 
     if not is_task(request):
         return []
-    from node.api.calls.teamwork import RfisRequest
+    from node.api.calls.questions import RfisRequest
 
     # Without a purpose, a marked task is not read a second time. Its masked row has the deadlines too.
     rows = send(node, RfisRequest(only=[bytes.fromhex(request["id"])]))["rows"]

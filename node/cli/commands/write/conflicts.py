@@ -3,8 +3,8 @@
 import shlex
 
 from keys.errors import UsageError
+from node.api.calls.records import ConflictRow, ConflictsRequest
 from node.api.calls.rows import ProposedChange
-from node.api.calls.upkeep import ConflictRow, ConflictsRequest
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix

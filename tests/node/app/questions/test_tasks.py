@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import hamkor
-from node.api.calls.teamwork import WaitingRequest
+from node.api.calls.questions import WaitingRequest
 from node.api.request import send
 from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import PASSPHRASE, Town, first_screen

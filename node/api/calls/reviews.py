@@ -1,31 +1,10 @@
-"""Requests for the records that need a decision: those with conflicts, and those that are due for review."""
+"""The request for the records that are due for review."""
 
 from typing import NotRequired, TypedDict
 
-from node.api.arguments import AnyText
-from node.api.calls.element_conflicts import PartlyMergedField
-from node.api.calls.rows import FieldVersion, Maskable, ProposedChange, SealedCoverage, SummaryRow
+from node.api.calls.rows import SealedCoverage, SummaryRow
 from node.api.request import NodeRequest
-
-
-class ConflictRow(Maskable):
-    id: str
-    short: str
-    type: str
-    agency: str
-    summary: str
-    conflicts: dict[str, list[FieldVersion]]
-    element_conflicts: NotRequired[dict[str, PartlyMergedField]]  # the conflicts that concern only some elements
-    proposals: list[ProposedChange]
-    rivals: NotRequired[list[str]]  # as in `Validity`
-    sealed: NotRequired[bool]
-
-
-class ConflictsRequest(NodeRequest[list[ConflictRow]]):
-    """List the records that have a field with several values, or a proposal that nobody has answered."""
-
-    op = "conflicts"
-    prefix: AnyText | None = None  # only records whose id begins with this
+from node.api.table import RequestSpec
 
 
 class ReviewRow(SummaryRow):
@@ -67,6 +46,7 @@ class ReviewRequest(NodeRequest[ReviewAnswer]):
     """List the records that are due for review (SPEC.md 10.3)."""
 
     op = "review"
+    spec = RequestSpec("rows", answered_in="news.news", join="reviews")
     agency: str | None = None  # "*" for all agencies; by default the node's own
     limit: int | None = None  # rows at most; "count" still counts all
     # Instead, list the alerts that only the lack of a review ends, now or within a month, and those whose row has

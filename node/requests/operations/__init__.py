@@ -1,0 +1,1 @@
+"""Answers about operations, rosters, situation reports and equipment."""
