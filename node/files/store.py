@@ -55,9 +55,7 @@ _ANSWER_MAX_S: Final = 3600.0  # the longest wait for an answer even if other da
 _FLOW_BYTES: Final = 256  # bytes per ANSWER_WAIT_S (0.2 kbit/s) that show that an answer may be on its way
 LACK_WAIT_S: Final = 20.0  # before a peer that does not have a chunk is asked for it again
 _REST_S: Final = (1.0, 300.0)  # the first and the longest pause before a file that nobody has is tried again
-DISK_WAIT_S: Final = 30.0  # before more is requested after a failed write
-# no chunk is added to a queue this long, so that an alert is not delayed
-SERVE_QUEUE_BYTES_MAX: Final = CHUNK_BYTES_MAX
+DISK_WAIT_S: Final = 30.0
 
 
 class FileStore:
@@ -426,8 +424,7 @@ class Exchange:
     memory.
 
     `received` returns the total bytes from a peer; while that grows, its answer may be on its way over a slow link.
-    `rng` shuffles a file's chunks, so that nodes that fetch it at the same time have something for each other. `queues`
-    says whether a peer keeps requests that it cannot answer at once.
+    `rng` shuffles a file's chunks, so that nodes that fetch it at the same time have something for each other.
     """
 
     def __init__(
@@ -436,13 +433,11 @@ class Exchange:
         send_get: Callable[[PublicKey, bytes], bool],
         received: Callable[[PublicKey], int] = lambda _: 0,
         rng: Random | None = None,
-        queues: Callable[[PublicKey], bool] = lambda _: False,
     ) -> None:
         self._store = store
         self._send_get = send_get
         self._received = received
         self._rng = rng
-        self._queues = queues
         self._peers: dict[PublicKey, _PeerRequests] = {}
         self._wanted: OrderedDict[bytes, _WantedFile] = OrderedDict()  # by list hash, in order of priority
         self._resting: dict[bytes, _WantedFile] = {}  # files that no peer has now, oldest first
@@ -603,7 +598,7 @@ class Exchange:
         peer = self._peers.get(key)
         if peer is None:
             return False
-        if len(content or b"") == CHUNK_BYTES_MAX and (peer.window > _ASKED_MAX or self._queues(key)):
+        if len(content or b"") == CHUNK_BYTES_MAX:
             peer.pace(known, now_s)
         if not peer.answers(known):
             return False

@@ -1,7 +1,7 @@
 """The settings of a node: what they are, and how `hamkor.toml` is checked and written."""
 
 import tomllib
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 from keys.errors import HomeError, UsageError
 from keys.patterns import LazyPattern
+from node.text.formatting import toml_value
 from protocol.limits import ADDRESS_BYTES_MAX, FILE_BYTES_MAX
 
 if TYPE_CHECKING:
@@ -106,10 +107,10 @@ def parse_settings(text: str | None, path: Path) -> Settings:
 def format_settings(settings: Settings) -> str:
     """Return the text of a settings file, with comments that explain each setting."""
     return _TEMPLATE.format(
-        listen=_toml_list(settings.listen),
-        announce=_toml_list(settings.announce),
-        peers=_toml_list(settings.peers),
-        proxy=f"proxy = {_toml_string(settings.proxy)}" if settings.proxy else '# proxy = "http://192.0.2.1:3128"',
+        listen=toml_value(settings.listen),
+        announce=toml_value(settings.announce),
+        peers=toml_value(settings.peers),
+        proxy=f"proxy = {toml_value(settings.proxy)}" if settings.proxy else '# proxy = "http://192.0.2.1:3128"',
         links=f"links = {settings.links}" if settings.links else "# links = 1",
         store_mib_max=settings.store_mib_max,
         fetch_kib_max=settings.fetch_kib_max,
@@ -213,12 +214,3 @@ def _proxy_setting(values: Mapping[str, object], path: Path) -> str:
         except UsageError as error:
             raise HomeError("{path}: {why}", path=path, why=error.told) from None
     return url
-
-
-def _toml_list(values: Sequence[str]) -> str:
-    """Format strings as a TOML array."""
-    return "[" + ", ".join(map(_toml_string, values)) + "]"
-
-
-def _toml_string(value: str) -> str:
-    return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'

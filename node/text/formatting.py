@@ -1,5 +1,6 @@
 """Turn times, authors and users' text into short strings that are safe to display."""
 
+import json
 import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final, cast
@@ -173,3 +174,8 @@ def bytes_as_hex(value: object) -> str:
 def exercise_banner(name: str, _: Callable[[str], str] = _) -> str:
     """Return the name of an exercise's network, with the word that marks it as one translated."""
     return name.replace("EXERCISE", _("EXERCISE"), 1)
+
+
+def toml_value(value: object) -> str:
+    """Return a text, a boolean or a list of those as TOML, which reads JSON the same way."""
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")

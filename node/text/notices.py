@@ -13,7 +13,7 @@ NoticeKind = Literal[
     "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field",
     "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
     "not_in_force", "still_open", "taken_over", "no_officer", "not_compared", "target", "text_left_out",
-    "updated_alert", "older_node", "outdated_alert", "shown_tie", "other_agency", "purpose",
+    "updated_alert", "outdated_alert", "shown_tie", "other_agency", "purpose",
     "summary", "sealed_lead", "gone",
 ]  # fmt: skip
 

@@ -14,6 +14,7 @@ from math import inf
 from typing import Any, Final, NamedTuple
 
 from keys.errors import FormatError
+from node.text.formatting import toml_value
 
 _WITHIN: Final = "30m"
 _WORDS_MAX: Final = 5  # in one search, all of which must be in the record
@@ -61,7 +62,7 @@ def convert(raw: bytes, source: str) -> Conversion:
         _stripped_text(about.get("name")) or "Exercise",
         _stripped_text(about.get("description")) or "-",
     )
-    parts = [_HEAD.format(title=_toml_string(title), about=_toml_string(description), minutes=minutes)]
+    parts = [_HEAD.format(title=toml_value(title), about=toml_value(description), minutes=minutes)]
     unsearchable, dropped = list[str](), _unconverted_keys(document)
     payloads = {str(item.get("uuid")): item for item in _objects_under(document, "inject_payloads")}
     flow = {str(step.get("inject_uuid")): (at, step) for at, step in enumerate(_objects_under(document, "inject_flow"))}
@@ -80,7 +81,7 @@ def convert(raw: bytes, source: str) -> Conversion:
         dropped += [f"{name}: timing.{key}" for key in timing if timing[key] and key not in converted_keys]
         when = f'answered = "inject-{number - 1}"\nlatest = "{minutes * number // (len(injects) + 1)}m"'
         when = f'at = "{at_minutes if is_timed else 0}m"' if is_timed or number == 1 else when
-        parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {_toml_string(text)}\n')
+        parts.append(f'[[inject]]\nname = "{name}"\n{when}\nto = "imt-1"\ntext = {toml_value(text)}\n')
         parts += _expectations(name, inject, unsearchable, dropped)
     return Conversion("\n".join(parts), unsearchable, dropped)
 
@@ -122,8 +123,8 @@ def _expectations(name: str, inject: Mapping[str, Any], unsearchable: list[str],
         if lost:
             dropped.append(f"{name}-{index}: {', '.join(dict.fromkeys(lost))}")
         yield (
-            f'[[expect]]\nname = "{name}-{index}"\nof = "{name}"\nby = "imt-1"\nsay = {_toml_string(result_text)}\n'
-            f'find = {_toml_string(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\n'
+            f'[[expect]]\nname = "{name}-{index}"\nof = "{name}"\nby = "imt-1"\nsay = {toml_value(result_text)}\n'
+            f'find = {toml_value(" ".join(words[:_WORDS_MAX]))}\nwithin = "{_WITHIN}"\n'
             f"points = {_max_points(evaluation)}\n"
         )
 
@@ -151,10 +152,6 @@ def _objects_under(document: Mapping[str, Any], name: str) -> list[dict[str, Any
 
 def _stripped_text(value: object) -> str:
     return value.strip() if isinstance(value, str) else ""
-
-
-def _toml_string(text: str) -> str:
-    return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
 
 
 def _payload_text(inject: Mapping[str, Any], payloads: Mapping[str, Mapping[str, Any]]) -> str:

@@ -140,7 +140,7 @@ def _add_records(town: Town, records: list[tuple[str, dict[str, object]]]) -> No
     path = Path("records.jsonl")
     for type_name in sorted({type_name for type_name, _fields in records}):
         path.write_text("".join(json.dumps(fields) + "\n" for name, fields in records if name == type_name))
-        town.ok(f"add {type_name} --file {path} --yes", "Karimov")
+        town.ok(f"add {type_name} --file {path} --yes --allow value --allow amount", "Karimov")
     path.unlink()
 
 

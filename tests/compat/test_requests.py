@@ -101,6 +101,8 @@ ARGUMENTS = {
     "records": "type", "who": "name", "waiting": "unit", "cannot": "can keys", "moves": "record",
     "news": "after", "seizure_facts": "days", "prepare": "key", "stats": "by",
 }  # fmt: skip
+# A program that imports must be restarted, as the changelog says. The last two served only nodes before 0.8.0.
+REPLACED = {"imported", "imported_by_0_1", "imported_records", "source_records", "sealed_records", "plain_records"}
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
 VARYING = {"now_ms", "free_bytes", "disk", "program", "programs"}
 REWORDED_NOTES = {  # patterns of the release's sentences about entries, and today's wording
@@ -162,7 +164,7 @@ def request_names(source: Path) -> dict[str, list[str]]:
 
 
 def ask_everything(source: Path, release: Path, homes: Path) -> dict:
-    requests = {op: ARGUMENTS.get(op, "") for op in request_names(release)["REQUESTS"]}
+    requests = {op: ARGUMENTS.get(op, "") for op in request_names(release)["REQUESTS"] if op not in REPLACED}
     return stable(json.loads(run_program(source, homes, ASK_EVERYTHING, requests)))
 
 

@@ -35,7 +35,7 @@ from protocol.codec import encode
 from protocol.entry import EntryId, Place
 from protocol.frame import Run, decode_frame, encode_frame, sign_run
 from protocol.limits import FRAME_BYTES_TARGET
-from protocol.message import Frame
+from protocol.message import Frame, Hello, encode_message
 from protocol.reconcile import Head, HeadIndex
 from protocol.stick import box_pad, largest_file_size, open_stick
 from protocol.stick_word import unpack_words
@@ -122,7 +122,7 @@ def check_answer(case: Case, _folder: Path) -> None:
     ledger.heads = HeadIndex(Head(*head, forked=False) for head in numbered(case["heads"]))
     engine, peer, now = Engine(seeded("N").public, ledger, Random(0)), seeded("B").public, events.Now(0, T0)
     engine.handle(events.PeerUp(peer, inbound=True), now)
-    engine.handle(events.Received(peer, encode(["hello", 1, NETWORK, ledger.heads.fingerprint(), 0])), now)
+    engine.handle(events.Received(peer, encode_message(Hello(NETWORK, ledger.heads.fingerprint(), 0))), now)
     outputs = engine.handle(events.Received(peer, joined(case["message"])), now)
     assert [sha256(one.message).hexdigest() for one in outputs if isinstance(one, events.Send)] == [case["sha256"]]
 

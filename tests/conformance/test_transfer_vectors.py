@@ -16,6 +16,7 @@ from node.daemon.files.transfer import FileTraffic
 from node.engine.events import ChunkAsked, ChunkBrought, KeepRequested
 from node.engine.flow import SendAllowance
 from node.files.store import FileStore
+from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Keep, Piece, read_message
 from protocol.version import Version
 from tests.conformance.bundles import Case, imported, name_of, valid
@@ -43,8 +44,8 @@ class Link:
 
     received_bytes = queued_bytes
 
-    def pieces(self, _peer: object) -> SendAllowance | None:
-        return None if self.piece_bytes is None else SendAllowance(self.piece_bytes)
+    def pieces(self, _peer: object) -> SendAllowance:
+        return SendAllowance(self.piece_bytes or CHUNK_BYTES_MAX)
 
 
 def read(digits: str) -> Any:
@@ -82,7 +83,6 @@ async def fetch(case: Case, store: FileStore, nursery: trio.Nursery) -> object:
     traffic.fetch({"chunks": bytes.fromhex(case["file"])})
     for step in case["steps"]:
         if "links" in step:
-            link.piece_bytes = 1 if step["pieces"] else None
             traffic.lost(PEER)
         elif "message" in step:
             one = read(step["message"])

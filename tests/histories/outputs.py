@@ -472,7 +472,7 @@ def contentless_requests(view):
         "transfers": {"agency": "mia"},  # no case is handed over here; `test_case_handover_laws.py` does that
         "cannot": {"can": "sealed", "keys": [key]},
         "prepare": None,  # every action sends it
-        "imported_rows": {"records": ids},
+        "imported_rows": None,  # it gives an import the values to compare with; `test_doors.py` tries it
         "registers": {"agency": "mia", "type": "seizure"},
         "editions": {"agency": "mia"},
     }

@@ -239,6 +239,7 @@ SHORTENED = {"alert list", "evidence list", "rfi list", "rfi due", "news", "hand
 SHORTENED |= {"find", "erased", "review", "review due", "hits", "consultations"}
 # These print something else in a pipe, on which released scripts rely.
 OTHER_OUTPUT = {
+    "log",  # a terminal gets the newest entries, and a pipe all
     "news --since 1d",  # a terminal also lists what the unit itself has written
     "report 2026-03 -o out.html",  # a terminal gets the paper's figures, and a pipe the count of all records
 }

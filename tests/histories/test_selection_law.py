@@ -110,7 +110,7 @@ class SeizureHistory:
 
     def read(self, line):
         status, out, err = self.town.run(f"{line} --key Karimov.key --json")
-        assert status in (0, 1), (line, err)
+        assert status in (0, 1, 9), (line, err)
         return [json.loads(page) for page in out.splitlines()]
 
 

@@ -6,12 +6,12 @@ import { sha256 } from "./crypto.mjs";
 const unhex = (digits) => Buffer.from(digits, "hex");
 const wire = (messages) => messages.map((message) => hex(encode(message))).join();
 
-/** The answers to questions that are all open at once. pieceBytes null: the peer takes no pieces. */
+/** The answers to questions that are all open at once. */
 function answers(chunks, gets, pieceBytes) {
   return gets.slice(0, 64).flatMap(([, hash, start = 0]) => {
     const content = chunks.find((one) => same(sha256(one), hash)) ?? null;
     if (content === null) return [["chunk", hash, null]];
-    const isWhole = pieceBytes === null || start >= content.length || (start === 0 && content.length <= pieceBytes);
+    const isWhole = start >= content.length || (start === 0 && content.length <= pieceBytes);
     if (isWhole) return [["chunk", hash, content]];
     const pieces = [];
     for (let at = start; at < content.length; at += pieceBytes) pieces.push(["piece", hash, at, content.length, content.subarray(at, at + pieceBytes)]);
@@ -25,8 +25,7 @@ class Fetcher {
     Object.assign(this, { file, now: 0, kept: new Map(), parts: new Map(), asked: new Map(), lacked: new Map() });
   }
 
-  linked(hasPieces) {
-    this.hasPieces = hasPieces;
+  linked() {
     this.asked.clear();
   }
 
@@ -37,7 +36,7 @@ class Fetcher {
     const due = hashes.filter((hash) => !this.kept.has(hash) && !isOpen(hash) && !(this.now - this.lacked.get(hash) < 20));
     return due.slice(0, 4 - hashes.filter(isOpen).length).map((hash) => {
       this.asked.set(hash, this.now);
-      const start = this.hasPieces ? this.parts.get(hash)?.length : 0;
+      const start = this.parts.get(hash)?.length;
       return ["get", unhex(hash), ...(start ? [start] : [])];
     });
   }
@@ -88,7 +87,7 @@ function offers({ judgement: { standing, cutoffs } }, one) {
 function playFetch({ file, steps, keeps }) {
   const node = new Fetcher(file);
   for (const step of steps) {
-    if (step.links) node.linked(step.pieces);
+    if (step.links) node.linked();
     if (step.message) node.received(decode(unhex(step.message)));
     const sent = node.gets();
     for (const end = node.now + (step.wait_s ?? 0); node.now < end;) {

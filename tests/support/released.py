@@ -86,7 +86,7 @@ _CREATE = """
 import sys
 from pathlib import Path
 from ledger.storage.lmdb_store import open_lmdb
-from ledger.entries.store import create
+from ledger.entries.ledger import create
 home = Path(sys.argv[1])
 storage = open_lmdb(home / "store")
 create(storage, (home / "charter").read_bytes())

@@ -84,6 +84,7 @@ class StatsAnswer(SealedCoverage):
     clock: NotRequired[WrongClock]
     # Only with `twins`:
     alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
+    compared: NotRequired[int]  # always 0; it is a key of `--json`
     repeated: NotRequired[list[str]]  # the ids of the reports in "same"
     uncounted: NotRequired[list[UncountedItems]]
     differing: NotRequired[list[DifferingAmounts]]

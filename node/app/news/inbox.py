@@ -1,6 +1,7 @@
 """Sort what waits for an officer's unit, and what came since the officer last looked, into groups.
 
-What waits stays until the unit has acted (see waiting.py). Everything else is news until `mark_read`.
+What waits stays until the unit has acted (`node/app/questions/waiting.py`).
+Everything else is news until `mark_read`.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence

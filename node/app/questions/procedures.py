@@ -1,4 +1,4 @@
-"""Publish standing procedures. Officers acknowledge them with `acknowledge` in steps.py."""
+"""Publish standing procedures. Officers acknowledge them with `node/app/presentation/steps.py`."""
 
 from collections.abc import Mapping, Sequence
 

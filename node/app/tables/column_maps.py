@@ -3,7 +3,6 @@
 docs/tables.md lists what a map can say. A map without [fields] only sets options for the map that is proposed.
 """
 
-import json
 import re
 import tomllib
 from collections.abc import Mapping, Sequence
@@ -15,6 +14,7 @@ from typing import Any, Final
 from keys.errors import LocalError, UsageError
 from node.app.tables.column_formats import ORDERS, same_name
 from node.system.encodings import decoded
+from node.text.formatting import toml_value
 from protocol.own_fields import OWN
 from protocol.schema import Schema, resolve, type_schema
 
@@ -239,7 +239,7 @@ def _written(value: object) -> str:
     if isinstance(value, Mapping):
         pairs = (f"{key if key in _SOURCE_KEYS else _written(key)} = {_written(part)}" for key, part in value.items())
         return "{ " + ", ".join(pairs) + " }"
-    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f")  # TOML reads JSON the same way
+    return toml_value(value)
 
 
 def schema_of(type_name: str, name: str) -> Schema | None:

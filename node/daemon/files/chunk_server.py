@@ -13,15 +13,14 @@ from keys.signing import PublicKey
 from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked
 from node.engine.flow import SendAllowance
-from node.files.store import SERVE_QUEUE_BYTES_MAX, FileStore
+from node.files.store import FileStore
 from protocol.limits import CHUNK_BYTES_MAX
 from protocol.message import Chunk, Piece, encode_message
 
 _PENDING_MAX: Final = 64  # outstanding chunk requests for one peer; it needs 4, or 16 on a fast link
 _FAST_LINK_PENDING: Final = 4  # a peer that asks for more chunks at a time has a fast link
 _READ_BATCH: Final = 8  # chunks that are read at once for such a peer
-_DRAIN_WAIT_MS: Final = 5  # before checking again whether a peer's queue has drained
-Pieces: TypeAlias = Callable[[PublicKey], SendAllowance | None]
+Pieces: TypeAlias = Callable[[PublicKey], SendAllowance]
 CountSent: TypeAlias = Callable[[PublicKey, int], None]
 
 
@@ -31,13 +30,6 @@ class ChunkLinks(Protocol):
     def send(self, peer: PublicKey, message: bytes) -> bool:
         """Queue a message for a peer. Return False if there is no connection."""
 
-    def queued_bytes(self, peer: PublicKey) -> int:
-        """Return the number of bytes that wait to be sent to a peer."""
-
-
-def whole_only(_peer: PublicKey) -> None:
-    """Return None for every peer, which as a `Pieces` callback means that it accepts only whole chunks."""
-
 
 def uncounted(_peer: PublicKey, _size_bytes: int) -> None:
     """Do nothing, as a `CountSent` callback for links without a window."""
@@ -46,7 +38,7 @@ def uncounted(_peer: PublicKey, _size_bytes: int) -> None:
 class ChunkServer:
     """Sends peers the chunks that they requested.
 
-    `pieces` returns how many bytes a peer accepts now, or None if it accepts only whole chunks. `sent` is called with
+    `pieces` returns how many bytes a peer accepts now. `sent` is called with
     the peer and the size of each answer.
     """
 
@@ -79,9 +71,8 @@ class ChunkServer:
         while True:
             requested, wait_ms = self._requested.next, -1
             for peer in list(self._pending):
-                pieces = self._pieces(peer)
-                allowance = pieces or self._whole_chunk_allowance(peer)
-                if pieces is not None and allowance.size_bytes >= CHUNK_BYTES_MAX and (batch := self._next_batch(peer)):
+                allowance = self._pieces(peer)
+                if allowance.size_bytes >= CHUNK_BYTES_MAX and (batch := self._next_batch(peer)):
                     await self._serve_whole(peer, batch[: allowance.size_bytes // CHUNK_BYTES_MAX])
                     wait_ms = 0
                 elif allowance.size_bytes:
@@ -94,12 +85,6 @@ class ChunkServer:
             elif wait_ms:
                 with trio.move_on_after(wait_ms / 1000):
                     await requested.wait()
-
-    def _whole_chunk_allowance(self, peer: PublicKey) -> SendAllowance:
-        """Return the allowance of a peer that accepts only whole chunks: one, or none while its queue is full."""
-        return SendAllowance(
-            CHUNK_BYTES_MAX if self._links.queued_bytes(peer) < SERVE_QUEUE_BYTES_MAX else 0, _DRAIN_WAIT_MS
-        )
 
     def _next_batch(self, peer: PublicKey) -> list[bytes]:
         """Return the next chunks to send together if the peer shows a fast link by requesting many; else none."""
@@ -132,7 +117,7 @@ class ChunkServer:
             return  # the link was lost meanwhile
         start = pending.pop(chunk_hash)
         answer: Chunk | Piece = Chunk(chunk_hash, content)
-        if content is not None and self._pieces(peer) is not None and 0 <= start < len(content):
+        if content is not None and 0 <= start < len(content):
             part = content[start : start + size_bytes]
             if len(part) < len(content):
                 answer = Piece(chunk_hash, start, len(content), part)

@@ -22,7 +22,7 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
 from node.api.arguments import Request
-from node.daemon.files.chunk_server import ChunkServer, CountSent, Pieces, uncounted, whole_only
+from node.daemon.files.chunk_server import ChunkServer, CountSent, Pieces, uncounted
 from node.daemon.files.replication import FileCopies
 from node.daemon.support.signal import RepeatingEvent
 from node.engine.events import ChunkAsked, ChunkBrought
@@ -48,9 +48,6 @@ class Links(Protocol):
     def send(self, peer: PublicKey, message: bytes) -> bool:
         """Queue a message for a peer. Return False if there is no connection."""
 
-    def queued_bytes(self, peer: PublicKey) -> int:
-        """Return the number of bytes that wait to be sent to a peer."""
-
     def received_bytes(self, peer: PublicKey) -> int:
         """Return the total number of bytes received from a peer."""
 
@@ -58,20 +55,19 @@ class Links(Protocol):
 class FileTraffic:
     """Transfers one node's files to and from its peers.
 
-    `pieces` returns how much of a chunk a peer accepts now, or None if it accepts only whole chunks. `sent` is
+    `pieces` returns how much of a chunk a peer accepts now. `sent` is
     told the size of each chunk or piece that is sent.
     """
 
     def __init__(
-        self, store: FileStore, links: Links, rng: Random, pieces: Pieces = whole_only, sent: CountSent = uncounted
+        self, store: FileStore, links: Links, rng: Random, pieces: Pieces, sent: CountSent = uncounted
     ) -> None:
         self._store = store
         self._links = links
-        self.exchange = Exchange(store, self._send_get, links.received_bytes, rng, self._has_pieces)
+        self.exchange = Exchange(store, self._send_get, links.received_bytes, rng)
         self._changed = RepeatingEvent()  # there may be something to ask for
-        self._takes_pieces = pieces
         self._serving = ChunkServer(store, links, pieces, sent)
-        self.copies = FileCopies(store, lambda: [*filter(self._has_pieces, links.linked())], links.send, rng)
+        self.copies = FileCopies(store, links.linked, links.send, rng)
         self._fetched_s = float("-inf")  # when a person last asked for a file
         self._by_settings = False
         self._parts = PartialChunks()
@@ -151,11 +147,7 @@ class FileTraffic:
     def _send_get(self, peer: PublicKey, chunk_hash: bytes) -> bool:
         """Request a chunk from a peer, resuming a partial one if possible. Return False if there is no connection."""
         start = self._parts.size(peer, chunk_hash)
-        return self._links.send(peer, encode_message(Get(chunk_hash, start if start and self._has_pieces(peer) else 0)))
-
-    def _has_pieces(self, peer: PublicKey) -> bool:
-        """Return whether a peer can send and receive parts of chunks."""
-        return self._takes_pieces(peer) is not None
+        return self._links.send(peer, encode_message(Get(chunk_hash, start)))
 
     def brought(self, event: ChunkBrought) -> None:
         """Handle a chunk, or part of one, from a peer, and queue it for saving once it is complete."""

@@ -11,7 +11,7 @@ from node.api.calls.alerts import AlertsRequest
 from node.requests.alerts.stops import list_stops
 from node.requests.core.addressees import add_obstacles
 from node.requests.core.alert_chain import alert_message, validity
-from node.requests.core.boards import Board, Listing, amendment_ids
+from node.requests.core.boards import BoardBuilder, Listing, amendment_ids
 from node.requests.core.sources import Handlers
 from node.system.clock import wall_ms
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from node.api.calls.alerts import AlertRow, AlertsAnswer, AlertUnit
 
 
-class AlertBoard(Board):
+class AlertBoard(BoardBuilder):
     """Builds the rows of alerts."""
 
     def list_alerts(self, request: AlertsRequest) -> AlertsAnswer:

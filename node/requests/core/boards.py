@@ -34,7 +34,7 @@ class Listing(NamedTuple):
     open_unlisted: int = 0
 
 
-class Board:
+class BoardBuilder:
     """Builds boards from one ledger. Rows that are addressed to the node's unit say "for_us"."""
 
     def __init__(self, sources: Sources) -> None:

@@ -12,7 +12,7 @@ from ledger.search.language.folding import fold
 from node.api.calls.exhibits import CustodyRequest, MovesRequest
 from node.api.row_state import workplace_in
 from node.requests.core.addressees import add_receivers
-from node.requests.core.boards import Board, Listing
+from node.requests.core.boards import BoardBuilder, Listing
 from node.requests.core.rows import clamp_rows, writer_row
 from node.requests.core.sources import Handlers
 from node.requests.exhibits.erased_exhibits import list_erased_exhibits
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from protocol.entry import EntryId
 
 
-class ExhibitBoard(Board):
+class ExhibitBoard(BoardBuilder):
     """Builds the rows of exhibits."""
 
     def list_exhibits(self, request: CustodyRequest) -> CustodyAnswer:

@@ -9,7 +9,7 @@ from ledger.records.view import plain
 from ledger.records.workflow import Plan, area
 from node.api.calls.operations import OperationsRequest, RecordsRequest
 from node.api.row_state import workplace_in
-from node.requests.core.boards import Board, Listing
+from node.requests.core.boards import BoardBuilder, Listing
 from node.requests.core.rows import writer_row
 from node.requests.core.sources import Handlers
 from node.system.clock import wall_ms
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _NAMING_FIELDS: Final = ("holder_unit", "unit", "agency")  # of assets, rosters and situation reports
 
 
-class OperationBoard(Board):
+class OperationBoard(BoardBuilder):
     """Builds the rows of operations, rosters, situation reports and equipment."""
 
     def list_operations(self, request: OperationsRequest) -> OperationsAnswer:

@@ -11,7 +11,7 @@ from ledger.search.language.folding import fold
 from node.api.calls.questions import ProceduresRequest, RfisRequest
 from node.api.row_state import has_answered
 from node.requests.core.addressees import add_obstacles
-from node.requests.core.boards import Board, Listing, amendment_ids
+from node.requests.core.boards import BoardBuilder, Listing, amendment_ids
 from node.requests.core.rows import author_row, clamp_rows, writer_row
 from node.requests.core.sources import Handlers
 from node.system.clock import wall_ms
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from node.api.calls.questions import ProcedureRow, ProceduresAnswer, RfiRow, RfisAnswer, RfiUnit
 
 
-class QuestionBoard(Board):
+class QuestionBoard(BoardBuilder):
     """Builds the rows of requests for information and of procedures."""
 
     def list_rfis(self, request: RfisRequest) -> RfisAnswer:

@@ -15,7 +15,7 @@ from node.api.calls.questions import UnlistedWork, WaitingAnswer, WaitingRequest
 from node.api.row_duties import have_name_in_common, is_held_by, pending_gives_to, units_owing
 from node.requests.alerts.board import AlertBoard
 from node.requests.core.addressees import list_called_names
-from node.requests.core.boards import Board
+from node.requests.core.boards import BoardBuilder
 from node.requests.core.rows import clamp_rows, writer_row
 from node.requests.core.sources import Handlers, Sources
 from node.requests.exhibits.board import ExhibitBoard
@@ -61,7 +61,7 @@ def _add_messages(
     sources: Sources, request: WaitingRequest, type_name: str, incoming: list[WaitingRow], outgoing: list[WaitingRow]
 ) -> tuple[int, int]:
     """Add the rows of the open alerts or questions to the two lists. Return how many more belong in each."""
-    unit, boards, index = request.unit, Board(sources), sources.index
+    unit, boards, index = request.unit, BoardBuilder(sources), sources.index
     now_ms, has_purpose = sources.clock(), bool(request.why)
     own_keys = [] if request.by is None else [request.by]
     owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)

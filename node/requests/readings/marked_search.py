@@ -152,7 +152,7 @@ class Searched:
         comparison: dict[str, Value] = {}
         counted: set[EntryId] = set()
         if twins:
-            comparison = {"alike": self._shorten_pairs(self.alike(query, authors, hidden))}
+            comparison = {"alike": self._shorten_pairs(self.alike(query, authors, hidden)), "compared": 0}
             comparison["repeated"] = [record.hex() for record in sorted(repeated)]
             pairs = [(record, doubles.counted_as[record]) for record in sorted(doubles.to_compare)]
             comparison["uncounted"], differing, counted = self._compare_items(pairs, query)

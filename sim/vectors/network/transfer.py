@@ -42,10 +42,10 @@ def _make_piece(content: bytes, start: int, end: int) -> Piece:
     return Piece(_hash(content), start, len(content), content[start:end])
 
 
-def _make_serve_case(name: str, piece_bytes: int | None, gets: Sequence[Get], *answers: Message) -> Case:
+def _make_serve_case(name: str, piece_bytes: int, gets: Sequence[Get], *answers: Message) -> Case:
     """Return a case in which a node that holds two chunks replies to `gets` with `answers`.
 
-    `piece_bytes` is the size of its pieces, or None if the peer does not support pieces.
+    `piece_bytes` is the size of its pieces.
     """
     stored_chunks = [_ONE.hex(), _TWO.hex()]
     return {
@@ -61,12 +61,11 @@ def _make_serve_case(name: str, piece_bytes: int | None, gets: Sequence[Get], *a
 def _make_serving_cases() -> Iterator[Case]:
     """Yield cases about how a node answers requests for chunks."""
     nil = Chunk(_hash(_ABSENT), None)
-    yield _make_serve_case("a chunk that is not here is answered with nil", None, [_make_get(_ABSENT)], nil)
+    yield _make_serve_case("a chunk that is not here is answered with nil", 100, [_make_get(_ABSENT)], nil)
     gets = [_make_get(_TWO), _make_get(_ABSENT), _make_get(_ONE)]
     yield _make_serve_case(
-        "answers come in the order of the questions", None, gets, _make_chunk(_TWO), nil, _make_chunk(_ONE)
+        "answers come in the order of the questions", 100, gets, _make_chunk(_TWO), nil, _make_chunk(_ONE)
     )
-    yield _make_serve_case("a peer without pieces gets the whole chunk", None, [_make_get(_ONE, 4)], _make_chunk(_ONE))
     pieces = _make_piece(_ONE, 0, 4), _make_piece(_ONE, 4, 8), _make_piece(_ONE, 8, 10)
     yield _make_serve_case(
         "all pieces go before the next answer", 4, [_make_get(_ONE), _make_get(_TWO)], *pieces, _make_chunk(_TWO)
@@ -80,7 +79,7 @@ def _make_serving_cases() -> Iterator[Case]:
     )
     absent = [bytes([number]) for number in range(64)]
     nils = [Chunk(_hash(content), None) for content in absent]
-    yield _make_serve_case("64 open questions are all answered", None, [*map(_make_get, absent)], *nils)
+    yield _make_serve_case("64 open questions are all answered", 100, [*map(_make_get, absent)], *nils)
 
 
 def _make_step(*gets: Get, count: int | None = None, **event: object) -> Case:
@@ -93,15 +92,13 @@ def _make_message_step(message: Message, *gets: Get) -> Case:
     return _make_step(*gets, message=encode_message(message).hex())
 
 
-def _make_fetch_case(
-    name: str, chunks: Sequence[bytes], *steps: Case, keeps: Sequence[bytes] = (), pieces: bool = True
-) -> Case:
+def _make_fetch_case(name: str, chunks: Sequence[bytes], *steps: Case, keeps: Sequence[bytes] = ()) -> Case:
     """Return a case in which a node fetches the file of `chunks`, and ends up with its list and `keeps`.
 
     The node's request for the list is added as the first step, so `steps` begin with the list's arrival.
     """
     chunk_list = _make_chunk_list(*chunks)
-    first = _make_step(_make_get(chunk_list), links=True, pieces=pieces)
+    first = _make_step(_make_get(chunk_list), links=True)
     kept_hashes = sorted(_hash(chunk).hex() for chunk in (chunk_list, *keeps))
     return {
         "name": name,
@@ -138,9 +135,7 @@ def _make_fetching_cases() -> Iterator[Case]:
     yield _make_fetch_case("silence: the question is repeated after 10 seconds", chunks, list_arrives, *retry_steps)
     six_chunks = [bytes([number]) for number in range(6)]
     four_requests = _make_step(count=4, message=encode_message(_make_chunk(_make_chunk_list(*six_chunks))).hex())
-    yield _make_fetch_case(
-        "a peer without pieces is asked for four chunks at a time", six_chunks, four_requests, pieces=False
-    )
+    yield _make_fetch_case("a peer is first asked for four chunks at a time", six_chunks, four_requests)
     begun = list_arrives, _make_message_step(_make_piece(_ONE, 0, 4))
     yield _make_fetch_case(
         "pieces are joined", chunks, *begun, _make_message_step(_make_piece(_ONE, 4, 10)), keeps=chunks
@@ -157,10 +152,8 @@ def _make_fetching_cases() -> Iterator[Case]:
         _make_message_step(_make_piece(_ONE, 4, 10)),
         keeps=chunks,
     )
-    rest = _make_step(_make_get(_ONE, 4), links=True, pieces=True), _make_message_step(_make_piece(_ONE, 4, 10))
+    rest = _make_step(_make_get(_ONE, 4), links=True), _make_message_step(_make_piece(_ONE, 4, 10))
     yield _make_fetch_case("after a cut the rest is asked for", chunks, *begun, *rest, keeps=chunks)
-    older = _make_step(_make_get(_ONE), links=True, pieces=False)
-    yield _make_fetch_case("a peer that comes back without pieces is sent no start", chunks, *begun, older)
 
 
 def _make_keep_cases() -> Iterator[Case]:
@@ -231,9 +224,9 @@ def make_transfer_vectors() -> tuple[str, list[Case], list[Case]]:
     """Return the description, valid cases and refused cases of `transfer.json` (SPEC.md 9.4, 13.7, 18.2)."""
     about = (
         "SPEC.md 9.4, 13.7, 18.2. A node and one peer; messages are encoded. `is` serve: the node `holds` these chunks,"
-        " is sent all `gets` at once and sends the `answers`; its pieces have `piece_bytes`, null: the peer has no"
-        " `pieces`. `is` fetch: the node wants the `file` whose list has this hash. In each of the `steps` the peer"
-        " `links`, again if it was linked, with `pieces` or without; or sends a `message`; or `wait_s` seconds pass."
+        " is sent all `gets` at once and sends the `answers`; its pieces have `piece_bytes`."
+        " `is` fetch: the node wants the `file` whose list has this hash. In each of the `steps` the peer"
+        " `links`, again if it was linked; or sends a `message`; or `wait_s` seconds pass."
         " Then the node has sent these `gets`, or so many. In the end it `keeps` the chunks with these hashes. `is`"
         " keep: a node that fetches files by itself holds the bundle `hex`, of the network in charter.json, and gets"
         " the `message`; the file was `attached_here` or not, the node `has_room` or not. Then it `fetches` it, or not."

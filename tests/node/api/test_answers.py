@@ -158,9 +158,9 @@ class BusyLedger:
             self.run("Umarov", line)
         self.run("Umarov", f"comment {case} lorry seen again")
         self.run("Umarov", f"review keep {case} --reason='still open'")
-        self.run("Umarov", f"fix {case} title='red lorry'")
+        self.run("Umarov", f"fix {case} title='red lorry' --why audit")
         self.sign("Aliyev", "step", encode_step(bytes.fromhex(case), "amend", {"set": {"title": "blue lorry"}}))
-        self.run("Karimov", f"fix {case} title='green lorry'")
+        self.run("Karimov", f"fix {case} title='green lorry' --why audit")
         self.run("Umarov", f"retract {self.run('Umarov', f'add case title=mistake {handling} --yes')} a mistake")
 
     def _write_sealed(self) -> None:

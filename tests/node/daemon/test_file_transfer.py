@@ -59,7 +59,11 @@ class Mail:
 @asynccontextmanager
 async def running(store: FileStore) -> AsyncIterator[tuple[FileTraffic, Mail]]:
     mail = Mail()
-    traffic = FileTraffic(store, mail, Random(16))
+
+    def allow(peer: PublicKey) -> SendAllowance:
+        return SendAllowance(CHUNK_BYTES_MAX * (mail.queued_bytes(peer) < CHUNK_BYTES_MAX), 5)
+
+    traffic = FileTraffic(store, mail, Random(16), allow)
     async with trio.open_nursery() as nursery:
         nursery.start_soon(traffic.carry)
         nursery.start_soon(traffic.save)

@@ -336,15 +336,14 @@ def test_file_that_is_deleted_for_good_is_wanted_no_longer_and_what_comes_of_it_
     net.store.write_out(other, whole, tmp_path / "out")
 
 
-@pytest.mark.parametrize(("queues", "quick"), [(True, 16), (False, 4)])
 @pytest.mark.slow
 @pytest.mark.ci
 def test_more_is_asked_at_a_time_only_while_chunks_come_quickly(
-    source: FileStore, tmp_path: Path, queues: bool, quick: int
+    source: FileStore,
+    tmp_path: Path,
 ) -> None:
     (tmp_path / "in").write_bytes(content(80))
     net = Net(tmp_path / "target", {PEERS[0]: source})
-    net.exchange = Exchange(net.store, net._ask, queues=lambda _: queues)
     listed, now_s, at_a_time = source.add_file(tmp_path / "in")[0], 0.0, []
     net.exchange.fetch(listed)
     for takes_s in (0.01, 0.01, 0.01, 0.01, 0.01, 0.3, 0.3, 0.3):
@@ -352,4 +351,4 @@ def test_more_is_asked_at_a_time_only_while_chunks_come_quickly(
         at_a_time.append(len(net.asked))
         assert net.exchange.is_saturated == (len(net.asked) > 1)
         net.deliver(now_s := now_s + takes_s)
-    assert (at_a_time[:2], max(at_a_time), at_a_time[-2:]) == ([1, 4], quick, [4, 4])
+    assert (at_a_time[:2], max(at_a_time), at_a_time[-2:]) == ([1, 4], 16, [4, 4])

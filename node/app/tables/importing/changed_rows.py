@@ -12,9 +12,11 @@ from ledger.records.qualifiers import AS_WRITTEN, QUALIFIERS, store_qualifiers, 
 from ledger.records.seized_items import without_calculated_mass
 from node.app.forms.kept_values import is_kept_line
 from node.app.forms.substances import known_substance, own_code
+from node.app.forms.value_doubts import list_drugs
 from node.app.merging.three_way import ThreeWayMerge
 from node.app.tables.column_maps import WHOLE_ITEMS, FieldSource
 from node.app.tables.importing.checked_rows import CheckedRow, RowIdentity
+from node.app.tables.importing.lookalikes import with_iso_days
 from node.app.tables.importing.record_facts import RecordFacts
 from node.app.tables.wanted_columns import is_wanted_list
 from node.text.field_lines import lines_of
@@ -52,6 +54,12 @@ class Correction(NamedTuple):
     def fields(self) -> tuple[str, ...]:
         return tuple(self.changed)
 
+    @property
+    def changes_unit(self) -> bool:
+        """Whether an amount gets another unit, as it does when only the name of its column has changed."""
+        old, new = ([drug.get("unit") for drug in list_drugs(one)] for one in (self.facts.imported, self.row.fields))
+        return old != new
+
 
 def has_same_mark(row: Mapping[str, Value], handling: Value) -> bool:
     """Return whether a record's `handling` has all that its row states."""
@@ -70,7 +78,7 @@ def compare_row(
 
     `sources` are those of the table's map, and `tags` is None unless the table has a column of them.
     """
-    row = _with_unread_values(row, facts, sources)
+    row = _with_imported_spellings(_with_unread_values(row, facts, sources), facts)
     values, disputed = _merge(row, facts, is_edit=False)
     change = Correction(row, ids, facts, values, _merge_tags(facts, tags), disputed)
     if values or change.fields:
@@ -104,6 +112,17 @@ def _merge(row: CheckedRow, facts: RecordFacts, *, is_edit: bool) -> tuple[dict[
             values[name] = value
     words = {name + AS_WRITTEN: _words_for(name, value, facts.values, row.fields) for name, value in values.items()}
     return values | {name: text for name, text in words.items() if text != facts.values.get(name)}, tuple(disputed)
+
+
+def _with_imported_spellings(row: CheckedRow, facts: RecordFacts) -> CheckedRow:
+    """Return a row without the differences that come from saving its table in another format, such as 654,0."""
+
+    def list_cells(value: Value) -> list[tuple[str, str]]:
+        return [(path, with_iso_days(_as_in_spreadsheet(text))) for path, text in sorted(lines_of(value, ""))]
+
+    differing = {name: old for name, old in facts.imported.items() if row.fields.get(name, old) != old}
+    equal = {name: old for name, old in differing.items() if list_cells(old) == list_cells(row.fields[name])}
+    return row._replace(fields=row.fields | equal)
 
 
 def _merge_tags(facts: RecordFacts, stated: Sequence[str] | None) -> set[str]:

@@ -1,5 +1,6 @@
 """Finds the record that a changed row stands for, by the values that both still share."""
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Final
 
@@ -13,6 +14,7 @@ _EQUAL_VALUES_MIN: Final = 3  # that a row must share with a record whose first 
 _CANDIDATES_MAX: Final = 100  # records with one anchor that a row is compared with
 _SAME_FOR_ALL: Final = frozenset({"counting_agency", "handling", "kind", "status", "precedence"})
 _DAY_CHARS: Final = 10
+_DOTTED_DAY: Final = re.compile(r"\b(\d\d)\.(\d\d)\.(\d{4})\b")
 
 _Cells = dict[str, str]
 
@@ -78,9 +80,14 @@ class Lookalikes:
         }
 
 
+def with_iso_days(text: str) -> str:
+    """Return a text with its days as a workbook's date cells give them. Saved as CSV, they read 03.01.1970."""
+    return _DOTTED_DAY.sub(r"\3-\2-\1", text)
+
+
 def list_targets(alert: Mapping[str, Value]) -> set[str]:
-    """Return an alert's targets in a form that does not depend on their spaces, case or alphabet."""
-    return {"".join(filter(str.isalnum, fold(target))) for target in names(alert.get("targets"))}
+    """Return an alert's targets in a form that does not depend on spaces, case, alphabet or the format of a date."""
+    return {"".join(filter(str.isalnum, fold(with_iso_days(target)))) for target in names(alert.get("targets"))}
 
 
 def _list_cells(fields: Mapping[str, Value]) -> _Cells:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
-from typing import Final
+from typing import Any, Final
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -27,6 +27,7 @@ from node.app.tables.wanted_columns import WANTED_DETAILS, WANTED_STATUS, is_wan
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.notices import Notice
+from protocol.own_fields import OWN
 
 _REMEMBERED_MAPS_MAX: Final = 100
 _ONE_FILE_OPTIONS: Final = ("sheet", "encoding", "delimiter", "hidden", "data_lines", "skip_lines")  # not remembered
@@ -77,6 +78,9 @@ def choose_map(
     hidden |= {index for index, name in enumerate(header.cells) if same_name(name) in named}
     if not (users_map and users_map.sources) and (choice := _remembered(session, header, samples, hidden, type_name)):
         return replace(choice, map=choice.map.with_options(**options))
+    if not given_sources and (earlier := _find_earlier_choices(session, header.cells)):
+        options = {**earlier, **options}
+        hidden |= Map((), options).own_labels(header.cells).keys()
     proposal = _pick_type(likeliest(header.cells, type_name or "", samples, hidden), may_ask=may_ask)
     if users_map is not None and users_map.sources:
         if proposal is None:
@@ -145,6 +149,18 @@ def _remembered(
     ):
         return MapChoice(type_name, proposal.map, proposal.guesses, is_confirmed=not can_ask())
     return replace(remembered, guesses=guesses)
+
+
+def _find_earlier_choices(session: Session, header: Sequence[str]) -> dict[str, Any]:
+    """Return the own fields of the last table that had only columns of this one, to which a clerk has added some."""
+    path, names = own_file(session, "maps"), {*map(same_name, header)}
+    for entry in reversed(read_own(path).values()):
+        if isinstance(entry, dict) and "map" in entry:
+            earlier = parse_map(str(entry["map"]), str(path))
+            own = earlier.options.get(OWN, {})
+            if names.issuperset(map(same_name, [*earlier.wanted(), *own])):
+                return {OWN: own} if own else {}
+    return {}
 
 
 def _without_given_units(column_map: Map, header: Sequence[str]) -> tuple[Map, str]:

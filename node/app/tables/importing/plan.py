@@ -333,7 +333,11 @@ class ImportPlan:
             if row.line not in refusals and isinstance(planned, Correction):
                 self.corrections.append(planned)
                 fields = {name: value for name, value in fields.items() if name not in planned.fields}
-            elif isinstance(planned, Correction) and self._has_same_cells(row, planned.record):
+            elif (
+                isinstance(planned, Correction)
+                and not planned.changes_unit
+                and self._has_same_cells(row, planned.record)
+            ):
                 self._counts["known"] += 1
             else:
                 self._refuse(row, refusals[row.line])

@@ -91,6 +91,8 @@ class ImportPreview:
     new: tuple[PlannedRow, ...]  # the first, if the register has earlier rows
     changes: tuple[PlannedRow, ...]
     gone: tuple[PlannedRow, ...]
+    ended_count: int  # of those, the rows that are still there and say that the search is over
+    restored: tuple[PlannedRow, ...]
     set_aside: tuple[PlannedRow, ...]  # the first rows that are withheld, or cannot correct their records
     disputes: tuple[PlannedRow, ...]  # the first rows that change what an officer has changed too
     has_questions: bool  # some rows are refused only until a person says what a value means
@@ -184,6 +186,8 @@ class PreviewBuilder:
             new=tuple(summarize_row(new.row.line, b"", "new", new.row.fields) for new in new_rows),
             changes=tuple(describe_correction(self._session, change) for change in plan.corrections),
             gone=tuple(describe_gone(self._session, plan.reader, plan.gone)),
+            ended_count=len({*plan.gone} & {*plan.ended_searches}),
+            restored=tuple(describe_gone(self._session, plan.reader, plan.restorations)),
             set_aside=tuple(plan.set_aside),
             disputes=tuple(plan.disputes),
             has_questions=has_questions,

@@ -274,12 +274,10 @@ def _value_warnings(preview: ImportPreview) -> Iterator[Notice]:
 
 
 def _history_warnings(preview: ImportPreview) -> Iterator[Notice]:
-    counts = preview.counts
     if preview.stop is not None:
         yield preview.stop
     yield from with_rest(map(describe_row, preview.disputes[:_SUMS_MAX]), len(preview.disputes))
-    if counts.restored:
-        yield Notice(_("records to restore, because their rows are back: {count}").format(count=counts.restored))
+    yield from list_rows(_("records to restore, because their rows are back: {count}"), preview.restored)
     if preview.breaks_off:
         yield Notice(_("the file breaks off in its last line, so it corrects and retracts nothing"), is_alarm=True)
     elif preview.missing_count:

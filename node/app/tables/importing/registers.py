@@ -88,6 +88,9 @@ def recognise_register(
         name, count = max(shared.items(), key=lambda pair: pair[1], default=("", 0))
         return Register(new_name, overlap=Overlap(name, count, sizes[key_of(name)]) if name else None, others=others)
     joining = [row["record"] for group in continued if not group.is_named and group != main for row in group.records]
+    unnamed = (reader.rows[one] for one in sorted(returning) if reader.stands(one) and not reader.rows[one]["is_named"])
+    if is_whole:  # a row that came first in a supplement belongs to the larger register from now on
+        joining += [row["record"] for row in unnamed if 0 < sizes[key_of(row["register"])] < len(rows)]
     own = [row["record"] for row in main.records]
     return Register(main.name or new_name, [*dict.fromkeys(own + joining)], {*own * is_whole, *joining}, others=others)
 

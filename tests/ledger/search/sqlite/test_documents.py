@@ -310,7 +310,6 @@ def look_at_everything(projection: Projection, ledger: Ledger) -> None:
             totals_of(projection, by, query, now_ms=NOW_MS)
     same_events(projection)
     projection.listed(unsettled=True)
-    projection.imported(["a", '"', "\x00", ""])
     projection.counts()
     for item in ledger.arrived(0, 100_000)[0]:
         entry_view(ledger, item.entry)

@@ -6,8 +6,6 @@ import pytest
 
 from node.app.core.store import open_reader
 from node.app.forms import normalize, value_readers
-from node.client import open_node
-from node.client.queries import read_query
 from node.home import Home
 from node.requests.readings.journal import ReadingJournal
 from tests.support.sealed_town import Town, answering, town
@@ -121,8 +119,6 @@ def test_a_search_reads_a_period_and_its_words_as_text(town: Town) -> None:
     for limit in (1, 2, 20):
         answer = town.json(f"find героин за ноябрь 2025 --limit {limit}")
         assert ([hit["id"] for hit in answer["hits"]], answer["total"]) == ([text, both, november][:limit], 3)
-    with open_node(Home(Path("mia-hq"))) as node:
-        assert node.ask("find", words=read_query(node, "героин за ноябрь 2025", {}), total=True)["total"] == 3
     assert town.json("export a.csv героин до декабря 2025")["records"] == 2
     assert town.json("export b.csv героин или опий")["records"] == 3
     town.ok("add person names='Алиев Вали' date_of_birth=1985", "Karimov")

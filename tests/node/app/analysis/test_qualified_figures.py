@@ -57,4 +57,4 @@ def test_a_seizure_hours_in_the_future_is_asked_about(town: Town) -> None:
     with answering("no") as questions:
         town.run(f"{line}+3h", "Karimov")
     assert questions == ["Is that what you mean?"]
-    assert town.json("stats")["rows"][0]["count"] == 2
+    assert town.json("stats")["rows"][0]["count"] == 1

@@ -1,6 +1,7 @@
 """A table that comes again is the next edition of its register: what a person decides, and what undo takes back."""
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -213,3 +214,53 @@ def test_program_sees_the_plan_before_it_signs(town):
     plan = client.feed("vehicle", rows, source="cars", whole=True, dry_run=True)
     assert (plan.changes, plan.gone) == ({"0": ("make: MAN → DAF",)}, [client.find("85B312KA")[0]["id"]])
     assert (plan.edition, len(list_hits(town, "MAN"))) == ("", 3)
+
+
+MEN = [f"{name} Олим;0{day}.01.1980;в розыске" for day, name in enumerate(NAMES, 1)]
+LIST_HEADER = "Ф.И.О.;Дата рождения;Статус"
+
+
+@pytest.mark.parametrize("last_rows", [[], [MEN[3].replace("в розыске", "задержан")]])
+def test_man_of_a_supplement_belongs_to_the_list_once_he_has_come_in_it(town, last_rows):
+    whole = "--source list --whole"
+    take(town, f"{save_list('1.csv', LIST_HEADER, *MEN[:3])} {whole}")
+    take(town, save_list("supplement.csv", LIST_HEADER, *MEN[3:5]))
+    assert take(town, f"{save_list('2.csv', LIST_HEADER, *MEN[:4])} {whole}")["written"] == 0
+    take(town, f"{save_list('3.csv', LIST_HEADER, *MEN[:3], *last_rows)} {whole}")
+    assert [target.split()[0] for target in list_wanted(town)] == [*NAMES[:3], NAMES[4]]
+
+
+def test_supplement_that_comes_again_takes_no_row_from_the_list(town):
+    take(town, save_list("1.csv", LIST_HEADER, *MEN[:4]))
+    for rows in ([MEN[0], *MEN[4:]], [MEN[0], *MEN[4:]], MEN[4:]):
+        take(town, f"{save_list('supplement.csv', LIST_HEADER, *rows)} --source more --whole")
+    assert len(list_wanted(town)) == 6
+
+
+def test_table_that_is_saved_in_another_format_has_not_changed(journal):
+    assert take(journal, save("again.csv", WEEK | {2: WEEK[2].replace(";20;", ";20,0;")}))["changed"] == []
+    take(journal, save_list("1.csv", LIST_HEADER, *MEN[:3]))
+    with_iso_days = [re.sub(r"(\d\d)\.01\.1980", r"1980-01-\1", row) for row in MEN[:3]]
+    answer = take(journal, save_list("2.csv", LIST_HEADER, *with_iso_days))
+    assert (answer["written"], answer["changed"], answer["gone"]) == (0, [], [])
+
+
+def test_rows_whose_new_unit_is_in_doubt_are_not_called_known(town):
+    rows = [row.replace("0;", "0000;") for row in WEEK.values()]
+    take(town, f"{save('1.csv', rows)} --allow amount")
+    assert take(town, save("2.csv", rows, HEADER.replace(", г", ", кг")), status=1)["known"] == 0
+
+
+def test_added_column_leaves_the_own_fields_as_they_were(town):
+    rows = [f"{row};{day}" for day, row in WEEK.items()]
+    with prompted(Clerk(["keep it as an own", "yes"])):
+        town.ok(save("1.csv", rows[:5], f"{HEADER};КУСП"), "Karimov")
+    take(town, f"{save('2.csv', [f'{row};A' for row in rows], f'{HEADER};КУСП;Смена')} --allow column")
+    assert sorted(hit["fields"]["own"]["КУСП"] for hit in list_hits(town)) == [*"123456"]
+
+
+def test_plan_names_who_is_wanted_again(town):
+    for rows in (MEN[:3], MEN[:2]):
+        take(town, f"{save_list('1.csv', LIST_HEADER, *rows)} --source list --whole")
+    said = town.ok(f"{save_list('1.csv', LIST_HEADER, *MEN[:3])} --source list --dry-run", "Karimov")
+    assert NAMES[2] in said.partition("rows are back: 1")[2]

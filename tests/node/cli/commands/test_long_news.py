@@ -14,7 +14,7 @@ from ledger.storage.lmdb_store import open_lmdb
 from node.app.records.find import save_search
 from node.cli.run import main
 from node.home import open_home
-from node.requests.core.boards import Board
+from node.requests.core.boards import BoardBuilder
 from node.requests.news.news import News
 from protocol.body import encode_record
 from tests.bench.work import admit
@@ -58,7 +58,7 @@ def hamkor(home: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.M
 
 def test_the_first_screen_counts_everything_and_builds_few_rows(hamkor: Run, monkeypatch: pytest.MonkeyPatch) -> None:
     built_rows = []
-    for owner, name in ((News, "_news_row"), (Board, "_common_keys")):
+    for owner, name in ((News, "_news_row"), (BoardBuilder, "_common_keys")):
         build = getattr(owner, name)
         monkeypatch.setattr(owner, name, lambda *words, build=build: built_rows.append(1) or build(*words))
     monkeypatch.setenv("LINES", "24")
