@@ -103,7 +103,6 @@ PAGE_EDITIONS = 30  # the latest imports
 PAGE_REFUSED_ROWS = 30  # of an imported table
 PAGE_EXAMPLES = 3  # records of one tie, drafts of one form, units to ask about an overlap
 PAGE_UNREACHABLE = 6  # nodes that are named at the foot of each screen
-PAGE_MOVES = 2  # the latest handovers of an exhibit in a case
 
 # On a chart, which says when it lacks records.
 CHART_FIRST_MATCHES = 20  # of one search, until the analyst asks for more

@@ -146,9 +146,13 @@ class IndexAudit:
 
     def id_at(self, key: PublicKey, seq: int) -> bytes | None:
         """Return the id of the row at `seq` of `key`'s log, or None if there is no readable row."""
-        state = self._states.get(key)
-        raw = None if state is None else self._view.get("rows", PLACE.pack(state.number, seq))
+        raw = self.row_at(key, seq)
         return None if raw is None else raw[:32]
+
+    def row_at(self, key: PublicKey, seq: int) -> bytes | None:
+        """Return the id and the row at `seq` of `key`'s log as they are stored, or None if there is no readable row."""
+        state = self._states.get(key)
+        return None if state is None else self._view.get("rows", PLACE.pack(state.number, seq))
 
     def rows(self, key: PublicKey, stop: int) -> Iterator[tuple[int, bytes, bytes]]:
         """Yield (seq, id, row) for the rows of `key`'s log with a seq below `stop`."""

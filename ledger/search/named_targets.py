@@ -1,16 +1,19 @@
 """Lists the numbers and people that an alert's text names, so that its writer can make them targets."""
 
+import re
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
 from ledger.search.language.folding import fold
 from ledger.search.language.name_words import DAUGHTER, SON, is_given_name, is_surname
+from ledger.search.language.nominative import to_nominative
 from ledger.search.language.target_parts import spell_person
 from ledger.search.language.targets import find_numbers, looks_like_name, read_target
 from ledger.search.wanted_list import is_meant_target
 
 _NAME_WORDS: Final = range(2, 7)
+_BIRTH: Final = re.compile(r"(?<![^(])\d[\d./-]*\d(?=[.)-]*(?:$|г|y|й))")  # also in «(1979 г.р.)» and 1979-yil
 
 
 def list_named_targets(text: str, targets: Sequence[str]) -> list[str]:
@@ -29,9 +32,9 @@ def _list_people(text: str) -> Iterator[str]:
     stretches = [(is_name, [*stretch]) for is_name, stretch in groupby(words, _may_be_in_name)]
     for index, (is_name, stretch) in enumerate(stretches):
         following = [word for _is_name, later in stretches[index + 1 : index + 2] for word in later if word != ","]
-        birth = [word.rstrip(".") for word in following[:1] if word[0].isdigit()]
+        birth = [year[0] for word in following[:1] if (year := _BIRTH.search(word))]
         if is_name and len(name := _drop_other_words(stretch)) in _NAME_WORDS:
-            persons = read_target(" ".join([*name, *birth])).persons
+            persons = read_target(" ".join([*to_nominative(name), *birth])).persons
             yield from map(spell_person, filter(looks_like_name, persons))
 
 

@@ -18,6 +18,7 @@ from node.reports.audit_desks import hit_sections
 from node.reports.audit_reach import REACH_LIMIT, REACH_TITLE, describe_agency_reach, describe_node_reach
 from node.text.formatting import safe, when
 from node.text.i18n import _, language, noted, translate
+from node.text.transfers import duration_text
 from protocol.ledger_size import ledger_size
 
 KINDS: Final = {  # in the order in which they should worry the reader
@@ -172,6 +173,9 @@ def verdict_text(report: Mapping[str, Any]) -> str:
         return _("DAMAGED")
     if _needs_upgrade(report):
         return _("NO VERDICT: upgrade hamkor")
+    if "behind_ms" in report:
+        delays = (f"{name} {duration_text(delay // 1000 + 1)}" for name, delay in report["behind_ms"].items())
+        return _("BEHIND: {delays}").format(delays=", ".join(delays))
     return _("SOUND") if report["verdict"] == "sound" else _("FAULTY")
 
 
@@ -225,7 +229,7 @@ def explain_older_sources(found: Mapping[str, Any], missing: Mapping[str, int], 
     """Explain a comparison whose only finding is that sound sources lack entries. Return [] for any other result.
 
     `missing` says how many entries each source lacks. The audit cannot tell an old backup from a node that was rolled
-    back, so the verdict stays "faulty", and the lines say what it means in either case.
+    back, so the exit status stays 1, and the lines say what it means in either case.
     """
     kinds = {finding["kind"] for finding in (*found["faults"], *found["notes"])} - {"resumed"}
     if not missing or kinds != {"held-back"} or any(source["verdict"] != "sound" for source in found["sources"]):
@@ -262,6 +266,8 @@ def _summary_html(audit: Mapping[str, Any]) -> str:
     sources = audit.get("sources", [audit])
     faults = sum(int(source["fault_count"]) for source in sources if "damaged" not in source)
     faults += int(audit["fault_count"]) if "sources" in audit else 0
+    if "behind_ms" in audit:
+        return f"<strong>{_escaped(verdict_text(audit))}</strong>"
     damaged = [str(source["source"]) for source in sources if "damaged" in source]
     altered = [str(source["source"]) for source in sources if is_altered(source)]
     reasons = [_("altered after signing: {names}").format(names=", ".join(altered))] if altered else []

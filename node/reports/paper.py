@@ -82,7 +82,10 @@ def _count_lines(report: ReportContent) -> int:
         return sum({row["key"]: 1 + len(row["other"]) for row in (*before.get(by, ()), *rows)}.values()) + 2
 
     drug_lines = min(count(report["substances"], "substance"), list_limits.SHEET_ROWS + 4)
-    return max(drug_lines + count(report["agencies"], "agency"), count(report["units"], "unit"))
+    return max(
+        drug_lines + count(report["agencies"], "agency"),
+        count(report["units"], "unit") + len(_list_regions(report)) + 2,
+    )
 
 
 def _preview_note(report: ReportContent, whole_address: str) -> str:
@@ -107,7 +110,7 @@ def paper_lines(report: ReportContent) -> list[str]:
         lines.append("  " + _("and {count} more").format(count=len(rest)))
     if earlier := report["earlier"]:
         lines += [_describe_comparison(report), f"  {_describe_earlier_totals(earlier['tables']['agency'])}"]
-    return [*lines, *_notes(report)]
+    return [*lines, *dict.fromkeys([*_notes(report), *_describe_left_out(report)])]
 
 
 def no_match_warning(report: ReportContent) -> str:
@@ -157,7 +160,21 @@ def _figures_html(report: ReportContent) -> str:
     )
     left_column += section(_("Agencies"), _totals_table(agencies, before.get("agency")))
     right = section(_("By team"), _totals_table(report["units"], before.get("unit"))) if report["units"] else ""
-    return f'<ul class="figures">{items}</ul>\n<div class="pair"><div>{left_column}</div><div>{right}</div></div>'
+    right += section(_("By region"), _totals_table(_list_regions(report), None))
+    left_out = f'<p class="note">{escaped(" ".join(_describe_left_out(report)))}</p>'
+    columns = f'<div class="pair"><div>{left_column}</div><div>{right}</div></div>'
+    return f'<ul class="figures">{items}</ul>{left_out}\n{columns}'
+
+
+def _list_regions(report: ReportContent) -> list[ReportTotals]:
+    return sorted((row for row in report["regions"].values() if row["count"]), key=lambda row: -row["count"])
+
+
+def _describe_left_out(report: ReportContent) -> list[str]:
+    """Say what the totals lack, although the screen of whoever prints them may count it."""
+    count = report["marked_left_out"]
+    notes = [_("Restricted records that are left out: {count}.").format(count=count)] if count else []
+    return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]
 
 
 def _describe_changes(now: Sequence[ReportTotals], before: Sequence[ReportTotals]) -> tuple[str, str]:
@@ -238,14 +255,13 @@ def _notes(report: ReportContent) -> list[str]:
     counts = (
         (_("Second reports of a joint seizure, not counted: {count}."), double["same"]),
         (_("Seizures that may be counted twice: {count}."), double["possibly"]),
-        (_("Restricted records that are left out: {count}."), report["marked_left_out"]),
     )
     notes = qualified_lines((row["name"], row) for row in report["substances"])
     notes += [text.format(count=count) for text, count in counts if count] + uncounted_notes(double)
     notes += credited_lines(report.get("credited") or ())
     if silent := ", ".join(node.get("name") or "?" for node in report["not_heard"]):
         notes.append(_("The latest reports of these units may be missing: {units}.").format(units=silent))
-    return notes if report["with_sealed"] else [*notes, _("Sealed records are not included.")]
+    return notes if report["agencies"] else [*notes, *_describe_left_out(report)]  # otherwise beside the totals
 
 
 def _signature(report: ReportContent) -> str:

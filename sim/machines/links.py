@@ -33,6 +33,7 @@ class SimulatedLinks:
         self._links_made = 0
         self._given_bytes: dict[tuple[int, int, int], int] = {}  # (link, from, to) -> all that was sent on it
         self._free_at: dict[tuple[int, int, int], int] = {}  # (link, from, to) -> when it has sent what it was given
+        self._last_arrival: dict[tuple[int, int, int], int] = {}  # the same -> when all of that will have arrived
         self._sent_before: dict[tuple[int, int, int], History] = {}
         self._cut: frozenset[int] = frozenset()  # machines without a link to the others outside this set
         self._by_key: dict[PublicKey, Machine] = {machine.key.public: machine for machine in stage.machines}
@@ -102,6 +103,7 @@ class SimulatedLinks:
         del self._links_of[other.number][machine.number]
         for end, far in ((machine, other), (other, machine)):
             self._free_at.pop((number, end.number, far.number), None)
+            self._last_arrival.pop((number, end.number, far.number), None)
             self._sent_before.pop((number, end.number, far.number), None)
             self._given_bytes.pop((number, end.number, far.number), None)
             if end.alive:
@@ -176,7 +178,9 @@ class SimulatedLinks:
         stage.faults["repeat"] += copies == 2
         for _ in range(copies):
             jitter = rng.randint(0, weather.jitter_ms * MS) if weather.jitter_ms else 0
-            stage.at(waits_ns + weather.delay_ms * MS + (0 if is_first else jitter), arrive)
+            arrives_ns = stage.now_ns + waits_ns + weather.delay_ms * MS + (0 if is_first else jitter)
+            last_ns = self._last_arrival[direction] = max(arrives_ns, self._last_arrival.get(direction, 0))
+            stage.at((last_ns if stage.calm else arrives_ns) - stage.now_ns, arrive)  # a sound link keeps the order
 
     def _transmit(self, direction: tuple[int, int, int], size_bytes: int) -> int:
         """Queue bytes on a link, and return the nanoseconds until the last of them has left."""

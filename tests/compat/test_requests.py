@@ -102,7 +102,7 @@ ARGUMENTS = {
     "news": "after", "seizure_facts": "days", "prepare": "key", "stats": "by",
 }  # fmt: skip
 # A program that imports must be restarted, as the changelog says. The last two served only nodes before 0.8.0.
-REPLACED = {"imported", "imported_by_0_1", "imported_records", "source_records", "sealed_records", "plain_records"}
+REPLACED = {"imported", "imported_by_0_1", "imported_records", "import_notes", "sealed_records", "plain_records"}
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
 VARYING = {"now_ms", "free_bytes", "disk", "program", "programs"}
 REWORDED_NOTES = {  # patterns of the release's sentences about entries, and today's wording

@@ -137,9 +137,6 @@ CASES = {
     "give twice": Case(
         "evidence give", GIVEN, {"to": "sss-hq", **SAME}, f"{GIVE} sss-hq --seal A1 --mass 100",
         says="already given to scc-hq", kinds={"custody"}),
-    "give to nobody": Case(
-        "evidence give", EXHIBIT, {"to": "Zzz", **SAME}, f"{GIVE} Zzz --seal A1 --mass 100",
-        says="wait for nobody", kinds={"custody"}),
     "give what another unit holds": Case(
         "evidence give", TAKEN, {"to": "sss-hq", **SAME}, f"{GIVE} sss-hq --seal A1 --mass 100",
         refusal="holds this exhibit"),

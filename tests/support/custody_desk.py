@@ -42,7 +42,7 @@ class Bag:
             alarms.extend(warnings)
             return row_lines.warning_lines(warnings, indent)
 
-        folder = "node.cli.commands.teamwork"
+        folder = "node.cli.commands.exhibits"
         with (
             patch(f"{folder}.evidence.warning_lines", collect),
             patch(f"{folder}.exhibit_results.warning_lines", collect),

@@ -6,7 +6,7 @@ in at least one of them:
 1. The text is taken as it is, and again without Uzbek case endings. Cyrillic look-alikes count as Latin, and O as 0.
 2. Dates, times and decimal amounts are left out. They and punctuation end a phrase.
 3. A group is a stretch of digits or of letters. A run is up to eight neighbouring groups of one phrase, without a long
-   word between them, and has at least three digits.
+   word between them. It has at least three digits, and does not end with four letters.
 4. A run is strong if chance would hardly repeat it: nine digits, or seven characters with letters among them. But one
    that is followed by further digits is *weak*, since it may be only the beginning of a number, or stand before one.
 5. Letters and then a few digits, such as TGS 26440, are a model if another number follows or a plate was read beside
@@ -34,6 +34,8 @@ _PHRASE_END: Final = LazyPattern(
     re.VERBOSE,
 )
 _GROUP: Final = LazyPattern(r"\b[A-Z\d]{17}\b|\d+|[^\W\d_]+")  # a VIN is one group, since its beginning is a model's
+# A digit or a capital; a few letters that touch a digit; or one or two that stand alone, as in "01 a 777 bcga".
+_END_OF_NUMBER: Final = LazyPattern(r"(?:[\dA-ZА-Я]|\d[^\W\d_]{1,3}|(?<![^\W\d_])[^\W\d_]{1,2})\W?$")
 _GROUPS_MAX: Final = 8
 _CHARS_MAX: Final = 24
 _LETTERS_MAX: Final = 4  # of one group, as in a container's number
@@ -98,13 +100,14 @@ def net_token(key: str) -> str:
 
 
 def _drop_case_endings(text: str) -> str:
-    """Make "01A777BCga" end with the plate."""
+    """Make "01A777BCga" end with the plate. In "273-modda", the same letters are part of a word."""
     words = text.split(" ")
     for index, word in enumerate(words):
         stem = word.rstrip(".,;:)")
         if stem.endswith(_CASE_ENDINGS):
             ending = next(ending for ending in _CASE_ENDINGS if stem.endswith(ending))
-            words[index] = stem.removesuffix(ending) + word[len(stem) :]
+            if _END_OF_NUMBER.search(stem.removesuffix(ending)):
+                words[index] = stem.removesuffix(ending) + word[len(stem) :]
     return " ".join(words)
 
 
@@ -129,7 +132,8 @@ def _list_runs(groups: Sequence[str]) -> Iterator[_Run]:
             if is_word or not group.isascii() or len(characters) + len(group) > _CHARS_MAX:
                 break
             characters += group
-            yield _Run(characters, is_followed=bool(long_indexes) and index < long_indexes[-1])
+            if not (group.isalpha() and len(group) == _LETTERS_MAX):  # at the end, it is a word: "250 dona"
+                yield _Run(characters, is_followed=bool(long_indexes) and index < long_indexes[-1])
 
 
 def _is_model(run: _Run, plates: Sequence[str]) -> bool:

@@ -244,7 +244,10 @@ def _read_international(digits: str) -> str | None:
         national = digits[code.end() :]
         if len(digits) == _LENGTHS[code[0]] + 1 and national[0] == ("8" if code[0] in ("7", "993", "375") else "0"):
             return f"+{code[0]}{national[1:]}"
-        return "+" + digits if len(digits) == _LENGTHS[code[0]] else None
+        if len(digits) == _LENGTHS[code[0]]:
+            return "+" + digits
+        # Some countries have landlines of other lengths.
+        return "+" + digits if code[0] != HOME_CODE and _is_valid("+" + digits, mobile_only=False) else None
     import phonenumbers  # imported late: see above
 
     try:

@@ -57,6 +57,7 @@ class RelatedAlert(Maskable):
     to: list[str]
     relation: str  # "cancels", "updates" or ""
     text: str
+    targets: NotRequired[list[str]]  # only in "follows"
     binding: NotRequired[bool]  # only in "followed_by": it is from the agency that raised the earlier alert
     order_ms: NotRequired[int]  # only in "followed_by": its time, but never before the alert that it names
     updates_left_out: NotRequired[int]  # only in "followed_by": it lacks so many updates, which were replaced in turn

@@ -393,4 +393,5 @@ def _revocation_command(subject: Standing, last: EntryId | None, *, voids_all: b
     end = f" --last {last.hex()}" if last else "" if not voids_all else " --last none" if is_root else " --all"
     if is_root:
         return f"hamkor council propose rekey {subject.agency} NEW.card{end} --key ROOT.key"
+    end = end or " --allow void"  # a theft does not wait for a silent node
     return f"hamkor revoke {subject.key.hex()}{end} --reason stolen --key {subject.agency}.key"

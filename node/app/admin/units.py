@@ -20,9 +20,10 @@ from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts
 from node.app.core.input_errors import as_usage_error
-from node.app.core.interaction import QuestionKind, insist, notify
+from node.app.core.interaction import QuestionKind, choose, insist, notify
 from node.app.core.session import Session
 from node.app.core.store import open_reader
+from node.app.forms.regions import parse_region
 from node.client.local_index import up_to_date
 from node.client.sealed_access import fetch, fetch_people, team_words
 from node.text.i18n import _
@@ -71,7 +72,7 @@ def plan_unit(
         hint = translatable("give one with --title")
         raise UsageError("{unit} has no title from {agency} yet", unit=unit, agency=agency, hint=hint)
     old = present or Unit(unit, "", ())
-    new_regions = old.regions if regions is None else tuple(sorted(set(regions)))
+    new_regions = old.regions if regions is None else tuple(sorted({parse_region(text, choose) for text in regions}))
     act = Unit(unit, old.title if title is None else title, new_regions)
     with as_usage_error():
         encode_act(act)

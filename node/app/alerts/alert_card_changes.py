@@ -12,7 +12,7 @@ from node.api.row_state import binding_successor
 from node.app.alerts.alert_cards import AlertCard
 from node.client import Node
 from node.text.i18n import _
-from node.text.record_state import cause_word, describe_absence, describe_foreign_cancellation, sender_name
+from node.text.record_state import cause_word, describe_absence, describe_foreign_sequel, sender_name
 
 
 class AlertCardChange(NamedTuple):
@@ -46,7 +46,9 @@ def choose_word(card: AlertCard) -> str:
         return _("IN FORCE AGAIN")
     if card.ends_search:
         return cause_word("cancelled")
-    return _("DOES NOT END") if describe_foreign_cancellation(card.state) else ""
+    if not describe_foreign_sequel(card.state):
+        return ""
+    return _("DOES NOT END") if card.state["fields"].get("kind") == "cancel" else _("DOES NOT BIND")
 
 
 def _describe_ending(card: AlertCard, word: str) -> AlertCardChange:

@@ -10,7 +10,9 @@ from typing import Final
 from keys.errors import FormatError, HomeError, LocalError, StorageError
 from ledger.audit import audit_source
 from ledger.audit.compare import Compared, Comparison, compare, count_missing
+from ledger.audit.older_copies import measure_delays
 from ledger.audit.source import BundleSource, StoreSource
+from ledger.audit.source_contract import Source
 from ledger.audit.state import Audited, Options
 from ledger.entries.ledger import other_layout
 from ledger.storage import Reader
@@ -43,6 +45,7 @@ class AuditResult:
     damaged: Mapping[str, str]  # the cause of a source's damage, if that is nobody's fault
     answers: Mapping[str, Mapping[str, object]]  # what a source's report says of its answers and its index
     missing: Mapping[str, int]  # how many entries a source lacks that another one has
+    delays_ms: Mapping[str, int]  # how far a source is behind, if all are sound and it is merely older
 
 
 def audit_sources(
@@ -57,7 +60,9 @@ def audit_sources(
         compared = [auditor.audit(path, is_named=len(paths) > 1) for path in paths]
         intact = [source for source in compared if source.name not in auditor.damaged]  # what those lack is no fault
         together = compare(compared, auditor.damaged) if len(compared) > 1 else Comparison((), (), 0, 0)
-        return AuditResult(compared, together, auditor.damaged, auditor.answers, count_missing(intact))
+        are_sound = all(source.audited.report.sound for source in compared)
+        delays = measure_delays(compared, auditor.sources) if are_sound and together.fault_count else {}
+        return AuditResult(compared, together, auditor.damaged, auditor.answers, count_missing(intact), delays)
 
 
 class _SourceAuditor:
@@ -68,6 +73,7 @@ class _SourceAuditor:
         self._options = options
         self._charter_file = charter_file
         self._open_sources = open_sources
+        self.sources: dict[str, Source] = {}
         self.damaged: dict[str, str] = {}
         self.answers: dict[str, dict[str, object]] = {}
 
@@ -90,6 +96,7 @@ class _SourceAuditor:
                 self.answers[name] = {"answers": None}
             elif path.is_dir() and Home(path).search_path.exists():
                 self.answers[name] = {"index": "unchecked"}
+        self.sources[name] = source
         return Compared(name, audited, source.ids_at)
 
     def _check_entries(self, path: Path, source: BundleSource | StoreSource, heading: str) -> Audited:

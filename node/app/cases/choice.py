@@ -16,8 +16,10 @@ from node.app.reading.typed_ids import typed_id
 from node.app.subjects.events import describe_event
 from node.app.subjects.likely_pairs import describe_person_record
 from node.app.subjects.person_ties import is_standing_person
-from node.text.formatting import fit
+from node.app.writing.target import target_of
+from node.text.formatting import fit, when
 from node.text.i18n import _
+from node.text.labels import value_text
 from node.text.record_state import sender_name
 
 _OPTION_CHARS_MAX: Final = 90
@@ -35,17 +37,24 @@ def choose_case(session: Session, question: str) -> str | None:
     options = offer_first(sorted(open_cases, key=lambda case: case["author"]["agency"] != agency))
     if not options:
         return None
-    index = choose(question, Unranked([*_label_cases(options), _("Open a new case")]))
+    index = choose(question, Unranked([*_label_cases(session, options), _("Open a new case")]))
     return options[index]["id"] if index < len(options) else None
 
 
-def _label_cases(cases: Sequence[SearchMatch]) -> list[str]:
+def _label_cases(session: Session, cases: Sequence[SearchMatch]) -> list[str]:
     """Return the title and unit of each case, and its id if these do not tell it from another."""
-    labels = [f"{fit(case_title(case), _OPTION_CHARS_MAX)} ({sender_name(case)})" for case in cases]
-    labels = [
-        f"{case['short']} {text}" if case.get("masked") else text for case, text in zip(cases, labels, strict=True)
-    ]
+    labels = [f"{fit(_name_case(session, case), _OPTION_CHARS_MAX)} ({sender_name(case)})" for case in cases]
     return _tell_apart(labels, [case["short"] for case in cases])
+
+
+def _name_case(session: Session, case: SearchMatch) -> str:
+    """A marked case shows its title to its author, which is logged. Others are told who has opened it, and when."""
+    if not case.get("masked"):
+        return case_title(case)
+    if case["author"]["key"] == session.key[1].public.hex():
+        title = target_of(session, case["id"], content=True).values.get("title")
+        return f"{value_text(title or case['short'])} [{case['marked']}]"
+    return f"{case['short']} [{case['marked']}] {case['author']['name']}, {when(case['time_ms'])}"
 
 
 def _tell_apart(labels: Sequence[str], short_ids: Sequence[str]) -> list[str]:

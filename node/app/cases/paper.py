@@ -1,6 +1,7 @@
 """The case file as a document to print, with the id and signer of each record."""
 
 from ledger.records.handling import strictest
+from node.api.calls.records import FileRow, ShowAnswer
 from node.api.calls.rows import RecordRow
 from node.api.case_rows import case_status
 from node.app.cases.case_file import CaseFile
@@ -11,6 +12,7 @@ from node.text.formatting import when, who_of
 from node.text.i18n import _, language
 from node.text.labels import code_label, label, page_lines, step_label, type_label, value_text
 from node.text.record_state import state_sentences
+from node.text.summaries import with_protections
 from node.text.tasks import kind_label
 
 
@@ -27,13 +29,18 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     unmasked_rows = [
         row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
     ]
-    is_sealed = any(row.get("sealed") for row in unmasked_rows)
+    attached = [(row, file) for row in (case, *case_file.earlier_cases) for file in row.get("files") or ()]
+    is_sealed = any(row.get("sealed") for row in unmasked_rows) or any(file.get("sealed") for _row, file in attached)
     mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
     fields = displayed_fields(case) | {"status": code_label("status", case_status(case))}
     title = value_text(fields.pop("title", case["short"]))
     signatures = [
         (f"<code>{row['id'][:20]}</code>", *map(escaped, (_name_type(row), who_of(row), when(row["time_ms"]))))
         for row in rows.values()
+    ]
+    files = [
+        (*map(escaped, (_name_file(row, file), who_of({"author": file["by"]}), when(file["time_ms"]))), row["short"])
+        for row, file in attached
     ]
     printed = _("Printed on {time} by {name}").format(time=when(now_ms), name=printed_by)
     authorship = _(
@@ -46,6 +53,8 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
         *(f'<p class="warning">{escaped(sentence)}</p>' for sentence in state_sentences(case, now_ms)),
         *(f"<p><b>{escaped(label(name))}:</b> {escaped(page_lines(name, text))}</p>" for name, text in fields.items()),
         *map(_render_section, list_sections(case_file, now_ms)),
+        section(_("Attached files"), table((_("file"), _("signed by"), _("time"), "id"), files, ("", "", "s", "s")))
+        * bool(files),
         section(
             _("Who signed what"), table(("id", _("type"), _("signed by"), _("time")), signatures, ("s", "", "", "s"))
         ),
@@ -54,6 +63,12 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     return whole_page(
         type_label("case"), language(), parts, mark, network, ".lines td:last-child { text-align: right; }"
     )
+
+
+def _name_file(record: ShowAnswer, file: FileRow) -> str:
+    """Return a file's name with its labels, and the beginning of the hash by which a copy can be checked."""
+    labelled = {**record, "sealed": bool(record.get("sealed") or file.get("sealed"))}
+    return with_protections(labelled, f"{value_text(file.get('name', ''))} (SHA-256 {str(file.get('sha256'))[:16]}…)")
 
 
 def _name_type(row: RecordRow) -> str:

@@ -7,6 +7,7 @@ from node.api.calls.questions import RfiRow
 from node.app.case_contents.alerts import CaseAlert
 from node.app.case_contents.open_items import describe_conflicts
 from node.app.cases.case_file import CaseFile, describe_exhibit, describe_keeping
+from node.app.exhibits.exhibits import list_alarms
 from node.app.news.inbox import describe_owing_units
 from node.app.subjects.associates import Associate
 from node.app.subjects.events import RecordEvent, describe_event
@@ -82,7 +83,8 @@ def list_offers(case_file: CaseFile, rows_max: int | None, more: str) -> list[Ca
 
 
 def _exhibit_line(row: ExhibitRow) -> CaseLine:
-    return CaseLine("", with_protections(row, describe_exhibit(row)), describe_keeping(row), row["short"])
+    details = " · ".join(dict.fromkeys([describe_keeping(row), *list_alarms(row)]))
+    return CaseLine("", with_protections(row, describe_exhibit(row)), details, row["short"])
 
 
 def _event_line(event: RecordEvent, *caveats: str) -> CaseLine:

@@ -8,7 +8,7 @@ from typing import Final
 
 _LOOKING: Final = "show"
 # What these write on a plain record is plain too, so their name says nothing new.
-_CORRECTING_COMMANDS: Final = frozenset({"accept", "amend", "conflicts", "fix"})
+_CORRECTING_COMMANDS: Final = frozenset({"accept", "conflicts", "fix"})
 WRITING_COMMANDS: Final = _CORRECTING_COMMANDS | {
     "add", "alert ack", "alert cancel", "alert send", "alert sighting", "ask", "asset add", "asset move",
     "asset service", "attach", "comment", "erase", "evidence decline", "evidence give", "evidence result",

@@ -46,7 +46,7 @@ from node.text.changes import (
     describe_uncertain_condition,
 )
 from node.text.formatting import obstacle_text, when, who_of
-from node.text.holder_statements import list_own_alarm, name_signers
+from node.text.holder_statements import list_own_alarm, list_statement_alarms, list_statements, name_signers
 from node.text.i18n import _
 from node.text.labels import code_label, describe_use, label, step_label, value_text
 from node.text.notices import Notice
@@ -309,6 +309,19 @@ def answer_warnings(move: CustodyMove) -> list[str]:
 def pending_text(move: CustodyMove) -> str:
     """Say that a handover is pending, without denying a signature that does not count."""
     return _("pending: no signature that counts") if has_uncounted_take(move) else _("pending: not taken yet")
+
+
+def list_alarms(exhibit: ExhibitRow) -> list[str]:
+    """Say all that is wrong with an exhibit's chain, for a list that does not show the chain itself."""
+    moves = exhibit.get("moves") or ()
+    taken = [(move["give"], move["take"]) for move in moves if move["take"] is not None]
+    return [
+        *opening_warnings(exhibit),
+        *(line for give, take in taken for line in describe_exhibit_handover_differences(give, take)),
+        *(line for move in moves for line in move_doubts(move)),
+        *(line for statement in list_statements(exhibit) for line in list_statement_alarms(statement)),
+        *closing_warnings(exhibit, with_all_corrections=True),
+    ]
 
 
 def move_doubts(move: CustodyMove) -> list[str]:

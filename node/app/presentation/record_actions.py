@@ -1,7 +1,7 @@
 """What an officer is offered to do with a record, and which of that is the main action.
 
 An action is a step (see `available_steps`), "new-TYPE" for a record that follows from this one, or one of "decide",
-"conclude", "paper", "to-case", "correct" and "comment". Each action still checks whether it is allowed.
+"conclude", "paper", "proof", "to-case", "correct" and "comment". Each still checks whether it is allowed.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -14,6 +14,7 @@ from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.members import UnitsRequest
 from node.api.calls.questions import RfiRow, RfisRequest
 from node.api.calls.records import ShowAnswer
+from node.api.calls.rows import EntryView
 from node.api.case_rows import case_status, continued_case_id
 from node.api.request import send
 from node.api.row_duties import is_held_by, pending_gives, units_owing
@@ -23,7 +24,7 @@ from node.app.core.session import Session
 from node.app.exhibits.exhibits import can_give, list_gives_to_call_off, takeable_gives
 from node.app.presentation.steps import available_steps
 from node.app.subjects.identity import mentions_in
-from node.app.submission.next_steps import find_own_stop
+from node.app.submission.next_steps import list_own_stops
 from node.client import Node
 from node.text.record_state import has_ended, sender_name
 from protocol.schema import type_names
@@ -40,6 +41,7 @@ class RecordSituation:
     requests: Sequence[RfiRow] = ()  # a request's own row, unless it is retracted
     is_joint_team: bool = False  # the unit is one; it is looked up only for a case
     case_file: CaseFile | None = None
+    sightings: Sequence[EntryView] = ()  # on an alert and its updates
 
     @property
     def is_ours(self) -> bool:
@@ -111,7 +113,7 @@ def _is_from_other_unit(situation: RecordSituation) -> bool:
 
 
 def _has_stopped_target(situation: RecordSituation) -> bool:
-    return find_own_stop(situation.record, situation.unit) is not None
+    return bool(list_own_stops(situation.sightings, situation.unit))
 
 
 def _is_in_no_case(situation: RecordSituation) -> bool:
@@ -164,7 +166,7 @@ def offer_actions(session: Session, situation: RecordSituation) -> OfferedAction
     if record["type"] == "evidence" and situation.exhibits:
         possible = _judge_custody_steps(session, situation.exhibits[0])
         steps = [step for step in steps if possible.get(step, True)]
-    others = [*_list_own_actions(situation), *_list_following_records(record), *_list_common_actions(record)]
+    others = [*_list_own_actions(situation), *_list_following_records(situation), *_list_common_actions(record)]
     own_rows = () if record["retracted"] else _MAIN_ACTIONS.get(record["type"], _OF_OTHER_TYPES)
     rows = [row for row in (*_REPAIRS, *own_rows, *_LAST_RESORTS) if row[0] in (*steps, *others)]
     further_actions = ["result"] if "result" in steps and _has_just_received(situation) else []
@@ -197,13 +199,14 @@ def _list_own_actions(situation: RecordSituation) -> list[str]:
     return actions
 
 
-def _list_following_records(record: ShowAnswer) -> list[str]:
+def _list_following_records(situation: RecordSituation) -> list[str]:
+    record = situation.record
     if record["type"] == "case":
         return ["new-alert", "new-seizure", "new-evidence", "new-rfi"]
     if record["retracted"]:
         return []
     if record["type"] == "alert":
-        return ["new-seizure"] if any(step["type"] == "sighting" for step in record["steps"]) else []
+        return ["new-seizure"] if situation.sightings else []
     if record["type"] == "seizure":
         return ["new-evidence", "new-alert", "new-rfi"]
     return ["new-alert", "new-rfi"] if any(mentions_in(record["fields"])) else []
@@ -212,4 +215,5 @@ def _list_following_records(record: ShowAnswer) -> list[str]:
 def _list_common_actions(record: ShowAnswer) -> list[str]:
     """A case takes its comments in its story."""
     actions = ["paper"] if record["type"] == "case" else ["to-case", "comment"]
+    actions += ["proof"] * (record["type"] == "evidence")
     return [*actions, "correct"] if record["type"] in type_names() else actions

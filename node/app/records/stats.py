@@ -48,11 +48,26 @@ def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by
         gap_notices.append(Notice(text.format(count=count)))
     gap_notices += warn_of_unfollowed_names(session, node, query)
     contradicted_count = count_contradicted(session, node, query) if answer["rows"] else 0
-    notices = double_count_notices(answer)
-    if contradicted_count:
-        text = _("seizures that are counted as reported, although a laboratory has found something else: {count}")
-        notices.append(Notice(text.format(count=contradicted_count), command="hamkor evidence list", kind="differs"))
+    notices = [*double_count_notices(answer), *_describe_contradicted(contradicted_count)]
     return StatsResult(query, answer, gap_notices, notices, contradicted_count)
+
+
+def warn_of_sums(session: Session, node: Node, query: str, *, plain: bool, has_second_reports: bool) -> list[Notice]:
+    """Return the warnings of the figures for a query that was read already, for a file that somebody will add up."""
+    with node.coverage.unchanged():
+        answer = send(node, StatsRequest(words=query, by="substance", twins=True, plain=plain, **session.purpose()))
+    notices = []
+    if has_second_reports and answer["same"]:
+        text = _("second reports of a joint seizure: {count}. Leave the rows with counted_as out of sums")
+        notices.append(Notice(text.format(count=answer["same"])))
+        answer["same"] = 0
+    contradicted_count = count_contradicted(session, node, query, only_open=plain) if answer["rows"] else 0
+    return [*notices, *double_count_notices(answer), *_describe_contradicted(contradicted_count)]
+
+
+def _describe_contradicted(count: int) -> list[Notice]:
+    text = _("seizures that are counted as reported, although a laboratory has found something else: {count}")
+    return [Notice(text.format(count=count), command="hamkor evidence list", kind="differs")] if count else []
 
 
 def double_count_notices(answer: StatsAnswer) -> list[Notice]:

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ledger.records.field_values import names
+from ledger.records.field_values import names, time_ms
 from ledger.records.handling import strictest, with_mark
 from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.target_parts import split_targets
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
-from node.api.row_state import is_withdrawn
+from node.api.request import as_value
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
@@ -27,7 +27,9 @@ from node.text.i18n import _
 from node.text.labels import name_item
 from node.text.record_state import sender_name
 from protocol.codec import Value
+from protocol.zone import written
 
+_ONE_STOP_MS: Final = 6 * 3_600_000  # a search of a lorry and its people takes hours
 _SEIZURE_FIELDS: Final = {"Vehicle": "vehicles", "Phone": "phones", "Person": "suspects"}
 
 
@@ -68,7 +70,8 @@ def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[
     subject_texts = [*dict.fromkeys(text for _kind, text in subjects)]
     if type_name == "seizure":
         for kind, text in subjects:
-            texts.setdefault(_SEIZURE_FIELDS[kind], []).append(text)
+            if text not in texts.setdefault(_SEIZURE_FIELDS[kind], []):
+                texts[_SEIZURE_FIELDS[kind]].append(text)
     elif type_name == "alert":
         texts["targets"] = subject_texts
     elif type_name == "rfi" and subjects:
@@ -76,33 +79,49 @@ def _subject_texts(type_name: str, subjects: Sequence[tuple[str, str]]) -> dict[
     return {**texts}
 
 
-def start_from_record(record: ShowAnswer, type_name: str, own_unit: str) -> FormStart:
-    """Return the start of a record of this type that follows from a readable record, or that belongs to a case."""
-    fields, stop = record["fields"], find_own_stop(record, own_unit) if type_name == "seizure" else None
+def start_from_record(
+    record: ShowAnswer, type_name: str, own_unit: str, sightings: Sequence[EntryView] = ()
+) -> FormStart:
+    """Return the start of a record of this type that follows from a readable record, or that belongs to a case.
+
+    `sightings` are those on an alert's whole chain.
+    """
+    fields, stops = record["fields"], list_own_stops(sightings, own_unit) if type_name == "seizure" else []
     subjects = [(kind, text) for _field, kind, _tie, text in entities_in(fields) if kind in _SEIZURE_FIELDS]
-    stopped = map(read_subject, split_targets(names(stop["fields"].get("target")) if stop else []))
+    stopped = map(read_subject, split_targets([text for stop in stops for text in names(stop["fields"].get("target"))]))
     subjects += [(subject.kind, subject.text) for subject in stopped if subject is not None]
     texts = _subject_texts(type_name, subjects) | _handling_texts(fields)
-    if stop and stop["fields"].get("place"):
-        texts["place"] = names(stop["fields"]["place"])
+    if places := [place for stop in stops for place in names(stop["fields"].get("place"))]:
+        texts["place"] = places[-1:]
+    if stops:
+        texts["seized_at"] = [written(_stopped_ms(stops[0]))]
+    if any(stop["marked"] for stop in stops):
+        texts |= _strictest_handling_texts([record, *stops])
     is_exhibit = (record["type"], type_name) == ("seizure", "evidence")
     if is_exhibit:
         texts |= {"record": [record["short"]], **_exhibit_texts(fields)}
     if (record["type"], type_name) == ("operation", "rfi") and sender_name(record) != own_unit:
         question = _("Our operation overlaps your operation {id}. Can we agree on place and time?")
         texts |= {"to": [sender_name(record)], "urgency": ["urgent"], "question": [question.format(id=record["short"])]}
-    start = FormStart(texts, is_sealed=bool(record.get("sealed")), is_marked=bool(record["marked"]))
+    sources = [record, *stops]
+    start = FormStart(
+        texts, is_sealed=any(row.get("sealed") for row in sources), is_marked=any(row["marked"] for row in sources)
+    )
     start = replace(start, readers=list_senders(type_name, [record]))
     if record["type"] == "case":
         return replace(start, case=record["id"], readers=[sender_name(record)])
     return start if is_exhibit else replace(start, source=record["id"])
 
 
-def find_own_stop(alert: ShowAnswer, unit: str) -> EntryView | None:
-    """Return a unit's latest report that it has stopped a target of an alert, unless that is withdrawn."""
-    sightings = (step for step in alert["steps"] if step["type"] == "sighting" and not is_withdrawn(step))
+def list_own_stops(sightings: Sequence[EntryView], unit: str) -> list[EntryView]:
+    """Return a unit's latest stop on an alert and those shortly before it, the first one first."""
     stops = [step for step in sightings if step["fields"].get("outcome") == "stopped" and sender_name(step) == unit]
-    return stops[-1] if stops else None
+    stops.sort(key=_stopped_ms)
+    return [stop for stop in stops if _stopped_ms(stops[-1]) - _stopped_ms(stop) <= _ONE_STOP_MS]
+
+
+def _stopped_ms(stop: EntryView) -> int:
+    return time_ms(as_value(stop["fields"].get("seen_at"))) or stop["time_ms"]
 
 
 def start_case(session: Session, ids: Sequence[str], by_name_ids: Sequence[str] = ()) -> FormStart:

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 # These keys of a row are the last columns of a table. Those of versions 0.1 and 0.2 lack them, and are still read.
 STATE_COLUMNS: Final = ("record_state", "state_cause", "counted_as", "sealed")
 RESULTS_COLUMN: Final = "results"  # only in the rows of exhibits that a laboratory has examined. An import skips it
+CUSTODY_COLUMN: Final = "custody"  # likewise, of every exhibit that may be read
 CASE_HANDOVER_COLUMN: Final = "handover"  # likewise, of cases that were transferred or continue another
 
 
@@ -97,7 +98,7 @@ def _exported_state(ledger: Ledger, state: RecordState, document: Document, auth
     }
 
 
-def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
+def export_row(state: ExportedState, exercise: str, custody: Mapping[str, str] | None = None) -> dict[str, Any]:
     """Return a record as a line of the format "jsonl" has it. `exercise` is the charter's, or ""."""
     author, fields = state["author"], _without_stale_masses(state["fields"])
     row: dict[str, Any] = {
@@ -119,6 +120,8 @@ def export_row(state: ExportedState, exercise: str) -> dict[str, Any]:
         "counted_as": state.get("counted_as", ""),
         "sealed": bool(state.get("sealed")),
     }
+    if custody:
+        row[CUSTODY_COLUMN] = custody
     if results := state.get("results"):
         row[RESULTS_COLUMN] = results
     if handover := state.get("handover"):

@@ -27,7 +27,9 @@ from node.app.records.selection import (
     select_by_id,
     select_records,
 )
+from node.app.records.stats import warn_of_sums
 from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
+from node.app.tables.export_custody import load_custody
 from node.app.tables.export_formats import FORMATS, ExportOptions
 from node.app.tables.export_rows import ExportedState, export_row
 from node.app.tables.export_sources import open_source
@@ -82,17 +84,28 @@ def export_records(
             if not sealed:
                 omissions = count_sealed_omissions(session, node, words, counted=counted, in_store=in_store)
         sealed_states = [*fetch_states(node, selection.sealed, session.purpose())]
-        name_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
+        query_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
+        query = parse_query(words, wall_ms())
+        has_type = {name: not counted and name in (query.types or (name,)) for name in ("seizure", "evidence")}
+        custody = load_custody(session, node, [*selection.plain, *selection.sealed] * has_type["evidence"])
+        if only is None and (counted or has_type["seizure"]):
+            query_notices += warn_of_sums(session, node, words, plain=not sealed, has_second_reports=not counted)
+    wants_retracted = any("retracted" in statuses.split(",") for statuses in query.statuses)
+    retracted_ids: list[str] = []
     remarks, exercise = RowRemarks(), session.home.charter().exercise or ""
 
     def make_rows(states: Iterable[ExportedState], row_remarks: RowRemarks) -> Rows:
-        return (export_row(state, exercise) for state in keep_listed(states, selection, row_remarks, counted=counted))
+        for state in keep_listed(states, selection, row_remarks, counted=counted):
+            if state["state"] == "retracted" and row_remarks is remarks and not wants_retracted:
+                retracted_ids.append(state["id"])
+            else:
+                yield export_row(state, exercise, custody.get(state["id"]))
 
     with source.reading(selection) as read_states:
         options = ExportOptions(
             folder=file.resolve().parent,
             is_workbook=file.suffix.lower() == ".xlsx",
-            substances=parse_query(words, wall_ms()).substances,
+            substances=query.substances,
             look_up=lambda ids: make_rows(read_states(map(bytes.fromhex, ids), False), RowRemarks()),  # noqa: FBT003
         )
         mode = 0o600 if selection.marked or sealed_states else 0o666
@@ -107,7 +120,7 @@ def export_records(
     if export_format.lists_masked:
         session.coverage.masked = remarks.masked
     notices = [*table.notices, *_describe_differences(omissions, remarks.alike, has_sealed=bool(sealed_states))]
-    notices += name_notices
+    notices += [*_describe_retracted(len(retracted_ids)), *query_notices]
     if words != query_text or (words and not table.records):
         notices.insert(0, query_notice(words, wall_ms()))
     has_matches = selection.plain or selection.sealed or omissions.sealed or omissions.plain
@@ -122,6 +135,11 @@ def export_records(
         warnings=tuple(damage_notices(source.damage, file)),
         is_store_damaged=bool(source.damage),
     )
+
+
+def _describe_retracted(count: int) -> list[Notice]:
+    text = _("retracted records left out: {count}").format(count=count)
+    return [Notice(text, _("to export those, search for status:retracted"))] if count else []
 
 
 def _explain_empty(session: Session, words: str, *, counted: bool, sealed: bool) -> list[Notice]:

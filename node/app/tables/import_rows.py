@@ -35,7 +35,11 @@ from node.app.tables.importing.preview_text import (
 from node.app.tables.importing.read_rows import ReadRows, RowSource
 from node.app.tables.importing.refused_rows import save_refused_rows, was_to_be_sealed
 from node.app.tables.importing.signing import carry_out
-from node.app.tables.importing.updated_alerts import describe_extended_alerts, describe_updated_alerts
+from node.app.tables.importing.updated_alerts import (
+    describe_extended_alerts,
+    describe_restored_records,
+    describe_updated_alerts,
+)
 from node.app.tables.limits import ROWS_MAX
 from node.app.tables.sheet import Sheet
 from node.text.i18n import _
@@ -175,6 +179,7 @@ def _describe_result(plan: ImportPlan, preview: ImportPreview, *, are_reasons_sh
     notices += _refused_file_notices(plan)
     notices += describe_updated_alerts(plan.updates_of_gone, plan.updates_of_changed)
     notices += describe_extended_alerts(plan.extended_alerts)
+    notices += describe_restored_records(plan.restored_by_officers)
     notices += [total_notice(row.line) for row in preview.left_out if row.kind == "total"][-1:]
     signs = counts.new or counts.corrected or counts.gone or counts.restored or plan.bookkeeping
     is_undecided = (counts.kept and not plan.keeps_on_purpose) or plan.missing_count

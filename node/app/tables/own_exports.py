@@ -10,15 +10,17 @@ from ledger.records.imported import IMPORT_FIELDS
 from node.app.forms.fields import put_field
 from node.app.tables.cells import join_long
 from node.app.tables.column_formats import cleaned
-from node.app.tables.export_rows import CASE_HANDOVER_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
+from node.app.tables.export_rows import CASE_HANDOVER_COLUMN, CUSTODY_COLUMN, RESULTS_COLUMN, STATE_COLUMNS
 from node.app.tables.sheet import Sheet
 from node.app.tables.table_rows import ImportedRow, Table
 from node.app.tables.write_workbook import HEAD, field_kind
 from node.text.i18n import _, translate
 from protocol.codec import Value
 
-_COMPUTED_PREFIXES: Final = (f"{RESULTS_COLUMN}[", f"{CASE_HANDOVER_COLUMN}.")
-_METADATA_KEYS: Final = frozenset({*HEAD, *STATE_COLUMNS, RESULTS_COLUMN, CASE_HANDOVER_COLUMN, "links", "masked"})
+_COMPUTED_PREFIXES: Final = (f"{RESULTS_COLUMN}[", f"{CASE_HANDOVER_COLUMN}.", f"{CUSTODY_COLUMN}.")
+_METADATA_KEYS: Final = frozenset(
+    {*HEAD, *STATE_COLUMNS, RESULTS_COLUMN, CASE_HANDOVER_COLUMN, CUSTODY_COLUMN, "links", "masked"}
+)
 _FALSE_TEXTS: Final = frozenset({"", "none", "false", "ложь"})
 
 

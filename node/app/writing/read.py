@@ -23,6 +23,7 @@ from node.app.core.session import Session
 from node.app.forms.ledger_names import LedgerNames
 from node.app.forms.normalize import derive, fill_step, fit, record_filler
 from node.app.forms.value_readers import move_words_to_text
+from node.app.forms.words_beside import follow_corrected_values
 from node.app.merging.list_edits import check_conflicts_answered, fields_to_check, requalify, with_words
 from node.app.reading.record_ids import whole_ids
 from node.app.writing.addressees import expand_every_unit
@@ -209,6 +210,8 @@ def read_correction(
         _check_field_names(target, changed)
         fitted = fit(type_schema(target.type), _read_names(session, target, changed), wall_ms(), earlier=target.values)
         values |= whole_ids(session, target.type, derive(target.type, fitted))
+    if not target.is_masked and "narrative" not in target.conflicting:
+        values |= follow_corrected_values(target.values, values)
     given_values = dict(values)
     if not proposal and not target.is_masked:
         values = _leave_out_unchanged(target, values, changed)

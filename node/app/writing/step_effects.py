@@ -31,7 +31,7 @@ STEP_EFFECTS: Final = {
         **dict.fromkeys(("give", "take", "recall", "reject", "reclaim"), "ledger.records.exhibits"),
         **dict.fromkeys(("result", "account"), "ledger.records.exhibit_accounts"),
     },
-    "inject": {"score": "node.requests.core.boards"},
+    "inject": {"score": "node.requests.operations.board"},
     "intel": {"grade": ONLY_SHOWN},
     "rfi": dict.fromkeys(("ack", "reply", "refuse", "delay"), "ledger.records.workflow"),
     "sop": {"ack": "ledger.records.workflow"},

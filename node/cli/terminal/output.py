@@ -51,6 +51,10 @@ class Styled(str):
     def __radd__(self, other: str) -> "Styled":
         return Styled(str.__add__(_sanitize(other), self))
 
+    def __format__(self, specification: str) -> str:
+        """A formatted text is plain, and its codes would be printed as text. So they are left out."""
+        return format(_STYLES.sub("", self), specification)
+
 
 def _sanitize(text: str) -> str:
     return text if isinstance(text, Styled) else safe(text)

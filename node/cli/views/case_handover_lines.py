@@ -27,4 +27,4 @@ def outcome_lines(outcome: CaseNews) -> list[str]:
 
 
 def _title_lines(row: WaitingCase | CaseNews) -> list[str]:
-    return hanging_lines(f"  {bold(row.case['short'])}  ", with_protections(row.case, row_text(row.case)), 6)
+    return hanging_lines("  " + bold(row.case["short"]) + "  ", with_protections(row.case, row_text(row.case)), 6)

@@ -37,13 +37,15 @@ def turned_section(cards: Iterable[AlertCard]) -> tuple[str, list[list[str]]]:
 def _turned_lines(card: AlertCard) -> list[str]:
     word = choose_word(card)
     text = describe_absence(card.cause, card.row["short"]) if card.state["state"] == "gone" else row_text(card.row)
-    return hanging_lines(f"  {bold(card.row['short'])}  ", f"[{word}] {with_protections(card.row, text)}", 6, red)
+    return hanging_lines("  " + bold(card.row["short"]) + "  ", f"[{word}] {with_protections(card.row, text)}", 6, red)
 
 
 def card_lines(card: SignalCard, now_ms: int) -> list[str]:
     """Lay out a card: its alert, its latest signals, and the command that cancels the alert if that may be due."""
     precedence = f"[{code_label('precedence', card.precedence).upper()}] " if card.precedence else ""
-    lines = hanging_lines(f"  {bold(card.row['short'])}  ", precedence + with_protections(card.row, card.title), 6, red)
+    lines = hanging_lines(
+        "  " + bold(card.row["short"]) + "  ", precedence + with_protections(card.row, card.title), 6, red
+    )
     for signal in card.latest:
         start = bold(f"{clock_time(signal.entry['time_ms'], now_ms)} {sender_name(signal.entry)}")
         text = signal.text

@@ -87,6 +87,7 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
         keys["followed_by"] = followers
     for earlier in filter(None, map(chains.read_alert, member.earlier)):
         row = _alert_row(ledger, earlier)
+        row["targets"] = names(earlier.fields().get("targets"))
         if earlier.agency != alert.agency and alert.author in (end.step.author for end in list_ends(ledger, earlier)):
             row["is_ended_by_writer"] = True
         keys.setdefault("follows", []).append(row)

@@ -5,7 +5,7 @@ Each board names the nodes that cannot be reached, because their entries may not
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ledger.records.amendments import current_amendments
 from ledger.records.field_values import names
@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from node.api.calls.rows import BoardAnswer, BoardRow, UnauthorisedStep, UncountedStep
     from node.requests.core.sources import Sources
     from protocol.entry import EntryId
+
+_FEW_IDS: Final = 256
 
 
 class Listing(NamedTuple):
@@ -82,7 +84,9 @@ class BoardBuilder:
         return {**answer, "open_unlisted": listing.open_unlisted} if listing.open_unlisted else answer
 
     def _select(self, type_name: str, ids: Sequence[bytes], *, with_retracted: bool = False) -> list[EntryId]:
-        """Return those of these ids whose records have this type and are not retracted, without listing all others."""
+        """Return those of these ids whose records have this type and are not retracted."""
+        if len(ids) > _FEW_IDS and not with_retracted:  # most of those of an export have another type
+            ids = [*filter({*self.ids(type_name)}.__contains__, ids)]
         stored = self._projection.documents(self._ledger, ids)
         return [
             document.record

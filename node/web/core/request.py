@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Final, TypeAlias, cast
+from typing import Any, Final, TypeAlias, cast
 from urllib.parse import parse_qsl
 
 from starlette.datastructures import FormData
@@ -55,6 +55,7 @@ _KEY_WARNING_MS: Final = 15 * 60_000
 _NAMED_REASONS: Final = REASONS.keys() - {"marked", "masked"}  # these come with the form that asks for a purpose
 _HIDING_REASONS: Final = frozenset({"locked", "not_heard", "keys_awaited", "must_run"})
 _DOUBT_CHARS_MAX: Final = 72  # two lines on a phone
+_CONFIRMATION_S: Final = 0.5  # that a renewal of the screen waits for other nodes
 _OWN_ADDRESS: Final = re.compile(r"/([a-z][a-z0-9/?=&]*)?")
 
 
@@ -213,10 +214,13 @@ class PageCall:
             200,
             shown_mark,
             masked=hidden,
+            is_sealed=self._quotes_sealed_text(),
             marked_left_out=coverage.marked,
             missing_marked=coverage.missing_marked,
             typed={} if values.get("asks_purpose") else self.shift.typed.small_forms(self.path),
             key_warnings=[*self._warn_of_key(), *self.workplace.warnings(), *self._warn_of_older_node()],
+            delivery=self._follow_delivery(),
+            is_renewal=self._is_renewal,
             renews=renews and not (purpose or shown_mark),  # each renewal would log another reading
             purpose=purpose,
             doubt=summarize_doubts(coverage, _NAMED_REASONS, _DOUBT_CHARS_MAX),
@@ -230,6 +234,13 @@ class PageCall:
             unreachable=unreachable_units(self.status),
             **values,
         )
+
+    def _quotes_sealed_text(self) -> bool:
+        """Return whether any record, step or later alert that the screen has loaded is sealed."""
+        rows: list[Any] = [row for op, answer in self._answers for row in content_rows(op, answer)]
+        lists = (row.get(key) for row in rows for key in ("steps", "followed_by"))
+        quoted = (one for others in lists if isinstance(others, list) for one in others if isinstance(one, dict))
+        return any(row.get("sealed") and not row.get("masked") for row in (*rows, *quoted))
 
     def _shows_sealed_record(self) -> bool:
         """Return whether the screen's own record is sealed, or if it has none, any that it lists."""
@@ -381,7 +392,19 @@ class PageCall:
             deed, *rest = notices
         else:
             deed, rest = Notice(_("Signed: {what}.").format(what=name or _("record"))), notices
-        return [deed, delivery_notice(self.session, written), *rest]
+        delivery = delivery_notice(self.session, written)
+        self.shift.undelivered = (written, delivery) if delivery.is_alarm else None
+        return [deed, delivery, *rest]
+
+    def _follow_delivery(self) -> Notice | None:
+        """Return what the banner must say now about a record of which it said that it had not arrived."""
+        if self.shift.undelivered is None:
+            return None
+        written, delivery = self.shift.undelivered
+        if self._is_renewal and delivery.is_alarm:
+            delivery = delivery_notice(self.session, written, _CONFIRMATION_S)
+            self.shift.undelivered = written, delivery
+        return delivery
 
     def _respond_to_stop(self, stop: UnansweredError | NoPassphraseError | HamkorError) -> Response:
         """Return the dialog for what stopped an action: a question, a missing passphrase or a refusal."""

@@ -27,6 +27,7 @@ from node.app.records.correct import current_answers
 from node.app.records.drafts import PageInputs, SavedDraft, drop, is_gone, keep, list_drafts, open_draft
 from node.app.records.show import load_entry
 from node.app.subjects.prior_records import describe_other_names, find_prior_records
+from node.app.subjects.sightings import load_sightings
 from node.app.submission.all_fields import POINT_FIELDS, all_questions, as_draft
 from node.app.submission.answers import add_implied_answers, describe_plate_words
 from node.app.submission.next_steps import FormStart, complete_links, start_from_record
@@ -116,12 +117,14 @@ def new_from_record(call: PageCall) -> Response:
     """Lead to a form that starts with what a record says, or that adds the new record to a case."""
     with call.reading() as node:
         record = load_entry(call.session, node, call.part("id"), asks_purpose=False).entry
+        sightings = load_sightings(call.session, node, [record] if record else [])
     if record is None or record.get("masked") or "summary" not in record:
         return call.go(f"/r/{call.part('id')}")  # that screen says why
     if record.get("sealed"):
         warnings = warn_of_limit(record["short"], record["marked"], record["author"]["agency"], call.shift.owner.agency)
         call.shift.announce([(warning.text, True) for warning in warnings])
-    return open_form(call, call.part("type"), start_from_record(record, call.part("type"), call.shift.owner.unit))
+    start = start_from_record(record, call.part("type"), call.shift.owner.unit, sightings)
+    return open_form(call, call.part("type"), start)
 
 
 def open_form(call: PageCall, type_name: str, start: FormStart) -> Response:

@@ -28,6 +28,7 @@ from node.app.records.links import removable_links
 from node.app.records.show import displayed_fields, load_entry
 from node.app.records.steps import list_withdrawable_steps, removable_tags
 from node.app.subjects.identity import mentions_in
+from node.app.subjects.sightings import load_sightings
 from node.app.submission.link_lines import USUAL_RELATIONS
 from node.app.writing.duplicates import TwinCheck
 from node.text.notices import Notice
@@ -116,7 +117,8 @@ def _load_situation(call: PageCall, view: ShowAnswer) -> RecordSituation:
         requests = load_request_rows(call.session, node, view)
         is_team = view["type"] == "case" and is_joint_team(node, unit)
         case_file = load_case_file(call.session, node, view) if view["type"] == "case" else None
-    return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team, case_file)
+        sightings = load_sightings(call.session, node, [view])
+    return RecordSituation(view, call.shift.owner, unit, exhibits, requests, is_team, case_file, sightings)
 
 
 def _load_progress(call: PageCall, view: ShowAnswer) -> list[ProgressRow]:

@@ -44,6 +44,8 @@ def sighting_form(call: PageCall) -> Response:
     targets = list_alert_targets(cast("StateRow", alert))
     words = call.shift.searches.get(token) or ""
     chosen = _find_looked_up(call, words, split_targets(targets))
+    if not (words or chosen):  # she has come from her look-up by way of the alert's own screen
+        chosen = _find_looked_up(call, call.shift.last_search, split_targets(targets))
     choices = list_target_choices(targets, str(alert["fields"].get("instruction", "")))
     if targets and words and not (chosen or is_meant_target(words, choices)):
         choices.append(words)  # it is only similar to a target, so a true report must name it as it is

@@ -90,6 +90,7 @@ _TASK_TITLES: Final = {
     "reply-sealed": noted("Done, with a sealed report"),
     "delay": noted("Name a later time"),
     "refuse": noted("Refuse the task"),
+    "retract": noted("Call off"),
 }
 _TEXT_FIELDS: Final = {  # of the forms that do not follow a step's schema
     "reply-sealed": ("answer",),

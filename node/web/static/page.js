@@ -45,6 +45,20 @@ function printWhole(frame) {
   frame.contentWindow.location.replace(link.href);
 }
 
+// A screen may cut its lists, and paper must not. So the whole lists are loaded first.
+function printUncut() {
+  if (!document.querySelector("[data-rest]")) return print();
+  const whole = new URL(location.href);
+  whole.searchParams.set("all", "2");
+  whole.hash = "print";
+  location.assign(whole);
+}
+
+if (location.hash === "#print") {
+  history.replaceState(null, "", location.pathname + location.search);
+  addEventListener("load", () => print());
+}
+
 const KEYS = { "/": search, F2: search, F4: () => location.assign("/new/seizure"), F8: answerNext };
 
 addEventListener("keydown", event => {
@@ -64,7 +78,7 @@ addEventListener("click", event => {
     view(target.closest("[data-view]"));
   }
   if (target.hash === "#why") document.querySelector("#purpose").open = true;
-  if (target.closest("[data-print]")) print();
+  if (target.closest("[data-print]")) printUncut();
   const region = target.closest(".map g[id]");
   if (region) document.querySelector(`[data-region="${region.id}"]`)?.click();
 });

@@ -26,7 +26,7 @@ ALLOWED: Final = frozenset({
     "POST /r/{id}/add", "POST /r/{id}/case", "POST /r/{id}/close", "POST /r/{id}/tag", "POST /r/{id}/link",
     "GET /r/{id}/file/{token}", "POST /r/{id}/file/{token}", "POST /upload", "GET /upload/{token}",
     "GET /download/{token}", "GET /pocket", "POST /pocket/test",
-    "GET /r/{id}/sighting", "GET /found/{token}/sighting/{id}", "POST /r/{id}/found",
+    "GET /r/{id}/sighting", "GET /found/{token}/sighting/{id}", "POST /r/{id}/found", "POST /r/{id}/proof",
     "GET /map", "GET /found/{token}/map", "GET /r/{id}/map",
     "GET /import", "POST /import", "POST /import/undo", "GET /import/{token}", "POST /import/{token}",
 })  # fmt: skip

@@ -74,3 +74,9 @@ def test_sum_of_money_is_not_wanted():
 )
 def test_text_offers_what_is_no_target_yet(text, expected):
     assert list_named_targets(text, ["01A777BC"]) == expected
+
+
+@pytest.mark.parametrize("article", ["273-modda 5-qism", "JK 276-moddasi 2-qismida"])
+def test_article_makes_nothing_possibly_wanted(article):
+    alerts = WantedList([WantedAlert("a", ["01A777BC"], [f"To‘xtatilsin, {article}"])])
+    assert alerts.compare(list_all_sought({"narrative": f"Ish qo‘zg‘atildi, {article}"})) == []

@@ -24,7 +24,7 @@ from node.app.tables.propose_map import likeliest, proposed
 from node.app.tables.sheet import sheet_of
 from node.app.tables.table_rows import Table
 from node.app.writing.path import write_record
-from node.app.writing.text_targets import offer_named_targets
+from node.app.writing.text_targets import follow_text
 from node.cli.views.change_lines import change_lines
 from node.reports.proof_answers import answer_case_handover
 from node.text.changes import with_sealed_label
@@ -186,7 +186,7 @@ def test_record_with_nothing_to_watch_is_not_said_to_be_watched(town):
 
 def test_alert_whose_text_has_only_its_target_says_nothing_of_others(town):
     with listening(answer=True) as listener:
-        offer_named_targets(KARIMOV.start_session(), KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]))
+        follow_text(KARIMOV.start_session(), KARIMOV.draft_record("alert", **ALERT, targets=["01A704AA"]), {})
     assert listener.notices == []
 
 

@@ -48,14 +48,16 @@ def town(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Town]:
 def test_nothing_under_a_locked_key_exits_with_9(town: Town, line: str) -> None:
     assert [town.run(f"{line} {form}")[0] for form in ("", "--json")] == [STATUS, STATUS]
     with unlocked("Karimov"):
-        assert town.run(f"{line} --json")[0] == 0
+        assert (
+            town.run(f"{line} --json --why=audit" if line.startswith(("stats", "export")) else f"{line} --json")[0] == 0
+        )
 
 
-def test_a_match_exits_with_0_although_the_key_is_locked(town: Town) -> None:
-    assert town.run("find 01A777BC")[0] == 0
+def test_a_match_under_a_locked_key_exits_with_9_too(town: Town) -> None:
+    assert town.run("find 01A777BC")[0] == STATUS
 
 
-@pytest.mark.parametrize("line", ["export table.csv type:seizure", "wanted", "forks", "show 0000000"])
+@pytest.mark.parametrize("line", ["wanted", "forks"])
 def test_an_answer_that_the_key_would_not_change_still_exits_with_1(town: Town, line: str) -> None:
     assert town.run(line)[0] == 1
 

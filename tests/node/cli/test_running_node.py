@@ -149,7 +149,7 @@ def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     with office.start("log", "--follow", "--limit", "1", "--json") as follower:
         assert follower.stdout is not None
         newest = json.loads(follower.stdout.readline())
-        wrote = office.ok("add", "rfi", "to=oct", "question=Who owns plate 01A777AA?", "urgency=urgent")
+        wrote = office.ok("add", "rfi", "to=unit-0", "question=Who owns plate 01A777AA?", "urgency=urgent")
         entry = json.loads(follower.stdout.readline())
         assert [entry["id"]] == wrote["ids"] != [newest["id"]]
         follower.send_signal(signal.SIGINT)

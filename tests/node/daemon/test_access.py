@@ -46,7 +46,7 @@ def folder() -> Iterator[Path]:
 
 def asked(path: Path, op: str, groups: list[int]) -> object:
     """What another account, in these groups, is answered; "": nothing; None: it cannot even connect."""
-    raw = encode({"op": op, "user": "root", "own": True})
+    raw = encode({"op": op, "user": "root"})
     done = subprocess.run(
         [str(PYTHON), "-I", "-c", ASK, str(path)], input=len(raw).to_bytes(4, "big") + raw, capture_output=True,
         check=False, user=OTHER, group=OTHER, extra_groups=groups, cwd="/",

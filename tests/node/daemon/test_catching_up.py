@@ -86,9 +86,9 @@ def test_a_newcomer_says_how_much_is_here_and_only_find_ends_otherwise(tmp_path:
             said = " ".join(office.ok(1, "status", "--check").split())
             assert "is catching up: 6 of 20" in said
             assert "entries received; the rest is on its way" in said
-            for words, ending in ((("find", "heroin"), 9), (("stats",), 1), (("alert", "list"), 1)):
+            for words in (("find", "heroin"), ("stats",), ("alert", "list")):
                 status, _, told = office.run(1, *words)
-                assert (status, "incomplete search: 6 of 20" in told, "on record" in told) == (ending, True, False)
+                assert (status, "incomplete search: 6 of 20" in told, "on record" in told) == (9, True, False)
             status, shown, _ = office.run(1, "find", "heroin", "--json")
             assert (status, json.loads(shown)["coming"]["entries"] >= 2000) == (9, True)
             fast.set()

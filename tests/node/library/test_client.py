@@ -46,8 +46,8 @@ def test_library_and_json_get_the_findings_of_the_terminal(net):
 def test_a_script_is_warned_of_what_a_person_is(net):
     client = net.client("scc")
     seizure = client.add("seizure", SEIZURE).id
-    exhibit = client.add("evidence", {"exhibit_no": "1", "object": "bag", "record": seizure, "net_mass_g": 3.2})
-    assert [notice for notice in exhibit.notices if notice.is_alarm and "Check the unit" in notice]
+    with pytest.raises(hamkor.RefusedError, match="Check the unit"):
+        client.add("evidence", {"exhibit_no": "1", "object": "bag", "record": seizure, "net_mass_g": 3.2})
     alert = client.add("alert", {**ALERT, "targets": None, "instruction": "Stop 30B123CA"})
     assert [notice for notice in alert.notices if "30B123CA: only in the text" in notice]
 

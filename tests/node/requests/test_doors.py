@@ -259,7 +259,7 @@ def ways(marked: Marked, folder: Path) -> dict[str, list[tuple[object, ...]]]:
                    "--html", file, "--csv", folder / "audit")],
         "fetch": [(case, "-o", folder)], "attach": [(case, folder / "plain")],
         "add": [("case", "title=x")], "step": [(rfi, "ack")], "comment": [(case, "x")],
-        "amend": [(case, "title=x"), (case, "--edit")], "tag": [(case, "x"), (case, "--remove", "x")],
+        "tag": [(case, "x"), (case, "--remove", "x")],
         "link": [(case, marked.early), (case, marked.early, "--remove")], "same": [(ids["seizure"], marked.early)],
         "retract": [(case, "x"), (case, "--undo")], "accept": [(case,)],
         "rfi new": [("--to=unit-1", "x")], "rfi ack": [(rfi,)], "rfi reply": [(rfi, "x")], "rfi refuse": [(rfi, "x")],
@@ -376,7 +376,7 @@ def test_what_a_next_step_rests_on_is_written_down(marked: Marked) -> None:
     case = marked.ids["case"].hex()
     for words, count in (("comment", "x"), 0), (("fix", "title=y"), 1), (("tag", "y"), 0), (("tag", "--remove=y"), 1):
         before = marked.journal()
-        marked.office.ok(0, words[0], case, words[1], by=0)
+        marked.office.ok(0, words[0], case, words[1], *["--why=a slip"] * (words[0] == "fix"), by=0)
         assert marked.journal() == before + count, words
 
 

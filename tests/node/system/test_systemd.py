@@ -61,7 +61,7 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def with_secret(*words: str) -> int:
     reading, writing = os.pipe()
-    os.write(writing, b"secret\nsecret\n")
+    os.write(writing, b"long secret\nlong secret\n")
     try:
         return main([*words, "--kdf", "interactive", "--passphrase-fd", str(reading)])
     finally:

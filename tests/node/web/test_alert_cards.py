@@ -91,7 +91,7 @@ def test_card_follows_every_change_of_state(units: Units, phone: Device, options
     for words, headline in (
         (("alert", "cancel", alert, "Detained"), "CANCELLED"),
         (("alert", "cancel", alert, "--undo"), "IN FORCE AGAIN"),
-        (("retract", alert, "A wrong plate"), "RETRACTED"),
+        (("retract", alert, "A wrong plate", "--keep-text"), "RETRACTED"),
         (("retract", alert, "--undo"), "IN FORCE AGAIN"),
     ):
         units.run("karimov", *words)
@@ -107,7 +107,7 @@ def test_card_follows_every_change_of_state(units: Units, phone: Device, options
     dismiss_all(phone)
 
 
-@pytest.mark.parametrize("words", [("retract", "A wrong plate"), ("amend", "instruction=Stop it at once")])
+@pytest.mark.parametrize("words", [("retract", "A wrong plate"), ("fix", "instruction=Stop it at once")])
 def test_card_of_a_change_has_the_time_of_that_change(
     units: Units, phone: Device, words: tuple[str, str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -78,6 +78,11 @@ def choose_answers(html: str, *options: str) -> dict[str, str]:
     }
 
 
+def plan_of(screen: str) -> dict[str, str]:
+    """Return the field that says which plan the screen has shown."""
+    return {"plan": re.search('name="plan" value="([^"]*)"', screen)[1]}
+
+
 def drop(window: Window, name: str, content: bytes) -> str:
     token = window.request("POST", "/upload", content, X_Name=name).json["token"]
     return window.send("/import", {":file": token})
@@ -246,15 +251,16 @@ def test_table_is_signed_only_as_it_was_confirmed_and_can_be_undone(units: Units
     ]
     address = drop(window, "april.csv", (HEADER + "\n".join([*rows, "нет;Бухара;Олот;опий;1;;"])).encode())
     assert "New, will be signed 5 Refused Save them for fixing 1" in text_of(window.get(address), "outcomes")
-    assert "Choose who will read it" in window.post(address, {"do": "sign"}).json["dialog"]
-    form = {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', window.get(address))[1]}
+    form = {"do": "sign", **plan_of(window.get(address))}
+    assert "Choose who will read it" in window.post(address, form).json["dialog"]
+    form["readers"] = re.search('name="readers" value="([^"]*)"', window.get(address))[1]
     assert "225 times the next largest" in window.post(address, form).json["dialog"]
     assert "refused-" in window.get(window.send(address, {"do": "refused"}))
     address = window.send(address, form | {"column-6": "vehicles", "column-5": ""})
     screen = window.get(address)
     assert "Nothing is signed yet" in screen
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
-    assert "5 written" in window.get(window.send(address, form | {"confirmed": confirmed}))
+    assert "5 written" in window.get(window.send(address, form | {"confirmed": confirmed} | plan_of(screen)))
     (match,) = units.run("karimov", "find", "plate:10A555AA")["hits"]
     assert (match["fields"]["items"][0]["mass_g"], "suspects" in match["fields"]) == ("900000", False)
     edition = re.search('name="edition" value="([^"]*)"', window.get("/import"))[1]
@@ -271,11 +277,11 @@ def test_form_shows_what_is_left_out_and_asks_about_what_is_unclear(units: Units
     assert not re.search('id="sign"[^>]*disabled', screen)
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
     assert confirmed == ["the total in line 6 is 700, but its rows add up to 650"]
-    form = {"do": "sign", "readers": EVERY_AGENCY, "confirmed": confirmed}
+    form = {"do": "sign", "readers": EVERY_AGENCY, "confirmed": confirmed, **plan_of(screen)}
     assert "Answer the questions in the table first" in window.post(address, form).json["dialog"]
     address = window.send(address, {"unit": "g", **choose_answers(screen, "not a record")})
     form["confirmed"] = [*map(unescape, re.findall('name="confirmed" value="([^"]*)"', window.get(address)))]
-    assert "2 written" in window.get(window.send(address, form, press=[AGREE]))
+    assert "2 written" in window.get(window.send(address, form | plan_of(window.get(address))))
     assert units.run("karimov", "stats", "since:2019", "until:2019")["rows"][0]["mass_g"] == "650"
 
 
@@ -291,24 +297,8 @@ def test_doubtful_values_are_asked_beside_their_cells_and_signed_as_answered(uni
     screen = window.get(address)
     assert "Nothing is signed yet" in screen
     assert "New, will be signed 2" in text_of(screen, "outcomes")
-    assert "2 written" in window.get(window.send(address, {"do": "sign", "readers": EVERY_AGENCY}))
+    assert "2 written" in window.get(window.send(address, {"do": "sign", "readers": EVERY_AGENCY, **plan_of(screen)}))
     assert len(units.run("karimov", "find", "substance:heroin", "since:2018", "until:2018")["hits"]) == 1
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:
-    content = BytesIO()
-    with open_workbook_writer(content, tmp_path) as append:
-        for line in (HEADER.removesuffix(";Прочее\n"), "01.05.2020;Бухара;Олот;опий;2;Жураев Анвар"):
-            append(line.split(";"))
-    address = drop(window, "may.xlsx", content.getvalue())
-    confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', window.get(address))]
-    form = {"do": "sign", "readers": "", "named": "Z. Tosheva", "confirmed": confirmed}
-    assert "Z. Tosheva" in window.post(address, form).json["dialog"]
-    window.send(address, form, press=[AGREE])
-    assert units.run("tosheva", "find", "Жураев")["hits"][0]["sealed"]
-    assert units.run("karimov", "find", "Жураев")["hits"] == []
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff\x00\x01", b"PK\x03\x04 broken", b"a;b\n1;2", b"[1]", b"hamkor bundle"])
@@ -320,7 +310,7 @@ def test_file_that_is_no_table_gets_a_sentence(window: Window, content: bytes) -
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Units, window: Window) -> None:
+def test_import_says_which_rows_are_wanted_and_compares_marked_alerts_too(units: Units, window: Window) -> None:
     for mark in ((), ("handling.tlp=AMBER",)):
         fields = ("kind=alert", "status=actual", "to=imt-4", "targets=75W404WW", "instruction=Stop")
         units.write("tosheva", "add", "alert", *fields, *mark)
@@ -329,11 +319,8 @@ def test_import_says_which_rows_are_wanted_and_what_was_not_compared(units: Unit
     assert "75W404WW is WANTED" in text_of(screen, "wanted")
     confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', screen)]
     form = {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1], "confirmed": confirmed}
-    outcome = window.get(window.send(address, form))
-    assert "75W404WW is WANTED" in outcome
-    assert "NOT compared: 1" in outcome
-    look_up = window.get(window.send("/find", {"words": "75W505WW"}))
-    assert "NOT compared: 1" in text_of(look_up, "hidden-alerts")
+    outcome = window.get(window.send(address, form | plan_of(screen)))
+    assert ("1 written" in outcome, "75W404WW is WANTED" in outcome, "NOT compared" in outcome) == (True, True, False)
 
 
 @pytest.mark.slow
@@ -345,7 +332,9 @@ def test_unit_and_own_column_are_chosen_beside_their_cells_and_remembered(window
     address = window.send(window.send(address, {"column-4": "own"}), {"unit": "g"})
     screen = window.get(address)
     assert "Дежурный: Умаров" in text_of(screen, "sums")
-    window.send(address, {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1]})
+    window.send(
+        address, {"do": "sign", "readers": re.search('name="readers" value="([^"]*)"', screen)[1], **plan_of(screen)}
+    )
     assert '<option value="Дежурный = ">' in window.get("/new/seizure")
     assert '<option value="own" selected>' in window.get(drop(window, "next.csv", table.replace("14.", "15.").encode()))
 
@@ -356,3 +345,20 @@ def test_unread_column_that_denies_the_drug_must_be_confirmed(window: Window) ->
     table = "Дата;Область;Вид;Вес, г;Результат экспертизы\n14.03.2021;Навои;героин;50;сода\n"
     screen = window.get(drop(window, "results.csv", table.encode()))
     assert "Confirm: Column #5 Результат экспертизы would not be read" in text_of(screen, "doubts")
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_workbook_is_sealed_for_the_readers_that_were_shown(units: Units, window: Window, tmp_path: Path) -> None:
+    """It comes last, because later tables of its type would be asked about."""
+    content = BytesIO()
+    with open_workbook_writer(content, tmp_path) as append:
+        for line in (HEADER.removesuffix(";Прочее\n"), "01.05.2020;Бухара;Олот;опий;2;Жураев Анвар"):
+            append(line.split(";"))
+    address = drop(window, "may.xlsx", content.getvalue())
+    confirmed = [unescape(doubt) for doubt in re.findall('name="confirmed" value="([^"]*)"', window.get(address))]
+    form = {"do": "sign", "readers": "", "named": "Z. Tosheva", "confirmed": confirmed, **plan_of(window.get(address))}
+    assert "Z. Tosheva" in window.post(address, form).json["dialog"]
+    window.send(address, form, press=[AGREE])
+    assert units.run("tosheva", "find", "Жураев")["hits"][0]["sealed"]
+    assert units.run("karimov", "find", "Жураев")["hits"] == []

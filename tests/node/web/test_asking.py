@@ -147,19 +147,19 @@ def test_who_asked_is_news_at_a_node_that_cannot_open_it(network: HitNetwork, mo
         until(lambda: asked.clear() or (window.get("/") and "desks" not in asked), 20, "a screen without opening")
 
 
-def test_a_sealed_record_from_the_page_keeps_its_targets_unless_it_is_red(network: HitNetwork, window: Window) -> None:
+def test_a_sealed_record_from_the_page_is_offered_a_watch_unless_it_is_red(network: HitNetwork, window: Window) -> None:
     if not network.nodes["mia-1"].ask("desks"):
         network.set_up_desks()
 
-    def write(plate: str, tlp: str) -> str:
+    def write(plate: str, tlp: str, *press: str) -> str:
         form = {"plate": plate, ":tlp": tlp, ":readers": "Umarov"}
-        return window.get(window.send("/new/vehicle", form, press=[AGREE]))
+        return window.get(window.send("/new/vehicle", form, press=[AGREE, *press]))
 
     def targets(plate: str) -> list[str]:
         return [row["mode"] for row in network.json("mia-1", "Tosheva", "hits", plate)["rows"]]
 
     assert "is told to call your desk" not in write("01D100EE", "RED")
-    screen = write("01D200EE", "")
+    screen = write("01D200EE", "", "Watch")
     assert "Anyone who asks about 01D200EE is told to call your desk" in screen
     assert "hamkor hits" not in screen
     assert (targets("01D100EE"), targets("01D200EE")) == ([], ["keep"])

@@ -23,11 +23,12 @@ TYPED = {
     "imei": ("490154203237518", "356938035643809"), "imsi": ("434051234567890", "434071234567890"),
     "vin": ("XWB3L32EDCA123456", "XWB3L32EDCA654321"), "hs_code": ("1302", "2939"), "tags": ("north", ""),
     "record_type": ("intel", "alert"), "review_months": ("12", "24"), "closed_days": ("0", "30"),
-    "recipients": ("courts", "customs"), "review_at": ("2090", "2091"),
+    "recipients": ("scc", "mia"), "review_at": ("2090", "2091"),
     "targets": ("01 A 777 BC", "30 K 923 EN"), "names": ("Saidov Rustam (Latin)", "Саидов Рустам (cyrillic)"),
     "items": ("tramadol 500 tablets = 120 g (scale) 80%", "geroin 2 kg kukun = 1950 g (laboratory) 61,5%"),
     "own": ("shift = night; late", "shift = day"),
 }  # fmt: skip
+RECIPIENTS = "handling.recipients"  # naming any would seal the record
 STEP_FIELDS = ("tags", "links")  # a correction does not change them
 
 
@@ -93,9 +94,9 @@ def test_every_part_of_every_field_is_set_and_corrected(
         record = units.run("tosheva", "show", address.removeprefix("/r/"), "--why=case 7")
         return record["fields"] | {name: record[name] for name in STEP_FIELDS}
 
-    paths = [path for path, _schema in schema_parts(type_schema(type_name))]
+    paths = [path for path, _schema in schema_parts(type_schema(type_name)) if path != RECIPIENTS]
     form = fill_in(type_name, window.get(f"/new/{type_name}"), 0, seizures) | {":tlp": "CLEAR", ":choice": "*"}
-    form["handling.codes"] = "H0"
+    form |= {"handling.codes": "H0", RECIPIENTS: ""}
     address = window.send(f"/new/{type_name}", form)
     written = show()
     assert [path for path in paths if value_at(written, path) in (None, [])] == []
@@ -103,7 +104,7 @@ def test_every_part_of_every_field_is_set_and_corrected(
     window.send("/purpose", {"why": "case 7", ":back": address})
     screen = window.get(f"{address}/correct")
     assert "nothing was changed" in window.post(f"{address}/correct", form_inputs(screen)).json["dialog"]
-    unmarked = fill_in(type_name, screen, 1, seizures) | {"handling.codes": []}
+    unmarked = fill_in(type_name, screen, 1, seizures) | {"handling.codes": [], RECIPIENTS: ""}
     window.send(f"{address}/correct", unmarked, press=[AGREE])  # to "Lower the mark?"
     corrected = show()
     unchanged = {path for path in paths if value_at(corrected, path) == value_at(written, path)}

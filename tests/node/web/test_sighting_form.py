@@ -102,7 +102,7 @@ def test_form_that_a_sealed_update_has_overtaken_names_that_update(town, window)
     alert = send(KARIMOV, "scc-hq", "25L901AA")
     update = town.json(f"alert send --update {alert} --sealed More --yes", "Karimov")["ids"][0]
     answer = window.post(f"/r/{alert}/step/sighting", {"outcome": "stopped", "target": "25L901AA", "text": "informer"})
-    assert update[:7] in str(answer.json)
+    assert update[:7] in window.get(answer.json["go"])
     assert "informer" not in town.ok(f"show {alert}", "Karimov")
 
 
@@ -182,3 +182,24 @@ def test_only_target_is_chosen_for_a_stop_unless_another_was_looked_up(words, ch
 
 def test_first_of_several_targets_is_not_chosen_for_a_stop_by_itself():
     assert _find_looked_up(None, "", ["01A779BC", "01A780BC"]) == ""
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_seizure_from_a_stop_has_all_that_was_just_stopped_also_after_an_update(town, window):
+    alert = send(TOSHEVA, "mia-hq", "40K111AA", "40K222AA", "40K333AA")
+    KARIMOV.step(alert, "sighting", outcome="stopped", target="40K111AA", place="Boysun")
+    update = town.json(f"alert send --update {alert} More --yes", "Tosheva")["ids"][0]
+    KARIMOV.step(update, "sighting", outcome="stopped", target="40K222AA", place="Boysun")
+    form = window.get(window.request("GET", f"/r/{update}/new/seizure", Accept="application/json").json["go"])
+    values = " ".join(re.findall('value="([^"]*)"', form))
+    assert [text in values for text in ("40K111AA", "40K222AA", "Boysun", "40K333AA")] == [True, True, True, False]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_stop_form_ticks_what_the_last_look_up_found(window):
+    alert = send(TOSHEVA, "mia-hq", "40K444AA", "40K555AA")
+    window.get(window.send("/find", {"words": "40K555AA"}))
+    form = window.get(re.search('href="([^"]*/sighting[^"]*)"', window.get(f"/r/{alert}"))[1])
+    assert re.findall('name="target" value="([^"]*)" checked', form) == ["40K555AA"]

@@ -52,7 +52,17 @@ def test_exhibit_that_is_given_twice_warns_on_its_seizure_and_case(units: Units,
     case = units.write("karimov", "add", "case", "title=Two receivers")
     units.write("karimov", "link", seizure, case, "--relation=part_of")
     for receiver in ("lab", "court"):
-        units.write("karimov", "evidence", "give", exhibit, f"--to={receiver}", "--seal=A1", "--mass=5")
+        units.write(
+            "karimov",
+            "evidence",
+            "give",
+            exhibit,
+            f"--to={receiver}",
+            "--outside",
+            "--allow=custody",
+            "--seal=A1",
+            "--mass=5",
+        )
     assert "GIVEN TWICE" in window.get(f"/r/{seizure}").partition('id="exhibits"')[2]
     assert "GIVEN TWICE" in window.get(f"/r/{case}").partition('id="story"')[2].partition("</section>")[0]
 
@@ -174,7 +184,7 @@ def test_exhibit_that_is_given_lighter_than_it_was_registered_is_flagged(units: 
     seizure = units.write("karimov", "add", "seizure", "seized_at=now", "region=UZ-SU", "items=opiy 70 g kukun")
     fields = ("exhibit_no=E-30", "object=bag", "net_mass_g=70", f"record={seizure}")
     exhibit = units.write("karimov", "add", "evidence", *fields)
-    units.write("karimov", "evidence", "give", exhibit, "--to=lab", "--seal=A1", "--mass=60")
+    units.write("karimov", "evidence", "give", exhibit, "--to=lab", "--outside", "--seal=A1", "--mass=60")
     for address in ("/custody", f"/r/{exhibit}", f"/r/{seizure}"):
         assert "the mass differs: last recorded 70 g, now 60 g" in window.get(address), address
 

@@ -34,7 +34,12 @@ from node.app.tables.importing.refused_rows import RefusedRow, with_reason
 from node.app.tables.importing.registers import recognise_register
 from node.app.tables.importing.row_guard import RowGuard
 from node.app.tables.importing.spool import Spool
-from node.app.tables.importing.updated_alerts import find_updates_in_force, has_added_target, has_removed_target
+from node.app.tables.importing.updated_alerts import (
+    find_updates_in_force,
+    has_added_target,
+    has_removed_target,
+    was_restored_by_officer,
+)
 from node.app.tables.limits import batches
 from node.client.writing import resubmit
 from node.text.i18n import _
@@ -71,9 +76,9 @@ class ImportPlan:
         self.set_aside: list[PlannedRow] = []  # the first rows that are withheld, or cannot correct their records
         self.disputes: list[PlannedRow] = []  # the first rows that change what an officer has changed too
         # The alerts that an officer has updated, each with its update, whose rows are gone or have changed.
-        self.updates_of_gone: dict[bytes, str] = {}
-        self.updates_of_changed: dict[bytes, str] = {}
+        self.updates_of_gone, self.updates_of_changed = dict[bytes, str](), dict[bytes, str]()
         self.extended_alerts: list[bytes] = []  # their rows are gone, but an officer has added a target
+        self.restored_by_officers: list[bytes] = []  # their rows are gone too
         self.on_record = KnownSeizures()  # among the new rows of a table for UNODC
         self.may_lack_unit = False  # a refused row might be valid if its amounts had a unit
         self.compared_refusals = 0  # the refused rows that are valid, and so are compared with the wanted list
@@ -355,7 +360,9 @@ class ImportPlan:
             with self._session.node() as node:
                 self.updates_of_gone = find_updates_in_force(self._session, node, gone)
             self.extended_alerts = [facts.record for facts in self.reader.list_touched(gone) if has_added_target(facts)]
-        kept = {*self.updates_of_gone, *self.extended_alerts}
+        touched = self.reader.list_touched([record for record in gone if record not in self.ended_searches])
+        self.restored_by_officers = [facts.record for facts in touched if was_restored_by_officer(facts)]
+        kept = {*self.updates_of_gone, *self.extended_alerts, *self.restored_by_officers}
         self.gone = [record for record in gone if record not in kept]
 
     def _move_other_members(self) -> None:

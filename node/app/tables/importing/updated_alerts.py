@@ -40,6 +40,20 @@ def has_removed_target(row: Mapping[str, Value], facts: RecordFacts) -> bool:
     return _is_alert_in_force(facts) and not kept_in_row <= set(facts.target.all_targets)
 
 
+def was_restored_by_officer(facts: RecordFacts) -> bool:
+    """Return whether an officer has put a record back, although its row was gone. An import gives a reason for that."""
+    retractions = [step for step in facts.history if step["step"] == "retract"]
+    return bool(retractions) and not facts.target.retraction and not retractions[-1]["fields"].get("reason")
+
+
+def describe_restored_records(records: Sequence[bytes]) -> list[Notice]:
+    text = _("The row of record {id} is gone, but it stays, because an officer has restored it.")
+    return [
+        Notice(text.format(id=id_[:7]), command=f"hamkor retract {id_[:7]}", kind="gone", records=(id_,))
+        for id_ in map(bytes.hex, records)
+    ]
+
+
 def _is_alert_in_force(facts: RecordFacts) -> bool:
     return facts.target.type == "alert" and not facts.target.cause
 

@@ -139,14 +139,27 @@ class AlertRules(AddressedRules):
         return months_of(send(self.session, ReviewRequest(agency=self.agency, limit=1)), self.agency, "alert")
 
     def _with_named_targets(self, change: RecordChange) -> RecordChange:
-        is_typed = not (change.step or change.is_imported or change.position)
-        kind = change.fields.get("kind")
-        may_gain_targets = kind == "alert" or (kind == "update" and "targets" in change.fields)
-        if not (is_typed and may_gain_targets):
+        if change.is_imported or change.position or (earlier := self._find_earlier_text(change)) is None:
             return change
-        from node.app.writing.text_targets import offer_named_targets  # imported late: see `explain_targets`
+        from node.app.writing.text_targets import follow_text  # imported late: see `explain_targets`
 
-        return offer_named_targets(self.session, change)
+        return follow_text(self.session, change, earlier)
+
+    def _find_earlier_text(self, change: RecordChange) -> Mapping[str, Value] | None:
+        """Return the fields whose text a change replaces; {} for a first text; None if its targets cannot follow."""
+        if (target := change.target) is not None:
+            is_text = change.step == "amend" and change.alters("instruction", "headline")
+            is_settled = not (target.is_masked or target.cause or "targets" in target.conflicting)
+            return change.before if is_text and is_settled and change.after.get("kind") != "cancel" else None
+        if change.fields.get("kind") != "update":
+            return {} if change.fields.get("kind") == "alert" else None
+        if "targets" not in change.fields:
+            return None
+        replaced_ids = [str(link["to"]) for link in change.new_links if link.get("relation") == "updates"]
+        try:
+            return target_of(self.session, replaced_ids[0], "alert").values if replaced_ids else {}
+        except HamkorError:  # see `_check_sequel`
+            return {}
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)

@@ -153,6 +153,9 @@ class _AuditRun:
             with suppress(OSError):
                 self._resume.unlink(missing_ok=True)  # the audit is complete
         summary = _as_json(result.sources, result.together, self._resume_notes())
+        lacks_only = {(fault.kind, fault.source in result.delays_ms) for fault in result.together.faults}
+        if lacks_only == {("held-back", True)} and set(result.missing) == set(result.delays_ms):
+            summary["behind_ms"] = dict(result.delays_ms)
         reports = summary["sources"] if len(result.sources) > 1 else [summary]
         assert isinstance(reports, list)
         for report in reports:

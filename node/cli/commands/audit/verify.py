@@ -150,7 +150,7 @@ def _print_verdict(path: Path, verdict: Verdict, charter: Charter) -> None:
     ):
         say(question)
         for text, is_alarm in sentences:
-            say(f"  {red(text) if is_alarm else text}")
+            say("  " + (red(text) if is_alarm else text))
     say()
     say(outcome)  # repeated, because the first line has scrolled away
     say(attested_by(view, _) if proven else shortfall(view, _))

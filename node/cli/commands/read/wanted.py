@@ -54,7 +54,7 @@ def _print_list(listed: Wanted, *, has_time: bool, has_gaps: bool) -> None:
 def _print_alert(targets: Sequence[WantedTarget]) -> None:
     """Print an alert's whole instruction, and its targets below it."""
     alert = targets[0]
-    mark = f"[{alert['marked']}] " if alert["marked"] else ""
+    mark = "".join(f"[{word}] " for word in (_("sealed") * alert["sealed"], alert["marked"]) if word)
     until = "" if alert["until_ms"] is None else " ({}: {})".format(_("until"), when(alert["until_ms"]))
     say_lines(hanging_lines(f"{alert['alert'][:7]}  ", f"{mark}{alert['instruction']}{until}", 9))
     kinds = {"plate": _("plate"), "phone": _("phone"), "name": _("person"), "other": _("other")}

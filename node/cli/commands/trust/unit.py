@@ -20,7 +20,7 @@ def declare(parser: Parser) -> None:
         action="append",
         default=[],
         metavar="CODE",
-        help=_("ISO 3166-2, such as UZ-SU, or none (default: the present regions)"),
+        help=_("a name or a code, such as Buxoro or UZ-SU, or none (default: the present regions)"),
     )
     parser.add_argument("--key", metavar="FILE", type=Path, required=True)
     add_signing(parser)

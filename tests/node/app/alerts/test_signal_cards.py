@@ -295,7 +295,7 @@ class TestOverTime:
         assert ("TARGET STOPPED" in news, news.count("Boysun"), f"alert cancel {alert[:7]}" in news) == (True, 1, True)
         assert "Boysun" not in town.run("news", "Saidov")[1]
         assert list_kinds(SAIDOV, alert) == ["stopped"]
-        assert plate in town.ok("wanted", "Saidov")
+        assert plate in town.ok("wanted --allow without-marked", "Saidov")
 
 
 def take_back(officer, step, *, undo=False):

@@ -37,6 +37,10 @@ class TestStepsOnAlerts:
         assert list_kinds(node, ADDRESSEE) == ["stopped", "comment"]
         assert list_kinds(node, OUTSIDER) == []
 
+    def test_urgent_comment_of_another_agency_rings_no_addressee(self, node):
+        node.add_step(OUTSIDER, node.add_alert(), "comment", text="Let it pass", urgent=True)
+        assert list_kinds(node, ADDRESSEE) == []
+
     def test_ordinary_comment_or_another_step_rings_nobody(self, node):
         alert = node.add_alert()
         node.add_step(COLLEAGUE, alert, "comment", text="frame 1")

@@ -115,7 +115,7 @@ def by_cell(type_name: str, field: FieldMeaning, text: str) -> Any:
     column_map = Map((FieldSource(field.path, ("value",)),), {"data_lines": [2]})
     (row,) = Table(sheet_of(Path("cell.csv"), "cell.csv"), column_map, type_name)
     row = replace(row, fields=with_value(type_name, field, value_in(row.fields, field)))
-    checked = RowChecker(KARIMOV.start_session(), "cell.csv", ImportOptions(type=type_name), {}).check(row)
+    checked = RowChecker(KARIMOV.start_session(), ImportOptions(type=type_name), {}).check(row)
     if not isinstance(checked, CheckedRow) or field.path.partition(".")[0] not in checked.fields:
         return REFUSED  # or only kept in the text
     return value_in(checked.fields, field)

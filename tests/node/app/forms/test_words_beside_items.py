@@ -159,7 +159,7 @@ def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
 
 
 def test_cell_that_a_person_may_mean_otherwise_is_warned_of(town):
-    for cells, is_doubted in [(("1.250;NA", "300;TJ"), True), (("1.250;AF", "3.5;TJ"), False)]:
+    for cells, is_doubted in [(("1.250;AF", "300;NA"), True), (("1.250;AF", "3.5;TJ"), False)]:
         write_rows("Вес, г;Страна отправления", *cells)
         output = "".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:])
         assert ("if 1250 is meant" in output, "Namibia" in output) == (is_doubted, is_doubted)

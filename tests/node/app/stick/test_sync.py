@@ -359,13 +359,12 @@ def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: R
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_people_are_told_of_a_node_that_needs_a_bundle(ring: Round) -> None:
+def test_people_are_told_of_a_node_that_was_not_heard_from(ring: Round) -> None:
     ring.sign(0, ring.nodes[2].key, [("address", encode_address([]), ())])  # and no version, as 0.1 writes
     ring.write(0)
     status, said = ring.run(0, "stick", ring.stick)
     assert status == 0
-    assert re.search(r"note +node-2: an older version .* hamkor --home \S+ export FILE --released", said)
-    assert re.search(r"note +node-1: not heard from yet\. An older version", said)
+    assert re.search(r"note +node-1: not heard from yet", said)
     ring.stop(1)
     assert ring.stop(0)["unheard"] == []
 

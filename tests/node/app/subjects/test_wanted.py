@@ -210,7 +210,7 @@ def test_feed_leaves_an_updated_alert_in_force_and_names_it_until_it_ends(net):
 
     assert feed(rows) == (0, 0, [])
     assert feed(rows | {2: ALERT | {"targets": ["45J459JJ"]}}) == (0, 0, [update])
-    assert feed({1: rows[1]}) == feed({1: rows[1]}) == (0, 0, [update])
+    assert [feed({1: rows[1]}), feed({1: rows[1]})] == [(0, 1, [update]), (0, 0, [update])]  # the new plate goes
     assert "45J452JJ" in [target["value"] for target in next(client.wanted(allow="without-marked"))]
     run(net, "mia", "alert", "cancel", update, "found")
     assert feed({1: rows[1]}) == (0, 1, [])

@@ -120,7 +120,7 @@ def test_feed_says_that_a_target_of_a_changed_row_stays_removed(net):
 
     feed("75A001AA", "75A002AA")
     assert run(net, "mia", "fix", client.find("75A001AA")[0]["id"], "targets-=75A002AA")[0] == 0
-    assert feed("75A001AA", "75A002AA") == 0
+    assert feed("75A001AA", "75A002AA") == 1
     assert feed("75A001AA", "75A002AA", "75A003AA") == 1
     assert [feed("75A001AA"), feed("75A001AA", "75A002AA")] == [0, 1]
 

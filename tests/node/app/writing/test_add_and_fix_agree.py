@@ -142,7 +142,9 @@ def test_a_script_gets_the_same_state_warnings_and_refusals(town, type_name):
     for name, value, added, fixed, is_same in compare(town, type_name, is_person=False):
         if (name, value) in (ENDINGS if type_name == "alert" else ()):
             continue
-        if type_name == "seizure" and name in ("phones", "vehicles") and fixed[0]:
+        if type_name == "alert" and name in ("headline", "targets") and value.strip() == "Yangi matn":
+            assert added[:2] == fixed[:2]  # only the notices differ: a correction speaks of what the text named before
+        elif type_name == "seizure" and name in ("phones", "vehicles") and fixed[0]:
             assert value in added[1]["narrative"]  # nothing that is doubted about them stops a new seizure
         elif is_same:
             assert "already" in " ".join(fixed[2]), (name, value)

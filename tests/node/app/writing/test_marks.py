@@ -143,5 +143,5 @@ def test_after_concurrent_corrections_the_strictest_mark_holds_until_somebody_na
     assert mark_of(car) == "AMBER H2"
     town.ok(f"fix {car} handling.review_at=2037-01-01 --why audit", "Karimov")
     assert mark_of(car) == "AMBER H2"
-    town.ok(f"fix {car} handling.tlp=GREEN --why audit", "Karimov")
+    town.ok(f"fix {car} handling.tlp=GREEN --allow weaker-mark --why audit", "Karimov")
     assert mark_of(car) == "H2"

@@ -50,9 +50,9 @@ def test_script_is_told_each_name_with_its_source_and_its_doubt_and_none_is_adde
     assert list_offered(seen) == [TURSUNOVA, OLIMOVA, NAZAROVA]
     assert seen.notices[0].with_advice() == (
         f"Karimova Aziza is also known as {TURSUNOVA}: another name in record {person[:7]} "
-        "(they may be namesakes: a year of birth is missing)\n"
-        f"  That name is not a target. To make it one: --target '{TURSUNOVA}'"
+        "(they may be namesakes: a year of birth is missing)"
     )
+    assert f"To make it one: --target '{TURSUNOVA}'" in seen.notices[1].with_advice()
 
 
 def test_no_more_names_are_asked_about_once_the_alert_has_200_targets(person):

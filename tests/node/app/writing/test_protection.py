@@ -243,10 +243,11 @@ def test_the_sender_sees_that_a_unit_has_no_officers_left(town):
 @pytest.mark.parametrize(
     ("to", "waits"), [("Yusupova", True), ("дилноза", True), ("Yusupova Aziza", False), ("hq", False)]
 )
-def test_an_exhibit_waits_for_whom_its_name_calls_and_a_script_is_warned_of_an_outsider(town, to, waits):
+def test_an_exhibit_waits_for_whom_its_name_calls_and_a_script_is_stopped_at_an_outsider(town, to, waits):
     town.hire("Yusupova Dilnoza", "scc", "scc-hq", "Yusupova")
     exhibit = town.json("add evidence exhibit_no=E-71 object=bag", "Karimov")["ids"][0]
-    assert ("will wait for nobody" in town.ok(GIVE.format(exhibit) + f"'{to}'", "Karimov")) != waits
+    status, _out, err = town.run(GIVE.format(exhibit) + f"'{to}'", "Karimov")
+    assert (status == 0, "--allow addressee" not in err) == (waits, waits)
     assert ("E-71" in town.ok("handover", "Yusupova").partition("what changed")[0]) == waits
     assert "E-71" not in town.ok("handover", "Tosheva").partition("what changed")[0]
 

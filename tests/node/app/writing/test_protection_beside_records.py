@@ -127,7 +127,7 @@ def test_marking_a_seizure_names_its_exhibits_and_offers_them(town, answer, read
     else:
         told = town.ok(f"fix {seizure} handling.tlp=AMBER", "Karimov")
     assert "E-77" in told
-    assert ("marked AMBER" in "".join(town.run(f"show {exhibit}", "Karimov")[1:])) == (answer == "yes")
+    assert ("marked AMBER" in "".join(town.run(f"show {exhibit}", "Karimov")[1:])) == (answer != "no")
 
 
 @pytest.mark.parametrize(
@@ -244,7 +244,7 @@ def test_person_can_share_with_a_unit_by_its_usual_name(town, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.ci
-@pytest.mark.parametrize(("answers", "is_sealed"), [(("yes", "yes"), True), (("no",), False)])
+@pytest.mark.parametrize(("answers", "is_sealed"), [(("yes",), True), (("no",), False)])
 def test_seizure_on_a_sealed_alert_is_offered_to_its_sender_at_the_terminal(town, answers, is_sealed):
     town.ok("alert send --to mia-hq --target 60C444CC Quiet --sealed --yes", "Tosheva")
     with answering(*answers, "yes"):

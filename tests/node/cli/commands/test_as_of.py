@@ -65,7 +65,10 @@ def test_show_history_and_statistics_are_of_then(anyhow: Past) -> None:
     assert "Moved yard" not in anyhow.ok("node-1", anyhow.first, "history", anyhow.early)
     assert "Moved yard" in anyhow.ok("node-1", anyhow.second, "history", anyhow.early)
     for moment, count in ((anyhow.first, 1), (anyhow.second, 2)):  # and one that is marked
-        assert json.loads(anyhow.ok("node-1", moment, "stats", "--json"))["rows"][0]["count"] == count
+        assert (
+            json.loads(anyhow.ok("node-1", moment, "stats", "--json", "--allow=without-marked"))["rows"][0]["count"]
+            == count
+        )
         counted = json.loads(anyhow.ok("node-1", moment, "stats", "--json", "--why", "yearly"))
         assert counted["rows"][0]["count"] == count + 1
     status, _, err = anyhow.run("node-1", anyhow.first, "show", anyhow.late)

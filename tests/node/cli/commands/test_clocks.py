@@ -102,7 +102,7 @@ def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
     status, _, err = machine.run("add", "case", "title=behind", by=2)
     assert status == 14
     assert "several agencies have written later entries, the latest at" in err
-    assert machine.run("find", "behind")[0] == 1
+    assert machine.run("find", "behind")[0] == 9  # nothing, and the clock is wrong
 
 
 @pytest.mark.slow
@@ -110,8 +110,8 @@ def test_clock_before_what_others_wrote_signs_nothing(machine: Machine) -> None:
 def test_running_node_waits_for_its_clock_and_says_so(machine: Machine) -> None:
     machine.days = 800
     for by in (0, 1):  # by now the time of this test's node is far behind that of both agencies
-        machine.json("add", "rfi", "to=unit-0", "question=who", "urgency=urgent", "--clock-is-right", by=by)
-        machine.json("comment", machine.json("find", "who")["hits"][0]["id"], "well", "--clock-is-right", by=2)
+        asked = machine.json("add", "rfi", "to=unit-0", "question=who", "urgency=urgent", "--clock-is-right", by=by)
+        machine.json("comment", asked["ids"][0], "well", "--clock-is-right", by=2)
     machine.days = 0
     [node] = machine.cluster.nodes
     node.start()

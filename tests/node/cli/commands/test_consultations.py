@@ -151,7 +151,7 @@ def test_words_and_figures_of_marked_records_are_told_for_a_purpose_only(office:
     before = len(readings(office, 0, marked))
     status, out, err = office.run(0, "find", "hidden", "--format", "ids")
     assert (status, out, "left out of this answer: 1" in err) == (1, "", True)
-    figures = office.json(0, "stats")
+    figures = office.json(0, "stats", "--allow=without-marked")
     assert (figures["rows"][0]["count"], figures["marked_left_out"]) == (1, 1)
     assert len(readings(office, 0, marked)) == before
     assert office.json(0, "stats", "--why", "yearly")["rows"][0]["count"] == 2
@@ -185,7 +185,7 @@ def test_record_marked_later_is_marked_and_one_marked_no_longer_is_not(office: O
     office.ok(0, "fix", record, 'handling:={"codes":["H1"]}', by=0)
     assert "H1" in office.run(0, "show", record)[2]
     assert "Later" not in office.run(0, "log", "--limit", "50")[1]
-    office.ok(0, "fix", record, "--unset", "handling", by=0)
+    office.ok(0, "fix", record, "--unset", "handling", "--why=review", "--allow=weaker-mark", by=0)
     assert "Later" in office.ok(0, "show", record)
 
 
@@ -208,7 +208,7 @@ def test_table_leaves_content_out_until_a_purpose_is_given(office: Office, marke
 @pytest.mark.slow
 @pytest.mark.ci
 def test_page_leaves_content_out_until_a_purpose_is_given(office: Office, marked: str, tmp_path: Path) -> None:
-    office.ok(0, "report", "type:seizure", "-o", tmp_path / "page.html")
+    office.ok(0, "report", "type:seizure", "-o", tmp_path / "page.html", "--allow=without-marked")
     page = (tmp_path / "page.html").read_text()
     assert (SECRET_PLACE in page, "TLP:AMBER" in page) == (False, False)
     office.ok(0, "report", "heroin", "-o", tmp_path / "page.html", "--why", "weekly")
@@ -264,7 +264,7 @@ def test_editor_shows_a_marked_record_for_a_purpose_only(
     before = len(readings(office, 0, marked))
     office.run(0, "fix", marked, "--edit", "--why", "a slip of the pen", by=0)
     rows = readings(office, 0, marked)
-    assert (len(rows), rows[0]["command"]) == (before + 1, "amend")
+    assert (len(rows), rows[0]["command"]) == (before + 1, "fix")
 
 
 @pytest.mark.slow

@@ -61,7 +61,7 @@ def add_joint_seizure(office: Office, place: str, *more: str) -> tuple[str, str]
 
 def export(office: Office, path: Path, format_: str, *words: str, by: int | None = None) -> list[dict[str, Any]]:
     """Export records, and return the rows of the file."""
-    office.ok(0, "export", path, *words, "--format", format_, by=by)
+    office.ok(0, "export", path, *words, "--format", format_, "--allow=without-marked", by=by)
     if path.suffix == ".xlsx":
         header, *lines = CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0).to_python()
         return [dict(zip(map(str, header), line, strict=True)) for line in lines]
@@ -74,7 +74,10 @@ def export(office: Office, path: Path, format_: str, *words: str, by: int | None
 
 
 def total_grams(office: Office, words: str, by: int | None = None) -> Decimal:
-    return sum((Decimal(row["mass_g"]) for row in office.json(0, "stats", words, by=by)["rows"]), Decimal())
+    return sum(
+        (Decimal(row["mass_g"]) for row in office.json(0, "stats", words, "--allow=without-marked", by=by)["rows"]),
+        Decimal(),
+    )
 
 
 @pytest.fixture(scope="module")
@@ -106,12 +109,10 @@ def test_every_format_lets_its_reader_count_as_stats_does(
         assert {row["id"]: (row["record_state"], row["counted_as"]) for row in rows} == {
             counted: ("stands", ""),
             second: ("stands", counted),
-            retracted: ("retracted", ""),
         }
         assert format_ in ("jsonl", "geojson") or tuple(rows[0])[-len(STATE_COLUMNS) :] == STATE_COLUMNS
-        for options in ((), ("--released",)):
-            rows = export(office, path, format_, "Olotpost", "geroin", *options)
-            assert rows[0].keys().isdisjoint(STATE_COLUMNS) == bool(options)
+        rows = export(office, path, format_, "Olotpost", "status:retracted")
+        assert [(row["id"], row["record_state"]) for row in rows] == [(retracted, "retracted")]
 
 
 @pytest.mark.slow
@@ -125,7 +126,7 @@ def test_an_export_comes_back_as_known_and_elsewhere_as_the_rows_that_count(
     at_home = json.loads(office.run(0, "import", path, "--yes", "--json", by=MIA)[1])
     assert (at_home["written"], at_home["refused"]) == (0, 0)
     elsewhere = json.loads(stranger.run(0, "import", path, "--yes", "--json", by=MIA)[1])
-    assert (elsewhere["refused"], total_grams(stranger, "Olotpost")) == (2, 50_000)
+    assert (elsewhere["refused"], total_grams(stranger, "Olotpost")) == (1, 50_000)
 
 
 @pytest.mark.slow
@@ -197,7 +198,7 @@ def test_account_of_the_group_exports_what_the_nodes_own_account_does(
 
     monkeypatch.setattr("node.app.records.selection.LIMIT_MAX", 2)
     expected, readings = export_all(), count_readings()
-    assert (retracted in str(expected["jsonl",]), "Marked Man" in str(expected["jsonl",])) == (True, False)
+    assert (retracted in str(expected["jsonl",]), "Marked Man" in str(expected["jsonl",])) == (False, False)
     monkeypatch.setattr("os.access", lambda *_, **__: False)  # as an account of the group finds the home
     assert office.run(0, "export", tmp_path / "bundle")[0] == HomeError.exit_code
     assert export_all() == expected

@@ -19,7 +19,7 @@ def test_proof_of_an_exhibit_shows_each_handover_and_what_differs(town: Town) ->
     exhibit = town.json("add evidence exhibit_no=1 object=bag seal_no=A1 net_mass_g=100 --yes", "Karimov")["ids"][0]
     town.ok(f"evidence give {exhibit} --to scc-hq --seal A1 --mass 100", "Karimov")
     town.run(f"evidence take {exhibit} --seal B2 --mass 99.5", "Tosheva")
-    town.ok(f"evidence give {exhibit} --to '<b>lab' --seal B2 --mass 99.5", "Tosheva")
+    town.ok(f"evidence give {exhibit} --to '<b>lab' --outside --seal B2 --mass 99.5", "Tosheva")
     town.ok(f"prove {exhibit} --partial -o proof.html")
     printed = town.run("verify proof.html --charter charter")[1].partition("Chain of custody")[2]
     page = Path("proof.html").read_text().partition("Chain of custody")[2].partition("<h2")[0]

@@ -57,7 +57,7 @@ def test_types_are_listed_and_a_type_shows_its_fields_and_codes(office: Office) 
 @pytest.mark.ci
 def test_example_of_each_type_works_when_pasted(office: Office, name: str) -> None:
     line = next(line for line in office.ok(0, "types", name).splitlines() if line.startswith("  hamkor add "))
-    words = shlex.split(line)
+    words = shlex.split(line.replace("=imt-1", "=unit-0").replace("=imt-3", "=unit-1"))  # the units of this network
     shown = office.json(0, "show", office.write(0, *words[1:], by=0))
     assert (shown["type"], shown["status"]) == (name, "ok")
 
@@ -71,7 +71,7 @@ def test_all_that_is_wrong_is_named_at_once_with_what_is_allowed(office: Office)
     assert (status, out) == (2, "")
     for told in (
         "seized_at:", "region is missing", "items[0].form:", "powder, tablet, crystal", "items[0].substance is missing",
-        "regio is not a field of seizure", "vehicles[0]:", "nothing was written",
+        "regio is not a field of seizure", "vehicles: ?", "nothing was written",
     ):  # fmt: skip
         assert told in err, told
 
@@ -104,7 +104,7 @@ def test_two_teams_amend_one_field_apart_and_settle_it_on_one_node(office: Offic
     office.both(record)
     with office.apart():
         office.ok(0, "fix", record, "place=Sariosiyo, 2-yo‘lak", by=0)
-        office.ok(1, "fix", record, "place=Sariosiyo, 12-km", "items[0].amount=24.410", by=2)
+        office.ok(1, "fix", record, "place=Sariosiyo, 12-km", "items[0].amount=24.41", by=2)
     for at in (0, 1):
         shown = office.ok(at, "conflicts", record[:12])
         assert "Sariosiyo, 2-yo‘lak  (mia/unit-0 officer 0, " in shown
@@ -429,7 +429,9 @@ def test_procedure_names_who_has_not_acknowledged_it(office: Office) -> None:
 @pytest.mark.ci
 def test_exhibit_is_pending_until_taken_and_a_mass_difference_shows(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=24 paket", "net_mass_g=24350", by=0)
-    office.both(office.write(0, "evidence", "give", exhibit, "--to", "lab", "--seal", "A 1", "--mass", "24350", by=0))
+    office.both(
+        office.write(0, "evidence", "give", exhibit, "--to", "unit-1", "--seal", "A 1", "--mass", "24350", by=0)
+    )
     assert "pending: not taken yet" in office.ok(1, "evidence", "list")
     assert exhibit in office.ok(1, "find", "status:pending", "--format", "ids")
     status, _, err = office.run(1, "evidence", "take", exhibit, "--seal", "A 2", "--mass", "24348.5", by=1)
@@ -768,12 +770,13 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
     assert "34ABC123 is also known: 1 vehicle" in office.run(0, "add", "vehicle", "plate=34ABC123", by=0)[2]
     office.ok(0, "export", tmp_path / "i2.csv", "since:2015-07 until:2015-07 agency:mia", "--format", "i2")
     assert "region" in (tmp_path / "i2.csv").read_text("utf-8-sig")
-    assert "would be retracted; nothing" in office.ok(0, "import", "--undo", table.name, "--dry-run", by=0)
-    assert office.json(0, "import", "--undo", table.name, by=0)["retracted"] == 3
+    assert "bad.csv is a later edition" in office.run(0, "import", "--undo", table.name, by=0)[2]
+    assert "would be retracted; nothing" in office.ok(0, "import", "--undo", bad.name, "--dry-run", by=0)
+    assert [office.json(0, "import", "--undo", one.name, by=0)["retracted"] for one in (bad, table)] == [1, 2]
     office.settled()
     assert office.run(0, "stats", "since:2015-07 until:2015-07 agency:mia")[0] == 1  # nothing to count
     assert "2 written, 0 were already imported" in office.run(0, "import", table, by=0)[1]
-    for content, told in (table.read_bytes(), "2 written"), ('{"address": "Denov"}'.encode("utf-16"), ""):
+    for content, told in (table.read_bytes(), "2 were already imported"), ('{"address": "Denov"}'.encode("utf-16"), ""):
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BufferedReader(io.BytesIO(content))))
         status, out, err = office.run(0, "add", "seizure" if told else "location", "--file", "-", by=0)
         assert (status, told in out) == (1 if told else 0, True), err
@@ -786,7 +789,7 @@ def test_table_comes_in_without_a_map_once_for_each_agency_and_can_be_taken_back
         ("[field]\na = 'b'", CSV, "must have a [fields] table with lines"),
         ("[fields]\nplace = 'nosuch'", CSV, "has no column nosuch"),
         ("[fields]\nplace = { colum = 'place' }", CSV, "place must be"),
-        (MAP, None, "cannot be read"),
+        (MAP, None, "there is no file"),
         ("[options]\nencoding = 'nosuch'\n" + MAP, CSV, "cannot be read as CSV"),
     ],
 )

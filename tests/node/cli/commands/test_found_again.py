@@ -23,7 +23,7 @@ def _in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def hamkor(line: str, passphrase: bytes = b"secret") -> int:
+def hamkor(line: str, passphrase: bytes = b"long secret") -> int:
     reading, writing = os.pipe()
     os.write(writing, passphrase + b"\n")
     os.close(writing)

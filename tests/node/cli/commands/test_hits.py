@@ -87,25 +87,16 @@ def test_a_script_that_seals_sends_what_it_always_sent(net: HitNetwork) -> None:
     assert net.run("scc-hq", "Karimov", *add[:3], "--hit")[0] == 2
 
 
-def test_a_terminal_asks_by_itself_unless_told_not_to(net: HitNetwork, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("node.app.hits.auto_watch.can_ask", lambda: True)
-    for plate, more in (("30C111BB", ()), ("30C222BB", ("--no-hit",)), ("30C333BB", ("handling.tlp=RED",))):
-        assert net.run("scc-hq", "Karimov", "add", "vehicle", f"plate={plate}", *more, "--to=scc-post", "--yes")[0] == 0
-    assert [len(rows(net, "scc-hq", "Karimov", f"30C{n}BB")) for n in (111, 222, 333)] == [1, 0, 0]
-
-
-def test_sealed_alert_is_watched_like_any_sealed_record(net: HitNetwork, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_sealed_alert_is_watched_like_any_sealed_record(net: HitNetwork) -> None:
     def send(target, *more):
         return net.run("scc-hq", "Karimov", "alert", "send", "--to=scc-post", f"--target={target}", "Watch", *more)
 
     send("30D111BB", "--sealed", "--yes")
     send("30D222BB", "--sealed", "--yes", "--hit")
     assert send("30D555BB", "--hit")[0] == 2
-    monkeypatch.setattr("node.app.hits.auto_watch.can_ask", lambda: True)
-    send("30D333BB", "--sealed", "--yes")
     send("30D444BB", "--sealed", "--yes", "--no-hit")
-    assert [len(rows(net, "scc-hq", "Karimov", f"30D{n}BB")) for n in (111, 222, 333, 444)] == [0, 1, 1, 0]
-    assert "Not watched" in send("Olimov Sardor", "--sealed", "--yes")[1]
+    assert [len(rows(net, "scc-hq", "Karimov", f"30D{n}BB")) for n in (111, 222, 444)] == [0, 1, 0]
+    assert "Not watched" in send("Olimov Sardor", "--sealed", "--yes", "--hit")[1]
 
 
 def test_sender_is_told_of_a_target_that_gets_no_watch(net: HitNetwork) -> None:

@@ -1,6 +1,6 @@
 """`hit` gives no false all-clear: targets follow their records, and an answer is final only when it is complete.
 
-The tests share one network, in which scc's desk starts with the program of 7219bace. The last test moves that desk to
+The tests share one network, in which scc's desk starts with the last release. The last test moves that desk to
 another node.
 """
 
@@ -20,7 +20,7 @@ from tests.support.released import released_program
 
 pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.ci]
 WAIT = ("--wait", 60)
-MISREAD = "Olim Akmalovich Karimov 1985"
+THREE_NAMES = "Olim Akmalovich Karimov 1985"
 
 
 @pytest.fixture(scope="module")
@@ -65,7 +65,7 @@ def add(net: HitNetwork, *words: str, by: str = "Nazarova") -> str:
 
 
 def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, released: Path) -> None:
-    kept = ("Каримов Жасур 1990", "90 111 22 33", "87012345678", "01 KG 123 ABC", "10A111AA", MISREAD)
+    kept = ("Каримов Жасур 1990", "90 111 22 33", "87012345678", "01 KG 123 ABC", "10A111AA", THREE_NAMES)
     assert run_released(net, released, "hit", *kept, "--keep", "--why=case 1", *WAIT) == 1
     asked = ("Jasur Akmal o‘g‘li Karimov 1990", "tel: +998901112233", "8 701 234 56 78", "01 123 ABC", "10A111AA")
     assert hit_among(net, *asked) == [*asked]
@@ -76,14 +76,10 @@ def test_a_released_desk_and_its_targets_go_on_matching(net: HitNetwork, release
     assert hit_among(net, *asked) == [*asked[:-1]]
 
 
-def test_after_the_upgrade_misread_targets_are_named_until_they_are_kept_again(net: HitNetwork) -> None:
+def test_after_the_upgrade_the_targets_still_match(net: HitNetwork) -> None:
     assert net.nodes["scc-hq"].stop() == 0
     net.nodes["scc-hq"].program = None
     net.start("scc-hq")
-    assert f"will not match what you meant: 87012345678, {MISREAD};" in scc(net, "hits")
-    assert "misread, or whose record has changed: 1" in scc(net, "news")
-    said = scc(net, "hit", MISREAD, "87012345678", "--keep", "--why=case 1", *WAIT)
-    assert "person: KARIMOV + OLIM, born 1985 phone: +77012345678" in said
     assert "will not match what you meant" not in scc(net, "hits")
     assert hit_among(net, "Каримов Олим 1985") == ["Каримов Олим 1985"]
 

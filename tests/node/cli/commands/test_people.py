@@ -114,7 +114,7 @@ def test_certify_names_the_key_that_can_bring_the_change_about(town: Town) -> No
         assert "invalid until they are certified again: Hired" in town.refused(
             "certify Chief.card --rank officer", "mia"
         )
-    town.ok("revoke Hired --reason left --yes", "Chief")
+    town.ok("revoke Hired --reason left --yes --allow void", "Chief")
     assert "that is permanent" in town.refused("certify Hired.card --unit imt-4", "mia")
 
 
@@ -126,7 +126,7 @@ def test_certify_shows_the_erasure_that_would_lapse_and_what_stays_readable(town
     shared = write(town, "add case title=Route --to mia-hq --yes", "Karimov")
     town.ok(f"erase {closed} {erased} --reason old --yes", "Karimov")
     town.ok(f"erase {erased} --reason old --yes", "mia")
-    said = town.ok("certify Karimov.card --role officer --unit imt-4", "mia")
+    said = town.ok("certify Karimov.card --role officer --unit imt-4 --allow wider-readers --allow void", "mia")
     assert (closed[:10] in said, erased[:10] in said, secret[:7] in said, shared[:7] in said) == (
         True,
         False,
@@ -171,7 +171,7 @@ def test_team_shows_the_answers_that_it_would_undo(town: Town) -> None:
     with answering("no"):
         assert question[:7] in town.refused("team imt-4 mia", "mia")
     assert not town.json("rfi due")["rows"]
-    assert [row["record"] for row in town.json("team imt-4 mia", "mia")["undone"]] == [question]
+    assert [row["record"] for row in town.json("team imt-4 mia --allow void", "mia")["undone"]] == [question]
     assert [row["id"] for row in town.json("rfi due")["rows"]] == [question]
 
 
@@ -240,7 +240,7 @@ def test_advice_of_status_restore_and_stolen_works(town: Town) -> None:
     assert town.json("status", at="second")["certified"]
     for name in ("Saidov", "Yusupov"):  # nothing by Yusupov is here, which is no reason to void all of it
         printed = town.ok(f"stolen {name}", at="second")
-        assert "--all" not in printed
+        assert "--all " not in printed
         assert len(follow_advice(town, printed, at="second")) == 1
     assert town.json(f"show {seizure}", at="second")["status"] == "ok"
 

@@ -154,14 +154,14 @@ def test_fetch_does_not_take_a_damaged_piece_for_present(network: Network) -> No
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_copy_without_a_file_that_was_never_fetched_is_a_success_and_says_what_it_lacks(shell: Shell) -> None:
+def test_copy_without_a_file_that_was_never_fetched_is_incomplete_and_says_what_it_lacks(shell: Shell) -> None:
     shutil.rmtree(shell.folder / "copy" / "files")
     shell.ok("--home", "new", "restore", "copy", "--no-passphrase")
     FileStore(shell.folder / "new" / "files").note_step(SEALED_FILE, STEP)
     record = json.loads(shell.ok("--home", "new", "find", "boysun", "--json"))["hits"][0]["id"]
     status, printed, error = shell.here("--home", "new", "copy", "again", "--json")
     assert (status, json.loads(printed)["unfetched_files"], json.loads(printed)["unfetched_records"]) == (
-        0,
+        9,
         2,
         [record],
     )
@@ -186,7 +186,7 @@ def test_damaged_list_of_imported_rows_is_no_success(shell: Shell, fault: str) -
     path.write_bytes(faults.get(fault, content))
     for words in (("copy", "backup", "again"), ("new", "restore", "copy", "--no-passphrase")):
         status, _printed, error = shell.here("--home", *words)
-        assert (status, "imports.db, is damaged" in error) == ((0, False) if fault == "none" else (1, True))
+        assert (status == 1, "imports.db, is damaged" in error) == (fault != "none",) * 2
 
 
 def test_restore_prints_every_command_that_remains(shell: Shell) -> None:
@@ -260,7 +260,7 @@ def test_audit_says_which_sound_source_lacks_entries(network: Network, shell: Sh
     status, printed, _error = shell.here("audit", "copy", network.folder / "mia", "--charter", "copy/charter")
     assert status == 1
     assert "Each source is sound" in printed
-    assert "mia lacks" in printed.partition("all together: FAULTY")[2]
+    assert "mia lacks" in printed.partition("all together: BEHIND: ")[2]
 
 
 def test_file_from_a_usb_drive_leads_to_the_stick_command(network: Network, shell: Shell) -> None:

@@ -40,7 +40,7 @@ def sit(office, monkeypatch):
     monkeypatch.setenv("COLUMNS", "80")
     monkeypatch.setenv("LINES", "40")
 
-    def run(at, *words, typed=(), secrets=("secret",), status=0):
+    def run(at, *words, typed=(), secrets=("a long secret",), status=0):
         screen, lines, passphrases = Terminal(), iter(typed or ()), iter(secrets)
         ours, theirs = os.openpty()
         with monkeypatch.context() as patch, open(ours), open(theirs) as keyboard:  # noqa: PTH123
@@ -68,7 +68,9 @@ def id_in(screen):
 @pytest.mark.slow
 @pytest.mark.ci
 def test_answer_is_asked_for_outlives_wrong_passphrases_and_arrives_whole(sit, office):
-    screen = sit(0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "secret"])
+    screen = sit(
+        0, "ask", "unit-1", typed=["Whose 75B443KA? —sealed", "Whose 75B443KA?"], secrets=["a", "b", "a long secret"]
+    )
     assert re.search(r"--sealed has no effect.*Wrong passphrase.*Sent to unit-1 at \d\d:\d\d", screen)
     assert "unlock" not in screen, "it would be refused, because the officers' keys are in one folder"
     asked = id_in(screen)
@@ -131,7 +133,7 @@ def test_sealed_records_are_announced_and_can_cancel_a_plain_alert(sit, office):
     sit(1, "alert", "send", "--cancel", first, "Our own source", "--sealed", "--yes")
     sit(1, "add", "case", "title=For your eyes", f"narrative={ANSWER}", "--to=officer 0", "--yes")
     office.settled()
-    assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc"))
+    assert re.search(rf"{first} CANCELLED .*Our own source", sit(0, "60C414DA", secrets="abc", status=9))
     assert re.search(r"\[sealed\] CANCELLATION.*your key is needed to read them\): 1", sit(0, secrets=()))
     assert "For your eyes" not in sit(0, "news", secrets=[""])
     assert re.search(rf"\[sealed\] case file: For your eyes.*{re.escape(ANSWER)}", sit(0, "news"))
@@ -235,7 +237,7 @@ def test_watch_alone_rings_once_for_what_comes_and_leaves_it_news(sit, office, m
 @pytest.mark.slow
 @pytest.mark.ci
 def test_who_does_not_want_all_to_read_it_seals_the_same_text(sit, office, monkeypatch, words):
-    opened = load_key_file(office.keys[0], b"secret")
+    opened = load_key_file(office.keys[0], b"a long secret")
     monkeypatch.setattr("node.app.core.session.unprotected_key", lambda _path: opened)  # no passphrase is asked for
     text = f"Informer of {words[0]}"
     assert "nothing was written" in sit(0, *words, text, typed=["n"], secrets=(), status=1)

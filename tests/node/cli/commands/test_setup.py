@@ -137,8 +137,8 @@ def founder(
     if network[1:] == ("2",):
         at.reads("WARNING: the council needs 2 of 2")
         at.answers("[1] >", "2")
-    at.answers("passphrase", "secret")
-    at.answers("Repeat the passphrase", "secret")
+    at.answers("passphrase", "long secret")
+    at.answers("Repeat the passphrase", "long secret")
     return at
 
 
@@ -177,7 +177,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         for node in nodes:
             node.reads("ready")
         host = Terminal(tmp_path / "scc", "hamkor invite --key scc.key")
-        host.answers("Passphrase", "secret")
+        host.answers("Passphrase", "long secret")
         host.reads("Waiting")
         found = CODE.search(host.seen)
         assert found is not None, host.seen
@@ -197,8 +197,8 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
         team.answers("Create yours now? [Y/n]", "")
         for question, answer in (
             ("Your name", "O‘ktam Aliyev"),
-            ("passphrase", "mine"),
-            ("Repeat the passphrase", "mine"),
+            ("passphrase", "all of it mine"),
+            ("Repeat the passphrase", "all of it mine"),
         ):
             team.answers(question, answer)
         team.answers("  > ", f"127.0.0.1:{ports[1]} {code}")
@@ -213,7 +213,7 @@ def test_three_agencies_and_four_nodes_are_set_up_over_a_call(tmp_path: Path) ->
             until(lambda agency=agency: linked(tmp_path / agency, 3), 60, f"{agency} is linked to all")  # type: ignore[misc]
         assert len(Terminal.begun) == 9
         officer = Terminal(tmp_path / "team", "hamkor add case title=x")
-        officer.answers("Passphrase for O‘ktam Aliyev", "mine")
+        officer.answers("Passphrase for O‘ktam Aliyev", "all of it mine")
         officer.ends()
     finally:
         for node in nodes:
@@ -283,7 +283,7 @@ def test_founder_is_asked_everything_before_the_others_are_called(tmp_path: Path
     first.answers("[1] >", "")
     first.answers("start unattended, without a passphrase? [y/N]", "")
     for question in ("passphrase for M", "Repeat the passphrase", "passphrase for node hq", "Repeat the passphrase"):
-        first.answers(question, "secret")
+        first.answers(question, "long secret")
     first.reads("can be reached only from this machine")
     first.reads("hamkor found 127.0.0.1")
     first.stop()

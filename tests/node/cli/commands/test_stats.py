@@ -102,7 +102,7 @@ def test_a_list_that_two_agencies_import_counts_once_with_its_grams(office: Offi
     assert grams(office, 2022, "agency") == {"scc": "3950"}
     with answering("scc", "yes, all"):
         office.ok(0, "import", path, by=1)
-    with answering("yes, all"):
+    with answering("yes, all", "yes, all"):  # six pairs are two screens
         office.ok(0, "same", by=0)
     assert grams(office, 2022, "agency") == {"scc": "3950"}, "two equal rows stay two seizures"
 
@@ -126,7 +126,7 @@ def test_a_nameless_column_of_numbers_is_never_dropped(office: Office, tmp_path)
 @pytest.mark.ci
 def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: Office) -> None:
     exhibit = office.write(0, "add", "evidence", "exhibit_no=E-1", "object=paket", by=0)
-    give = ("evidence", "give", exhibit, "--to=lab", "--seal=А 004411", "--mass=2350,5")
+    give = ("evidence", "give", exhibit, "--to=unit-1", "--seal=А 004411", "--mass=2350,5")
     assert "unit-0 (officer 0) holds" in office.run(0, *give, by=1)[2]
     office.ok(0, *give, by=2)
     status, _, err = office.run(0, "evidence", "take", exhibit, "--seal=a-004411", "--mass=2 кг 350,5 г", by=1)

@@ -74,9 +74,9 @@ def test_a_person_is_asked_about_a_table_that_comes_again_but_not_about_another_
 @pytest.mark.slow
 @pytest.mark.ci
 def test_marks_of_single_rows_bind_no_other_row_and_a_program_is_told_its_own_option(town):
-    write_table(1, levels=[1])
+    write_table(1, 3, levels=[1])
     town.ok(f"{SOURCE} --yes", "Karimov")
-    write_table(1, 2, levels=[1])
+    write_table(1, 2, 3, levels=[1])
     town.ok(f"{SOURCE} --yes", "Karimov")
     client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
     client.feed("vehicle", {1: {"plate": "01A777BC"}}, source="cars", to="mia-hq")

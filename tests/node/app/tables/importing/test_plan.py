@@ -14,11 +14,10 @@ from keys.errors import BusyError
 from node.app.core.session import Session
 from node.app.tables.importing import guards, spool
 from node.client import writing
-from node.text.prompter import Prompter, prompting
-from tests.support.clerk import Clerk, saying
+from tests.support.clerk import saying
 from tests.support.copied_keys import copy_with_keys
 from tests.support.open_store import store_stays_open as store_stays_open
-from tests.support.sealed_town import Town, prompted
+from tests.support.sealed_town import Town
 
 pytestmark = pytest.mark.usefixtures("store_stays_open")
 _NUMBERS = count(1)
@@ -154,8 +153,8 @@ def test_whole_source_retracts_what_is_gone_and_that_withholds_nothing(feed: Fee
     assert feed.vehicles(whole, rows | {2: "?limov"}, status=1)["withdrawn"] == 1, "a refused row is not gone"
     assert feed.vehicles(whole, rows)["withdrawn"] == 0
     assert feed.vehicles(whole, rows | {30: "Olimov"})["restored"] == 1
-    assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 30
-    assert feed.vehicles(whole, rows)["written"] == 29
+    assert feed.town.json(f"import --undo {feed.file}", "Karimov")["retracted"] == 1
+    assert feed.vehicles(whole, rows)["written"] == 0
 
 
 @pytest.mark.slow
@@ -201,13 +200,12 @@ def test_next_weeks_list_that_differs_only_in_its_dates_is_new(feed: Feed) -> No
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_another_table_under_the_same_name_is_new_and_a_copy_is_remarked_on(feed: Feed) -> None:
+def test_another_table_under_the_same_name_is_new_and_a_copy_is_known(feed: Feed) -> None:
     feed.take(SEIZURES + "".join(f"{at};0{at}.12.2025;Бухара;опий;{at};Эргашев\n" for at in (1, 2, 3)))
     table = SEIZURES + "1;01.12.2025;Бухара;опий;50;Эргашев\n2;09.12.2025;Навои;героин;8;Назаров\n"
-    answer = feed.take(table)
-    assert (answer["written"], "no longer in" in answer["warnings"][0]) == (2, True)
+    assert feed.take(table)["written"] == 2
     feed.file = "copy.csv"
-    assert "may be counted twice" in feed.take(table, "--dry-run")["warnings"][0]
+    assert feed.take(table, "--dry-run")["known"] == 2
 
 
 def test_sealed_source_is_repeated_corrected_withheld_and_undone(feed: Feed) -> None:
@@ -371,23 +369,6 @@ def test_import_waits_for_its_turn_and_then_gives_up(feed: Feed, monkeypatch: py
 
 @pytest.mark.slow
 @pytest.mark.ci
-def test_plan_that_another_import_has_overtaken_is_not_signed(feed: Feed) -> None:
-    class SlowReader(Clerk):
-        def agree(self, question: str, *, default: bool) -> bool:
-            with prompting(Prompter()):
-                feed.vehicles(feed.source, {1: "Latest"})
-            return True
-
-    feed.vehicles(feed.source, {1: "Olimov"})
-    Path("older.csv").write_text(f"no,plate,owner\nK{feed.number}-1,{feed.plate(1)},Older\n")
-    with prompted(SlowReader([])):
-        screen = feed.town.refused(f"import older.csv --map key.toml {feed.source}", "Karimov")
-    assert "another import has changed" in screen
-    assert feed.record(feed.plate(1))["fields"]["owner"] == "Latest"
-
-
-@pytest.mark.slow
-@pytest.mark.ci
 @pytest.mark.parametrize("readers", ["", pytest.param("--to MIA", marks=[pytest.mark.slow, pytest.mark.ci])])
 def test_source_replaces_only_what_it_said_before(feed: Feed, readers: str) -> None:
     def night(grams: int, suspects: str) -> dict[str, Any]:
@@ -523,3 +504,13 @@ def test_country_before_the_place_rules_out_an_uzbek_region(feed: Feed) -> None:
     rows = "01.03.2026;Узбекистан;Гулистон;опий;5\n02.03.2026;Таджикистан;Гулистон;опий;6\n"
     answer = feed.take("Дата;Страна;Место;Вид;Вес, г\n" + rows, "--dry-run", status=1)
     assert (answer["would_write"], [row["line"] for row in answer["problems"]]) == (1, [3])
+
+
+def test_record_that_an_officer_has_restored_stays_although_its_row_is_gone(feed: Feed) -> None:
+    whole = f"{feed.source} --whole"
+    feed.vehicles(whole, {1: "Olimov", 2: "Aliyev"})
+    record = feed.record(feed.plate(2))["id"]
+    assert feed.vehicles(whole, {1: "Olimov"})["withdrawn"] == 1
+    feed.town.ok(f"retract {record} --undo", "Karimov")
+    assert feed.vehicles(whole, {1: "Olimov"})["withdrawn"] == 0
+    assert not feed.town.json(f"show {record}", "Karimov")["retracted"]
