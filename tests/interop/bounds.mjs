@@ -37,9 +37,9 @@ const CASES = {
     const frames = [];
     const send = (_, [name, , frame]) => name === "frame" && frames.push(readFrame(frame).flatMap(([, , , rows]) => rows));
     const node = new LinkedNode("N", ledgerOf(one, charter), charter.network, { now: 0, after() {}, send });
-    node.opened("B", 1, true);
+    node.opened("B", true);
     const wants = one.wanted.map(keyOf).map((key) => [key, 0, node.store.size(hex(key))]);
-    for (const message of [["hello", 1, charter.network, node.store.digest(), 0], ["want", wants]]) node.received("B", Buffer.from(encode(message)));
+    for (const message of [["hello", 2, charter.network, node.store.digest(), 0, { can: [], program: "peer 1.0" }], ["want", wants]]) node.received("B", Buffer.from(encode(message)));
     expect([Buffer.concat(frames.flat()).length, frames.map((rows) => rows.length)], [one.row_bytes, one.frames]);
   },
   answer: (one) => expect(hex(sha256(answerTo(decode(joined(one.message)), numbered(one.heads)) ?? "")), one.sha256),

@@ -39,6 +39,7 @@ from node.app.questions.sending import (
     stated_fields,
 )
 from node.app.reading.reader import open_reading
+from node.app.writing.change import RecordChange
 from node.app.writing.ended_alerts import list_end_steps, may_end
 from node.app.writing.findings import RuleFinding
 from node.app.writing.path import WriteBatch, tell_findings, write_changes
@@ -133,6 +134,7 @@ def send_alert(
         alert["instruction"] = fields.get("instruction") or text or alert.get("instruction")
         change = read_record(session, "alert", stated_fields(**alert), readers=readers)
         change.named_mark_parts, change.kept_ids = named_parts, [*find_ids(sequel.fields)]
+        change = _follow_updated_text(session, sequel, change) if replaces else change
         is_sealed = sequel.follows_sealed or bool(readers)
         kept_ms = find_kept_review_ms(session, sequel.ended, change.fields) if replaces else None
         if replaces and (due_ms := kept_ms or asked_ms(change.fields.get("handling"))):
@@ -145,14 +147,26 @@ def send_alert(
     warnings = _warn_of_unchanged_watches(session, sequel, change.fields) if replaces and is_sealed else []
     written = written.with_notices(*warnings)
     if kept_ms is not None:
-        reason = _("The alert that this one updates was kept until then.")
-        keep_records(session, [written.ids[0].hex()], reason, until=day_of(kept_ms))
+        _keep_update(session, written.ids[0].hex(), kept_ms)
     if cancels or not can_ask():
         return written
     return written.with_notices(
         Notice("", _("to see who has read it: {command}").format(command="hamkor alert list")),
         Notice("", _("to cancel it: {command}").format(command=f"hamkor alert cancel {written.ids[0].hex()[:7]}")),
     )
+
+
+def _follow_updated_text(session: Session, sequel: "_Sequel", update: RecordChange) -> RecordChange:
+    """Ask about the targets that come and go with the text. Without a purpose, that would quote a marked alert."""
+    from node.app.writing.text_targets import follow_text  # imported late: it loads the readers of names
+
+    is_readable = session.purpose() or not any(earlier.marked for earlier in sequel.linked)
+    return follow_text(session, update, sequel.fields) if is_readable and "targets" in update.fields else update
+
+
+def _keep_update(session: Session, update_id: str, until_ms: int) -> None:
+    reason = _("The alert that this one updates was kept until then.")
+    keep_records(session, [update_id], reason, until=day_of(until_ms))
 
 
 def _renew_review_day(handling: Value, stated: Mapping[str, Value]) -> Value:

@@ -1,12 +1,17 @@
 """The case file as a document to print, with the id and signer of each record."""
 
+from collections.abc import Sequence
+
 from ledger.records.handling import strictest
-from node.api.calls.records import FileRow, ShowAnswer
+from node.api.calls.records import FileRow, ShowAnswer, ShowRequest
 from node.api.calls.rows import RecordRow
 from node.api.case_rows import case_status
+from node.api.request import send
 from node.app.cases.case_file import CaseFile
 from node.app.cases.sections import CaseSection, list_sections
+from node.app.core.session import Session
 from node.app.records.show import displayed_fields
+from node.client import Node
 from node.reports.html import escaped, marked_words, section, table, whole_page
 from node.text.formatting import when, who_of
 from node.text.i18n import _, language
@@ -16,7 +21,22 @@ from node.text.summaries import with_protections
 from node.text.tasks import kind_label
 
 
-def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, caveats: list[str], now_ms: int) -> str:
+def list_attached_files(session: Session, node: Node, case_file: CaseFile) -> list[tuple[ShowAnswer, FileRow]]:
+    """Return the files of a case and of its records. Cost: a request for each record."""
+    requests = (ShowRequest(prefix=row["id"], is_unshown=True, **session.purpose()) for row in case_file.records)
+    views = [case_file.case, *case_file.earlier_cases, *filter(None, (send(node, request) for request in requests))]
+    return [(view, file) for view in {view["id"]: view for view in views}.values() for file in view.get("files") or ()]
+
+
+def render_case_file(
+    case_file: CaseFile,
+    attached: Sequence[tuple[ShowAnswer, FileRow]],
+    *,
+    printed_by: str,
+    network: str,
+    caveats: list[str],
+    now_ms: int,
+) -> str:
     """Return a complete HTML page. Every sheet bears the strictest mark of its content.
 
     `caveats` are sentences on what the node could not know or show.
@@ -29,7 +49,6 @@ def render_case_file(case_file: CaseFile, *, printed_by: str, network: str, cave
     unmasked_rows = [
         row for row in (*rows.values(), *(event.row for event in case_file.events)) if not row.get("masked")
     ]
-    attached = [(row, file) for row in (case, *case_file.earlier_cases) for file in row.get("files") or ()]
     is_sealed = any(row.get("sealed") for row in unmasked_rows) or any(file.get("sealed") for _row, file in attached)
     mark = marked_words(strictest(*(row["marked"] for row in unmasked_rows)), sealed=is_sealed, translate=_)
     fields = displayed_fields(case) | {"status": code_label("status", case_status(case))}

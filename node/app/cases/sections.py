@@ -14,7 +14,7 @@ from node.app.subjects.events import RecordEvent, describe_event
 from node.text.cut_list import CutList, cut_list
 from node.text.i18n import _
 from node.text.labels import label, page_lines, value_text
-from node.text.record_state import sender_name, state_word
+from node.text.record_state import describe_foreign_sequel, sender_name, state_word
 from node.text.summaries import describe_comparison, list_protections, row_text, with_protections
 from node.text.tasks import describe_officer, is_task
 from protocol.own_fields import OWN
@@ -111,5 +111,5 @@ def _associate_line(associate: Associate) -> CaseLine:
 
 def _describe_alert(alert: CaseAlert) -> str:
     is_doubtful = alert.get("wanted") == "possibly_wanted"
-    text = with_protections(alert, row_text(alert))
+    text = " · ".join([*describe_foreign_sequel(alert), with_protections(alert, row_text(alert))])
     return f"{text} [{describe_comparison(alert)}]" if is_doubtful else text

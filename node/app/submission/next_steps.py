@@ -92,7 +92,7 @@ def start_from_record(
     subjects += [(subject.kind, subject.text) for subject in stopped if subject is not None]
     texts = _subject_texts(type_name, subjects) | _handling_texts(fields)
     if places := [place for stop in stops for place in names(stop["fields"].get("place"))]:
-        texts["place"] = places[-1:]
+        texts["place"] = places[:1]  # as its time
     if stops:
         texts["seized_at"] = [written(_stopped_ms(stops[0]))]
     if any(stop["marked"] for stop in stops):

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Final
 
+from ledger.records.exhibit_accounts import MISSING
 from node.api.calls.exhibits import CustodyRequest, ExhibitRow
 from node.api.request import send
 from node.api.row_duties import holder, pending_gives
@@ -30,6 +31,15 @@ def _list_cells(exhibit: ExhibitRow) -> dict[str, str]:
         "seal_no": condition.seal_no,
         "net_mass_g": condition.mass_g,
         "given_to": " ".join(str(give.get("to", "")) for give in pending_gives(exhibit)),
-        "gone": str(exhibit["gone"]["what"]) if "gone" in exhibit else "",
+        "gone": _name_absence(exhibit),
         "alarms": "; ".join(list_alarms(exhibit)),
     }
+
+
+def _name_absence(exhibit: ExhibitRow) -> str:
+    """Return how an exhibit is gone for good, or that it is missing and nobody has handled it since; else ""."""
+    if "gone" in exhibit:
+        return str(exhibit["gone"]["what"])
+    handled_ms = max((move["take"]["time_ms"] for move in exhibit["moves"] if move["take"]), default=0)
+    latest = max(exhibit.get("accounts", ()), key=lambda account: account["time_ms"], default=None)
+    return str(latest["what"]) if latest and latest["what"] in MISSING and latest["time_ms"] >= handled_ms else ""

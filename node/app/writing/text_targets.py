@@ -10,6 +10,7 @@ from node.app.core.session import Session
 from node.app.writing.change import RecordChange
 from node.app.writing.read import with_assigned, with_record_fields
 from node.text.i18n import _
+from node.text.labels import label
 from node.text.notices import Notice
 from node.text.targets import describe_target
 from protocol import list_limits
@@ -22,6 +23,7 @@ def follow_text(session: Session, alert: RecordChange, earlier: Mapping[str, Val
 
     `earlier` has the fields that an update or a correction replaces. What their text named too was declined then.
     """
+    alert = _follow_removed_targets(session, alert, earlier)
     targets = names(alert.after.get("targets"))
     named, named_before = _list_named(alert.after), _list_named(earlier)
     new = [name for name in named if not is_meant_target(name, [*targets, *named_before])]
@@ -38,6 +40,23 @@ def follow_text(session: Session, alert: RecordChange, earlier: Mapping[str, Val
     if wanted or alert.step:
         return with_assigned(alert, {"targets": wanted or None})
     return with_record_fields(alert, {name: value for name, value in alert.fields.items() if name != "targets"})
+
+
+def _follow_removed_targets(session: Session, alert: RecordChange, earlier: Mapping[str, Value]) -> RecordChange:
+    """Let the person correct a text that still names a target which is taken out."""
+    kept = names(alert.after.get("targets"))
+    for field in ("headline", "instruction"):
+        named = [name for name in _list_named({field: alert.after.get(field)}) if not is_meant_target(name, kept)]
+        if not (stale := [target for target in names(earlier.get("targets")) if _is_among(target, named)]):
+            continue
+        text = _("The text still names «{name}», which is no longer a target.").format(name=", ".join(stale))
+        if not accepts(
+            session, QuestionKind.OFFER, YesOrNo(f"{text} {_('Correct the text?')}", _("Edit it")), default=True
+        ):
+            notify(Notice(text, kind="target"))
+        elif corrected := ask_text(label(field), str(alert.after[field])).strip():
+            alert = with_assigned(alert, {field: corrected})
+    return alert
 
 
 def _list_named(alert: Mapping[str, Value]) -> list[str]:

@@ -48,7 +48,7 @@ def print_audit(found: Mapping[str, Any], network: str, explanation: Sequence[st
         elif part.report["faults"] or part.report["notes"]:
             say(_("Comparison of the sources:"))
         for title, findings, count in finding_sections(part.report):
-            say(f"\n{title}: {count}")
+            say(f"\n{_('missing from this copy') if 'behind_ms' in part.report else title}: {count}")
             _print_findings(findings)
         say()
     if "sources" in found:

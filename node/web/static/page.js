@@ -63,6 +63,8 @@ const KEYS = { "/": search, F2: search, F4: () => location.assign("/new/seizure"
 
 addEventListener("keydown", event => {
   if (event.key === "Escape") closeMenus(null);
+  const printButton = document.querySelector("#viewer[open] [type=button]:not([hidden])");
+  if (printButton && event.code === "KeyP" && (event.ctrlKey || event.metaKey)) return event.preventDefault(), printButton.click();
   const isText = event.key === "/" && event.target.matches("input, textarea");
   if (!KEYS[event.key] || isText || event.altKey || event.ctrlKey || !document.querySelector("#search")) return;
   event.preventDefault();

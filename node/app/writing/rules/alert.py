@@ -22,7 +22,7 @@ from node.app.writing.returning import ask_what_returns
 from node.app.writing.rules.addressed import AddressedRules
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
-from node.text.notices import Notice
+from node.text.notices import Notice, notice_of
 from node.text.record_state import describe_remaining_update, name_reviving_command, stays_ended_notice
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -30,6 +30,7 @@ from protocol.field_meanings import texts_holding
 from protocol.limits import NEVER_MS
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
+_TEXT_FIELDS: Final = ("instruction", "headline")
 _SEQUEL_COMMANDS: Final = {"update": "hamkor alert send --update ID", "cancel": "hamkor alert cancel ID"}
 _PART_OF_NAME: Final = re.compile(r"[^\W\d]\D{2}")  # even "Li Bo" has this, but a plate such as 01A111BC does not
 
@@ -139,27 +140,18 @@ class AlertRules(AddressedRules):
         return months_of(send(self.session, ReviewRequest(agency=self.agency, limit=1)), self.agency, "alert")
 
     def _with_named_targets(self, change: RecordChange) -> RecordChange:
-        if change.is_imported or change.position or (earlier := self._find_earlier_text(change)) is None:
+        """An update is asked about before its own summary, in `node/app/alerts/alerts.py`."""
+        if (target := change.target) is None:
+            can_follow = change.fields.get("kind") == "alert"
+        else:
+            is_settled = not (target.is_masked or target.cause or "targets" in target.conflicting)
+            is_altered = change.step == "amend" and change.alters(*_TEXT_FIELDS, "targets")
+            can_follow = is_settled and is_altered and change.after.get("kind") != "cancel"
+        if change.is_imported or change.position or not can_follow:
             return change
         from node.app.writing.text_targets import follow_text  # imported late: see `explain_targets`
 
-        return follow_text(self.session, change, earlier)
-
-    def _find_earlier_text(self, change: RecordChange) -> Mapping[str, Value] | None:
-        """Return the fields whose text a change replaces; {} for a first text; None if its targets cannot follow."""
-        if (target := change.target) is not None:
-            is_text = change.step == "amend" and change.alters("instruction", "headline")
-            is_settled = not (target.is_masked or target.cause or "targets" in target.conflicting)
-            return change.before if is_text and is_settled and change.after.get("kind") != "cancel" else None
-        if change.fields.get("kind") != "update":
-            return {} if change.fields.get("kind") == "alert" else None
-        if "targets" not in change.fields:
-            return None
-        replaced_ids = [str(link["to"]) for link in change.new_links if link.get("relation") == "updates"]
-        try:
-            return target_of(self.session, replaced_ids[0], "alert").values if replaced_ids else {}
-        except HamkorError:  # see `_check_sequel`
-            return {}
+        return follow_text(self.session, change, change.before)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
         is_typed = not (change.step or change.is_imported or change.position)
@@ -189,6 +181,8 @@ class AlertRules(AddressedRules):
             text = _("With this, alert {id} is in force again.") if is_in_force else _("This ends alert {id}.")
             yield RuleFinding(Notice(text.format(id=target.short), is_alarm=True))
         altered = [name for name in _REACH_FIELDS if change.alters(name) and name not in target.conflicting]
+        if cause == "replaced" and not altered and change.alters(*_TEXT_FIELDS):
+            yield RuleFinding(notice_of(_replaced_error(target)), QuestionKind.NOT_WANTED)
         if is_in_force or not altered:
             return
         if cause == "replaced":

@@ -73,7 +73,13 @@ class RequestRules(AddressedRules):
         return [id_ for state in states if [state["unit"]] == own_units for id_ in state["answers"] if id_]
 
     def complete(self, changes: list[RecordChange]) -> list[RecordChange]:
-        return [*map(self._name_replaced, super().complete(changes))]
+        completed = [*map(self._name_replaced, super().complete(changes))]
+        match changes:
+            case [change] if change.target and change.target.agency == self.agency and not change.is_imported:
+                from node.app.writing.sister_tasks import offer_for_sister_tasks  # imported late: few tasks change
+
+                completed += offer_for_sister_tasks(self.session, change, change.target)
+        return completed
 
     def _name_replaced(self, change: RecordChange) -> RecordChange:
         replaced_ids = self._list_replaced(change)

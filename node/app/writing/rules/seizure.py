@@ -24,6 +24,7 @@ from protocol.zone import local
 
 if TYPE_CHECKING:
     from node.api.calls.records import ShowAnswer
+    from node.api.calls.search import SearchMatch
     from node.app.writing.duplicates import TwinCheck
     from node.app.writing.joint_reports import LinkedReports
 
@@ -43,6 +44,8 @@ class SeizureRules(Rules):
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
             yield from note_stated_masses(change)
+            if not change.is_imported and _list_substances(change.before) - _list_substances(change.after):
+                yield from self._ask_to_check_exhibits(change.target.record.hex())
             if (counted := self._find_counted_instead(change)) is not None:
                 from node.app.writing.second_reports import not_counted_notice  # imported late: few reports are joined
 
@@ -50,15 +53,24 @@ class SeizureRules(Rules):
 
     def _warn_of_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
         """A second report of one seizure is often retracted, and its exhibits then belong to the other."""
-        from node.app.case_contents.exhibits import find_own_exhibits  # imported late: few seizures are retracted
+        text = _("Exhibit {id} names this seizure. Its results are shown with no other, until you correct that.")
+        for row in self._find_exhibits(seizure_id):
+            command = f"hamkor fix {row['short']} record=SEIZURE"
+            yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
+
+    def _ask_to_check_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
+        """The form of an exhibit proposes its seizure's drug. What lies in the bag is for its holder to say."""
+        text = _("Exhibit {id} keeps its description. If that names the wrong drug, correct it too.")
+        for row in self._find_exhibits(seizure_id):
+            command = f"hamkor fix {row['short']} object=TEXT"
+            yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
+
+    def _find_exhibits(self, seizure_id: str) -> "list[SearchMatch]":
+        from node.app.case_contents.exhibits import find_own_exhibits  # imported late: few changes concern them
         from node.app.reading.reader import open_reading
 
         with open_reading(self.session) as node, node.coverage.unchanged():
-            exhibits = find_own_exhibits(self.session, node, [seizure_id])
-        text = _("Exhibit {id} names this seizure. Its results are shown with no other, until you correct that.")
-        for row in exhibits:
-            command = f"hamkor fix {row['short']} record=SEIZURE"
-            yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
+            return find_own_exhibits(self.session, node, [seizure_id])
 
     def _doubt_future_time(self, change: RecordChange) -> Iterator[RuleFinding]:
         """Yield a question about a time that has not come yet, such as «сегодня 23:40» typed after midnight."""
@@ -155,3 +167,10 @@ class SeizureRules(Rules):
         ]
         known_ids += [slot.rpartition(":")[2] for slot in target.members or () if slot.startswith(LINK)]
         return {**change.after, "links": [{"to": other} for other in dict.fromkeys(known_ids)]}
+
+
+def _list_substances(seizure: Mapping[str, Value]) -> set[str]:
+    items = seizure.get("items")
+    return (
+        {str(item.get("substance")) for item in items if isinstance(item, dict)} if isinstance(items, list) else set()
+    )

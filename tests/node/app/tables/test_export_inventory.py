@@ -45,3 +45,11 @@ def test_export_warns_of_what_may_be_counted_twice(town):
         town.ok(f"same {first} {second} --yes", name)
     said = export(town, "type:seizure")[1]
     assert ("second reports of a joint seizure: 1" in said, "counted twice" in said) == (True, False)
+
+
+def test_lost_exhibit_says_so_until_it_is_handled_again(town):
+    bag = Bag(town)
+    bag.do("Karimov", "record", "--what lost")
+    assert export(town, "type:evidence")[0][bag.id]["custody.gone"] == "lost"
+    bag.do("Karimov", "record", "--what weighed --seal A1 --mass 1000 --allow custody")
+    assert export(town, "type:evidence")[0][bag.id]["custody.gone"] == ""

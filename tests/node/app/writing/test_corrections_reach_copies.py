@@ -4,7 +4,8 @@ import pytest
 
 from node.app.forms.words_beside import follow_corrected_values
 from node.text.record_state import describe_earlier_alerts, describe_foreign_sequel
-from tests.support.clerk import saying
+from tests.support.clerk import Clerk, saying
+from tests.support.sealed_town import prompted
 from tests.support.writing_officers import KARIMOV, town
 
 __all__ = ["town"]
@@ -96,7 +97,48 @@ def test_task_is_called_off_for_all_its_units_unless_she_says_no(town, answer, o
 
 def test_script_calls_off_what_it_names_and_hears_of_the_rest(town):
     tasks = give_tasks(town, "Watch the bridge")
-    assert f"It stays open there: {tasks[1][:7]}" in " ".join(
+    assert f"It stays as it is there: {tasks[1][:7]}" in " ".join(
         town.ok(f"retract {tasks[0]} no --yes", "Karimov").split()
     )
     assert list_retracted(town, tasks) == [True, False]
+
+
+@pytest.mark.parametrize("options", ["", "--sealed"])
+def test_correction_calling_off_and_restoration_reach_all_units_of_a_task(town, options):
+    tasks = give_tasks(town, f"Post at Boysun {options}x", options)
+    with saying("yes"):
+        town.ok(f"fix {tasks[0]} question='Post at Denov'", "Karimov")
+    assert town.json(f"show {tasks[1]}", "Karimov")["fields"]["question"] == "Post at Denov"
+    with saying("no"):
+        town.ok(f"fix {tasks[0]} question='Post at Termez'", "Karimov")
+    for words, is_retracted in ((f"'over {options}x' --keep-text", True), ("--undo", False)):
+        with saying("yes") as questions:
+            town.ok(f"retract {tasks[0]} {words}", "Karimov")
+        assert ("given to sss-hq" in questions[0], list_retracted(town, tasks)) == (True, [is_retracted] * 2)
+
+
+def test_correction_of_a_target_offers_the_text_that_still_names_it(town):
+    alert, clerk = send_alert(f"Stop {OLD}", OLD), Clerk(["yes"])
+    clerk.ask_text = lambda _question, initial: initial.replace(OLD, NEW)
+    with prompted(clerk):
+        town.ok(f"fix {alert} targets={NEW}", "Karimov")
+    assert town.json(f"show {alert}", "Karimov")["fields"]["instruction"] == f"Stop {NEW}"
+    assert f"still names «{NEW}»" in " ".join(town.ok(f"fix {alert} targets={OTHER} --yes", "Karimov").split())
+
+
+def test_update_asks_about_its_targets_before_it_is_confirmed_and_says_what_it_adds(town):
+    alert = send_alert("Stop it.", OLD)
+    with saying("yes") as questions:
+        printed = town.ok(f"alert send --update {alert} 'Stop it. And {NEW} too'", "Karimov")
+    assert (NEW in questions[0], printed.partition("This replaces")[2].count(NEW) > 1) == (True, True), printed
+    [update] = town.json(f"show {alert}", "Karimov")["followed_by"]
+    lines = describe_earlier_alerts(town.json(f"show {update['id']}", "Karimov"))
+    assert lines == [f"added: And {NEW} too", f"now wanted too: {NEW}"], printed
+    assert "--allow not-wanted" in town.refused(f"fix {alert} instruction=Other --yes", "Karimov")
+
+
+def test_correction_of_the_drug_names_the_exhibits(town):
+    seizure = town.json("add seizure seized_at=now region=UZ-SU items='heroin 5 g powder' --yes", "Karimov")["ids"][0]
+    exhibit = town.json(f"add evidence exhibit_no=D-1 object=heroin record={seizure} --yes", "Karimov")["ids"][0]
+    assert exhibit[:7] not in town.ok(f"fix {seizure} items='heroin 6 g powder' --yes", "Karimov")
+    assert f"hamkor fix {exhibit[:7]}" in town.ok(f"fix {seizure} items='opium 6 g powder' --yes", "Karimov")
