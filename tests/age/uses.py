@@ -48,7 +48,7 @@ _READING = {
     "find": PLATE,
     "show": "{alert}",
     "history": "{alert}",
-    "report": f"since:2026 -o {OUTPUT}",
+    "report": f"since:2026 -o {OUTPUT} {WHY}",
     "export": f"{OUTPUT} {WHY}",
     "as-of": "mia-hq {checkpoint} stats",
     "prove": f"{{seizure}} -o {OUTPUT}",
@@ -58,7 +58,7 @@ _READING = {
     "who": "Karimov",
     "log": "",
     "handover": "",
-    "stats": "",
+    "stats": WHY,
 }
 _INVITE = Use(f"invite -o {OUTPUT}")
 _CARD = Use("officer new --name Nazarov --agency mia --unit mia-hq -o Nazarov.key", has_passphrase=True)

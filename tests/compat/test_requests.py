@@ -104,7 +104,8 @@ ARGUMENTS = {
 # A program that imports must be restarted, as the changelog says. The last two served only nodes before 0.8.0.
 REPLACED = {"imported", "imported_by_0_1", "imported_records", "import_notes", "sealed_records", "plain_records"}
 NEED_MORE = {"signed", "void"}  # asked without what they need, so both must refuse alike
-VARYING = {"now_ms", "free_bytes", "disk", "program", "programs"}
+VARYING = {"now_ms", "free_bytes", "room_bytes", "disk", "program", "programs"}
+VARYING |= {"is_cut", "has_all_counts"}  # the release sent these constants for older programs, and read neither
 REWORDED_NOTES = {  # patterns of the release's sentences about entries, and today's wording
     "says who reads a compartment": "defines who can read a compartment",
     "changes who reads a compartment": "changes who can read a compartment",

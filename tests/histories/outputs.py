@@ -171,16 +171,21 @@ def check_states(outputs):
         assert record.is_gone or record.is_sealed or bool(mark) == record.is_marked
 
 
-def expect_states(outputs, rows, name):
-    """Compare the rows, by id, with the current state of all records."""
+def list_exported(records):
+    return [record for record in records if record.status != "retracted"]
+
+
+def expect_states(outputs, rows, name, select=list):
+    """Compare the rows, by id, with the current state of the records."""
     view = outputs.view
+    records = select(view.present)
     present = [row for row in rows.values() if row["status"] != "gone"]
     outputs.expect_current([row["fields"] for row in present], name)
-    for record, row in outputs.expect_rows(present, view.present, name):
+    for record, row in outputs.expect_rows(present, records, name):
         outputs.expect_fields(record, row["fields"], name, has_conflicts=True)
         assert row.get("counted_as", "") == view.counted_as.get(record.id, ""), (name, record.id)
         assert set(row["tags"]) == record.members("tag:"), (name, record.id)
-    assert {row["id"]: row["status"] for row in present} == {record.id: record.status for record in view.present}, name
+    assert {row["id"]: row["status"] for row in present} == {record.id: record.status for record in records}, name
 
 
 # -- searches and figures -----------------------------------------------------------------------------
@@ -490,12 +495,14 @@ def _read_workbook(path):
 
 def check_jsonl(outputs, text):
     rows = [json.loads(line) for line in text.splitlines()]
-    expect_states(outputs, {row["id"]: row | {"status": row["record_state"] or "masked"} for row in rows}, "jsonl")
+    expect_states(
+        outputs, {row["id"]: row | {"status": row["record_state"] or "masked"} for row in rows}, "jsonl", list_exported
+    )
 
 
 def check_geojson(outputs, text):
     features = {feature["id"]: feature["properties"] for feature in json.loads(text)["features"]}
-    records = [record for record in outputs.view.shown if record.type in ("seizure", "operation")]
+    records = [record for record in list_exported(outputs.view.shown) if record.type in ("seizure", "operation")]
     assert features.keys() == {record.id for record in records}
     for record in records:
         outputs.expect_fields(record, features[record.id], "geojson", has_conflicts=True)
@@ -506,8 +513,8 @@ def check_geojson(outputs, text):
 def check_table(outputs, table):
     """The last columns have the state. Whoever adds up the seizures that count gets the figures of `stats`."""
     view, lines = outputs.view, [line for line in table[1:] if any(line)]
-    assert len(lines) == len(view.present)
-    for record in view.shown:
+    assert len(lines) == len(list_exported(view.present))
+    for record in list_exported(view.shown):
         [line] = [line for line in lines if record.id[:10] in str(line[0])]
         assert stems(record.certain_words) <= words_of(line), record.id
         counted_as = view.counted_as.get(record.id, "")
@@ -549,7 +556,9 @@ def check_plain_export(outputs):
     )
     sealed_count = sum(record.is_sealed for record in outputs.view.present)
     assert (status, json.loads(out)["sealed_left_out"]) == (0, sealed_count)
-    assert len(Path("table").read_text().splitlines()) == len(outputs.view.present) - sealed_count
+    assert len(Path("table").read_text().splitlines()) == sum(
+        not one.is_sealed for one in list_exported(outputs.view.present)
+    )
 
 
 EXPORT_CHECKS = {

@@ -233,7 +233,7 @@ def compare_library(query, purpose, statistics):
     rows, name = client.find(f"type:seizure {words}"), f"the library, {query} {purpose}"
     totals = add_up([items_of(row["fields"]) for row in list_counting(rows, "status")], query)
     yield from compare(name, totals, statistics, rows.doubts.get("unreviewed", 0))
-    grams = {row["key"]: row["mass_g"] for row in client.stats(words)}
+    grams = {row["key"]: row["mass_g"] for row in client.stats(words, allow="without-marked")}
     yield from compare(f"{name}, its statistics", +Counter(seizures=statistics["seizures"], **grams), statistics, 0)
 
 
