@@ -23,6 +23,7 @@ DIFFERENCES = {
         "hit": (9, "no alert in force makes it a hit, and the desk is stopped"),
         "fix": (2, "a lapsed alert gets no further target"),
         "review": (0, "the alerts are due"),
+        "review terms": (2, "the shorter term would close old records at once"),
         "review due": (0, "the alerts are due"),
     },
 }

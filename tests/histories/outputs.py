@@ -556,9 +556,9 @@ def check_plain_export(outputs):
     )
     sealed_count = sum(record.is_sealed for record in outputs.view.present)
     assert (status, json.loads(out)["sealed_left_out"]) == (0, sealed_count)
-    assert len(Path("table").read_text().splitlines()) == sum(
-        not one.is_sealed for one in list_exported(outputs.view.present)
-    )
+    plain = [record for record in outputs.view.present if not record.is_sealed]
+    listed = [record for record in plain if record.is_marked or not record.is_retracted]  # a mark hides the state too
+    assert len(Path("table").read_text().splitlines()) == len(listed)
 
 
 EXPORT_CHECKS = {

@@ -117,10 +117,15 @@ def test_the_mirror_equals_the_export_after_kills_corrections_a_revocation_and_a
     def expect_equal():
         wait_for_the_feed()
         subprocess.run(mirror, env=ENVIRONMENT, check=True)
-        office.ok(0, "export", tmp_path / "all.jsonl", "--format=jsonl", "--sealed", "--why=to compare")
+        lines = []
+        for words in ((), ("status:retracted",)):
+            path = tmp_path / f"export-{len(words)}.jsonl"
+            office.ok(0, "export", path, *words, "--format=jsonl", "--sealed", "--why=to compare")
+            lines += path.read_text().splitlines()
+            path.unlink()
         exported = {
             row["id"]: (row["type"], row["record_state"], row["counted_as"], row["fields"])
-            for row in map(json.loads, (tmp_path / "all.jsonl").read_text().splitlines())
+            for row in map(json.loads, lines)
         }
         rows = select(database, "SELECT id, type, status, coalesce(counted_as, ''), fields FROM records")
         assert {row[0]: (*row[1:4], json.loads(row[4])) for row in rows} == exported

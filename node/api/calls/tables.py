@@ -5,6 +5,7 @@ from typing import Annotated, Literal, NotRequired, Required, TypedDict
 
 from keys.errors import LocalError
 from node.api.arguments import AnyText
+from node.api.calls.rows import Fields, FieldValue
 from node.api.request import NodeRequest
 from node.api.table import NO_RECORDS, WRITER_DECRYPTS, RequestSpec
 from protocol.codec import Value
@@ -54,9 +55,9 @@ class ImportedRecordRow(TypedDict, total=False):
     is_named: bool  # somebody has given the register that name
     key: str
     digest: bytes  # the `row_digest` of its present content
-    handling: Value
+    handling: FieldValue
     tags: list[str]
-    fields: dict[str, Value]  # only on request
+    fields: Fields  # only on request
 
 
 class ImportedRowsRequest(NodeRequest[list[ImportedRecordRow]]):

@@ -162,7 +162,7 @@ def test_what_is_written_is_found_shown_and_followed(office: Office) -> None:
     office.ok("step", hits[0]["short"], "ack")
     office.ok("step", hits[0]["short"], "reply", "answer=A. Karimov")
     shown = office.ok("show", hits[0]["short"])
-    assert [step["type"] for step in shown["steps"]] == ["ack", "reply"]  # type: ignore[attr-defined]
+    assert [step["type"] for step in shown["steps"] if step["type"] not in ("receipt", "read")] == ["ack", "reply"]
     _, page, _ = office.run("show", hits[0]["short"])
     assert "A. Karimov" in page
     assert "\x1b" not in page

@@ -73,7 +73,7 @@ def test_handover_has_the_seal_under_which_the_unit_took_an_exhibit(units: Units
     units.write("tosheva", "evidence", "give", exhibit, "--to=oct", "--seal=C3", "--mass=300")
     held = text_of(window.get("/handover")).partition("exhibits held")[2].partition("what changed")[0]
     assert re.search("seal B2, 308 g .* NOT TAKEN YET · seal C3, 300 g", held)
-    assert "A1" not in held
+    assert ("seal A1" not in held, "recorded A1, now B2" in held) == (True, True)
 
 
 def test_overlap_comes_before_alerts_and_ended_ones_are_folded(units: Units, window: Window) -> None:

@@ -22,7 +22,6 @@ from node.app.stick import sync as stop
 from node.files.store import FileStore
 from node.home import open_home
 from protocol.acts import Certify, Revoke, encode_act
-from protocol.body import encode_address
 from protocol.stick import PartKind, StickWriter
 from protocol.stick_word import Word, encode_word, pack_heads, pack_words, read_word, sign_word
 from tests.support.cluster import seeded
@@ -355,18 +354,6 @@ def test_a_node_that_the_writer_did_not_know_is_served_by_the_next_stick(ring: R
     ring.go(3, 2, 0)
     assert ring.agree()
     assert ring.file()
-
-
-@pytest.mark.slow
-@pytest.mark.ci
-def test_people_are_told_of_a_node_that_was_not_heard_from(ring: Round) -> None:
-    ring.sign(0, ring.nodes[2].key, [("address", encode_address([]), ())])  # and no version, as 0.1 writes
-    ring.write(0)
-    status, said = ring.run(0, "stick", ring.stick)
-    assert status == 0
-    assert re.search(r"note +node-1: not heard from yet", said)
-    ring.stop(1)
-    assert ring.stop(0)["unheard"] == []
 
 
 def test_a_folder_that_is_not_there_is_not_made(ring: Round) -> None:

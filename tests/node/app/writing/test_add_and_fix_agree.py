@@ -142,7 +142,7 @@ def test_a_script_gets_the_same_state_warnings_and_refusals(town, type_name):
     for name, value, added, fixed, is_same in compare(town, type_name, is_person=False):
         if (name, value) in (ENDINGS if type_name == "alert" else ()):
             continue
-        if type_name == "alert" and name in ("headline", "targets") and value.strip() == "Yangi matn":
+        if type_name == "alert" and name in ("headline", "targets") and value.strip() in ("Yangi matn", ""):
             assert added[:2] == fixed[:2]  # only the notices differ: a correction speaks of what the text named before
         elif type_name == "seizure" and name in ("phones", "vehicles") and fixed[0]:
             assert value in added[1]["narrative"]  # nothing that is doubted about them stops a new seizure
@@ -163,7 +163,8 @@ def test_a_person_gets_the_same_state_and_refusals(town, type_name):
         if not is_same and added[:2] != fixed[:2]
     }
     offered = ("targets", BY_KIND["text"][0])  # only a new alert is offered the plate in its text instead
-    assert differences == ({*ENDINGS, offered} if type_name == "alert" else set())
+    dropped = ("headline", BY_KIND["text"][0])  # only a correction has a target that its text no longer names
+    assert differences == ({*ENDINGS, offered, dropped} if type_name == "alert" else set())
 
 
 @pytest.mark.parametrize(("name", "command"), [("tags=konvoy", "hamkor tag"), ("links=abcdef0", "hamkor link")])

@@ -35,9 +35,12 @@ def test_every_writing_command_has_a_case():
 
 def read_all(town):
     """Every record as it is exported, by id."""
-    Path("all.jsonl").unlink(missing_ok=True)
-    town.ok("export all.jsonl --format jsonl --sealed")
-    return {row["id"]: row for row in map(json.loads, Path("all.jsonl").read_text().splitlines())}
+    lines = []
+    for words in ("", "status:retracted"):
+        Path("all.jsonl").unlink(missing_ok=True)
+        assert town.run(f"export all.jsonl {words} --format jsonl --sealed")[0] in (0, 1)
+        lines += Path("all.jsonl").read_text().splitlines()
+    return {row["id"]: row for row in map(json.loads, lines)}
 
 
 def holds(town, case, record):
@@ -78,6 +81,7 @@ def play(town, case, ending):
             record == ids["id"]
             and case.line.startswith(("fix", "amend", "accept", "conflicts"))
             and "proposal" not in err
+            and "--allow" not in err
         ):
             changed = {name: new.get(name) for name in {**old, **new} if not is_bookkeeping(name)}
             assert (

@@ -137,7 +137,7 @@ def test_audit_of_an_older_backup_says_what_to_run_and_still_fails(network: Netw
     network.text("--home", "scc", "copy", "old copy")
     network.write("tosheva", "add", "case", "title=Route")
     status, printed, _error = network.shell.here("audit", "old copy", "scc", "--charter", "charter", "--html", "a.html")
-    explanation = printed.partition("all together: FAULTY\n")[2]
+    explanation = printed.partition("all together: BEHIND: old copy ")[2]
     assert status == 1
     assert all(text in explanation for text in ("old copy lacks 1", "For a backup this is normal", "lost or withheld"))
     assert "For a backup this is normal" in (network.folder / "a.html").read_text()

@@ -4,6 +4,7 @@ import csv
 import io
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -347,7 +348,7 @@ def test_readdressed_request_gets_its_receipt_and_deadline(office: Office) -> No
 @pytest.mark.ci
 def test_request_runs_on_its_clock_from_receipt_to_answer(office: Office) -> None:
     request = office.write(0, "rfi", "new", "--to", "unit-1", "--urgency", "urgent", "Whose", "truck?", by=0)
-    until(lambda: "open" in office.ok(0, "rfi", "list"), 20, "node-1 says that it has it")
+    until(lambda: re.search("left.*Whose truck", office.ok(0, "rfi", "due")), 20, "node-1 says that it has it")
     line = next(line for line in office.ok(0, "rfi", "due").splitlines() if "Whose truck?" in line)
     assert "7 h 59 min left" in line
     office.both(office.write(1, "rfi", "ack", request, by=1))

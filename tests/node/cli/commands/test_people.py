@@ -134,7 +134,7 @@ def test_certify_shows_the_erasure_that_would_lapse_and_what_stays_readable(town
         True,
     )
     assert [town.json(f"erased {text}")["state"] for text in (closed, erased)] == ["kept", "erased"]
-    assert f"count again: {closed[:10]}" in town.ok("certify Karimov.card --role coordinator", "mia")
+    assert f"count again: {closed[:10]}" in town.ok("certify Karimov.card --role coordinator --allow void", "mia")
     later = write(town, "add case title=Source --to Karimov --yes", "Karimov")
     assert [unit_of(town, record, "Karimov") for record in (secret, shared, later)] == ["mia-hq", "mia-hq", "imt-4"]
     assert town.ok("find informant unit:mia-hq --format ids", "Karimov").startswith(secret[:7])

@@ -133,7 +133,7 @@ def test_an_exhibit_is_compared_by_meaning_and_given_only_by_its_holder(office: 
     assert (status, ": given " in err + office.ok(0, "evidence", "list")) == (0, False)
     assert "unit-1 (officer 1) holds" in office.run(0, *give, by=0)[2]
     assert office.run(0, "step", exhibit, "give", "to=lab", "seal_no=1", "net_mass_g=1", by=0)[0] == 2
-    office.ok(0, *give, by=1)
+    office.ok(0, *give, "--to=unit-0", by=1)
     err = office.run(0, "evidence", "take", exhibit, "--seal=A 004412", "--mass=2338,5", by=0)[2]
     assert ("the seal differs" in err, "12.0 g LESS" in err) == (True, True)
 

@@ -90,7 +90,7 @@ def test_correction_of_a_replaced_alert_is_sent_to_its_update_unless_it_settles_
         f"correct the alert that replaces it: hamkor fix {update[:7]}"
     )
     assert KARIMOV.check_fix(alert, targets=["01A222BC"]) == [note, refusal]
-    assert KARIMOV.check_fix(alert, instruction="Follow") == [note]
+    assert KARIMOV.check_fix(alert, instruction="Follow")[1].startswith(refusal.replace("refusal", "doubt"))
     assert KARIMOV.check_fix(alert, valid_until="2098-01-01 10:00") == [note]
 
 
