@@ -53,3 +53,8 @@ def test_lost_exhibit_says_so_until_it_is_handled_again(town):
     assert export(town, "type:evidence")[0][bag.id]["custody.gone"] == "lost"
     bag.do("Karimov", "record", "--what weighed --seal A1 --mass 1000 --allow custody")
     assert export(town, "type:evidence")[0][bag.id]["custody.gone"] == ""
+
+
+def test_export_of_all_types_has_the_custody_too(town):
+    bag = Bag(town)
+    assert export(town, "")[0][bag.id]["custody.holder"] == "mia-hq"

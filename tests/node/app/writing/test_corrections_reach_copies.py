@@ -3,6 +3,7 @@
 import pytest
 
 from node.app.forms.words_beside import follow_corrected_values
+from node.app.submission.next_steps import start_from_record
 from node.text.record_state import describe_earlier_alerts, describe_foreign_sequel
 from tests.support.clerk import Clerk, saying
 from tests.support.sealed_town import prompted
@@ -142,3 +143,30 @@ def test_correction_of_the_drug_names_the_exhibits(town):
     exhibit = town.json(f"add evidence exhibit_no=D-1 object=heroin record={seizure} --yes", "Karimov")["ids"][0]
     assert exhibit[:7] not in town.ok(f"fix {seizure} items='heroin 6 g powder' --yes", "Karimov")
     assert f"hamkor fix {exhibit[:7]}" in town.ok(f"fix {seizure} items='opium 6 g powder' --yes", "Karimov")
+
+
+def test_update_with_another_text_quotes_the_earlier_one(town):
+    update = town.json(f"alert send --update {send_alert('Stop it', OLD)} --yes '- Let it pass'", "Karimov")["ids"][0]
+    assert describe_earlier_alerts(town.json(f"show {update}", "Karimov")) == [f"earlier text: Stop it ({OLD})"]
+
+
+def test_correction_that_names_nothing_new_says_nothing_of_targets(town):
+    said = town.ok(f"fix {send_alert('Stop it', OLD)} instruction='Stop it now' --yes", "Karimov")
+    assert "Only in the text" not in said
+
+
+def test_only_calling_off_is_called_so(town):
+    tasks = give_tasks(town, "Post at Qarshi")
+    with saying("no", "no") as questions:
+        town.ok(f"fix {tasks[0]} question='Post at Guzar'", "Karimov")
+        town.ok(f"retract {tasks[0]} over", "Karimov")
+    assert ["Call it off" in question for question in questions] == [False, True]
+
+
+def test_seizure_from_a_marked_stop_keeps_the_alerts_protection_too(town):
+    alert = town.json(f"show {send_alert('Stop it', OLD)}", "Karimov")
+    alert |= {"sealed": True, "marked": "H2", "fields": {**alert["fields"], "handling": {"codes": ["H2"]}}}
+    fields = {"outcome": "stopped", "target": OLD, "handling": {"tlp": "AMBER"}}
+    stop = {**alert, "type": "sighting", "sealed": False, "marked": "AMBER", "fields": fields}
+    start = start_from_record(alert, "seizure", "mia-hq", [stop])
+    assert (start.is_sealed, start.texts["handling.tlp"], start.texts["handling.codes"]) == (True, ["AMBER"], ["H2"])

@@ -8,8 +8,10 @@ from zipfile import ZIP_DEFLATED, ZipFile
 import pytest
 
 import hamkor
+from tests.support.clerk import saying
 from tests.support.photos import write_photo
 from tests.support.sealed_town import PASSPHRASE, REPORT, town  # noqa: F401
+from tests.support.writing_officers import KARIMOV
 
 # ruff: noqa: F811
 
@@ -139,3 +141,28 @@ def test_exhibit_goes_to_a_receiver_outside_the_network_only_on_purpose(town):
 def test_revocation_asks_about_a_silent_node_of_a_former_unit(town):
     town.ok("certify Tosheva --unit scc-south --yes", "scc")
     assert "may have written at scc-hq" in town.refused("revoke Tosheva --reason left --yes", "scc")
+
+
+def test_update_for_more_readers_is_not_as_protected_as_its_alert(town):
+    def load(options):
+        line = f"add alert kind=alert status=actual to=mia-hq instruction=Stop --yes {options}"
+        return KARIMOV.load(town.json(line, "Karimov")["ids"][0])
+
+    narrow, wide, plain = load("--to mia-hq"), load("--to mia-hq,scc-hq"), load("")
+    assert [one.is_as_protected_as(narrow) for one in (narrow, wide, plain)] == [True, False, False]
+    assert narrow.is_as_protected_as(wide)
+
+
+def test_imported_row_with_recipients_needs_readers(town):
+    rows = {1: {"plate": "01A777BC", "handling": {"recipients": ["mia-hq"]}}}
+    Path("rows.jsonl").write_text(json.dumps(rows[1]) + "\n")
+    line = "import rows.jsonl --type vehicle --yes --json"
+    assert json.loads(town.run(line, "Karimov")[1])["written"] == 0
+    assert json.loads(town.run(f"{line} --to mia-hq", "Karimov")[1])["written"] == 1
+
+
+def test_risk_that_is_allowed_is_not_asked_about(town):
+    car = town.json("add vehicle plate=01A777BC handling.tlp=AMBER --yes", "Karimov")["ids"][0]
+    with saying() as questions:
+        town.ok(f"fix {car} handling.tlp=GREEN --why review --allow weaker-mark", "Karimov")
+    assert questions == []
