@@ -264,3 +264,24 @@ def test_plan_names_who_is_wanted_again(town):
         take(town, f"{save_list('1.csv', LIST_HEADER, *rows)} --source list --whole")
     said = town.ok(f"{save_list('1.csv', LIST_HEADER, *MEN[:3])} --source list --dry-run", "Karimov")
     assert NAMES[2] in said.partition("rows are back: 1")[2]
+
+
+@pytest.mark.parametrize(("answer", "masses"), [("sign it", [10, 20, 30, 40, 55]), ("leave it", [10, 20, 30, 40, 50])])
+def test_person_decides_on_a_last_row_that_may_be_cut_off(town, answer, masses):
+    take(town, save("week.csv", without(WEEK, 6)))
+    line = save("week.csv", without(WEEK, 6) | {5: WEEK[5].replace(";50;", ";55;")}, end="")
+    clerk = Clerk([answer, *["correct"] * (answer == "sign it")])
+    clerk.agree = lambda *_, **__: True
+    with prompted(clerk):
+        town.run(line, "Karimov")
+    assert list_masses(town) == masses
+
+
+@pytest.mark.parametrize(("answer", "count"), [("keep their", 6), ("retract their", 5)])
+def test_person_decides_on_the_gone_rows_of_a_journal(town, answer, count):
+    take(town, save("week.csv", WEEK))
+    clerk = Clerk([answer])
+    clerk.agree = lambda *_, **__: True
+    with prompted(clerk):
+        town.run(save("next.csv", without(WEEK, 6)), "Karimov")
+    assert len(list_masses(town)) == count

@@ -4,6 +4,7 @@ import pytest
 
 from node.app.forms.words_beside import follow_corrected_values
 from node.app.submission.next_steps import start_from_record
+from node.app.writing.path import write_changes
 from node.text.record_state import describe_earlier_alerts, describe_foreign_sequel
 from tests.support.clerk import Clerk, saying
 from tests.support.sealed_town import prompted
@@ -170,3 +171,20 @@ def test_seizure_from_a_marked_stop_keeps_the_alerts_protection_too(town):
     stop = {**alert, "type": "sighting", "sealed": False, "marked": "AMBER", "fields": fields}
     start = start_from_record(alert, "seizure", "mia-hq", [stop])
     assert (start.is_sealed, start.texts["handling.tlp"], start.texts["handling.codes"]) == (True, ["AMBER"], ["H2"])
+
+
+def test_marked_task_is_called_off_with_those_that_were_signed_with_it(town):
+    def give(text):
+        fields = {"kind": "task", "urgency": "routine", "question": text, "handling": {"tlp": "AMBER"}}
+        changes = [KARIMOV.draft_record("rfi", to=[unit], **fields) for unit in ("scc-hq", "sss-hq")]
+        return [id_.hex() for id_ in write_changes(KARIMOV.start_session(), changes).ids]
+
+    tasks = [*give("Quiet post"), *give("Other post")]
+    with saying("yes"):
+        town.ok(f"retract {tasks[0]} over", "Karimov")
+    assert [bool(town.json(f"show {id_} --why check", "Karimov")["retracted"]) for id_ in tasks] == [
+        True,
+        True,
+        False,
+        False,
+    ]
