@@ -33,11 +33,6 @@ def is_bare(row: bytes) -> bool:
     return row[_BODY_HASH_PREFIX] == _PREFIX_OF_32_BYTES and type(unpack_row(row)[4]) is not bytes
 
 
-def is_hole(row: bytes) -> bool:
-    """Return True if a row lacks its body although it is unencrypted (it has no `space`)."""
-    return is_bare(row) and unpack_row(row)[3] is None
-
-
 def needs_body(row: bytes) -> bool:
     """Return True if a row is refused without its body (SPEC.md 3.3)."""
     kind, _time_ms, _refs, space, _body, _signature = unpack_row(row)

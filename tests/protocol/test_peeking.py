@@ -4,7 +4,7 @@ import pytest
 
 from protocol.body import encode_step
 from protocol.codec import pack
-from protocol.peeking import has_kind, is_bare, is_hole, list_possible_records, may_have_word
+from protocol.peeking import has_kind, is_bare, list_possible_records, may_have_word
 
 RECORD = bytes(range(32))
 LIKE_A_HASH = b"\xc4\x20" + bytes(32)  # a body that ends as a withheld one does
@@ -17,7 +17,6 @@ def test_row_is_known_by_its_kind_and_body(body, space):
     assert [has_kind(row, kind) for kind in ("step", "ste", "steps")] == [True, False, False]
     assert has_kind(RECORD + row, "step", len(RECORD))
     assert is_bare(row) == isinstance(body, list)
-    assert is_hole(row) == (isinstance(body, list) and space is None)
 
 
 def test_step_shows_its_words_and_its_record():

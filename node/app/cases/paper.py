@@ -61,6 +61,7 @@ def render_case_file(
         (*map(escaped, (_name_file(row, file), who_of({"author": file["by"]}), when(file["time_ms"]))), row["short"])
         for row, file in attached
     ]
+    files_table = table((_("file"), _("signed by"), _("time"), "id"), files, ("", "", "s", "s"))
     printed = _("Printed on {time} by {name}").format(time=when(now_ms), name=printed_by)
     authorship = _(
         "Each record is shown as it stands now, with the name of its first author. Others may have corrected it since: "
@@ -72,8 +73,7 @@ def render_case_file(
         *(f'<p class="warning">{escaped(sentence)}</p>' for sentence in state_sentences(case, now_ms)),
         *(f"<p><b>{escaped(label(name))}:</b> {escaped(page_lines(name, text))}</p>" for name, text in fields.items()),
         *map(_render_section, list_sections(case_file, now_ms)),
-        section(_("Attached files"), table((_("file"), _("signed by"), _("time"), "id"), files, ("", "", "s", "s")))
-        * bool(files),
+        section(_("Attached files"), files_table) if files else "",
         section(
             _("Who signed what"), table(("id", _("type"), _("signed by"), _("time")), signatures, ("s", "", "", "s"))
         ),

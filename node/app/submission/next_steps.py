@@ -7,18 +7,18 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ledger.records.field_values import names, time_ms
+from ledger.records.field_values import names
 from ledger.records.handling import strictest, with_mark
 from ledger.records.qualifiers import with_qualifiers
 from ledger.search.language.target_parts import split_targets
 from node.api.calls.records import ShowAnswer
 from node.api.calls.rows import EntryView, Fields
-from node.api.request import as_value
 from node.app.analysis.dossier import Dossier
 from node.app.core.session import Session
 from node.app.forms.questions import Answers
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import open_reading
+from node.app.subjects.events import event_time_ms
 from node.app.subjects.identity import read_subject
 from node.app.subjects.wanted import list_sealed_leads, list_senders
 from node.app.submission.link_lines import link_text
@@ -94,7 +94,7 @@ def start_from_record(
     if places := [place for stop in stops for place in names(stop["fields"].get("place"))]:
         texts["place"] = places[:1]  # as its time
     if stops:
-        texts["seized_at"] = [written(_stopped_ms(stops[0]))]
+        texts["seized_at"] = [written(event_time_ms(stops[0]))]
     if any(stop["marked"] for stop in stops):
         texts |= _strictest_handling_texts([record, *stops])
     is_exhibit = (record["type"], type_name) == ("seizure", "evidence")
@@ -116,12 +116,8 @@ def start_from_record(
 def list_own_stops(sightings: Sequence[EntryView], unit: str) -> list[EntryView]:
     """Return a unit's latest stop on an alert and those shortly before it, the first one first."""
     stops = [step for step in sightings if step["fields"].get("outcome") == "stopped" and sender_name(step) == unit]
-    stops.sort(key=_stopped_ms)
-    return [stop for stop in stops if _stopped_ms(stops[-1]) - _stopped_ms(stop) <= _ONE_STOP_MS]
-
-
-def _stopped_ms(stop: EntryView) -> int:
-    return time_ms(as_value(stop["fields"].get("seen_at"))) or stop["time_ms"]
+    stops.sort(key=event_time_ms)
+    return [stop for stop in stops if event_time_ms(stops[-1]) - event_time_ms(stop) <= _ONE_STOP_MS]
 
 
 def start_case(session: Session, ids: Sequence[str], by_name_ids: Sequence[str] = ()) -> FormStart:

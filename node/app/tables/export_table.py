@@ -87,7 +87,7 @@ def export_records(
         query_notices = warn_of_unfollowed_names(session, node, words) if only is None else []
         query = parse_query(words, wall_ms())
         has_type = {name: not counted and name in (query.types or (name,)) for name in ("seizure", "evidence")}
-        custody = load_custody(session, node, [*selection.plain, *selection.sealed] * has_type["evidence"])
+        custody = load_custody(session, node, [*selection.plain, *selection.sealed]) if has_type["evidence"] else {}
         if only is None and (counted or has_type["seizure"]):
             query_notices += warn_of_sums(session, node, words, plain=not sealed, has_second_reports=not counted)
     wants_retracted = any("retracted" in statuses.split(",") for statuses in query.statuses)

@@ -97,4 +97,6 @@ def _ask_to_drop(session: Session, target: str, added: Sequence[str]) -> bool:
 
 
 def _classify(target: str) -> str:
-    return "phone" if target.startswith("+") else "person" if target.partition(" ")[0].isalpha() else "number"
+    if target.startswith("+"):
+        return "phone"
+    return "person" if target.partition(" ")[0].isalpha() else "number"

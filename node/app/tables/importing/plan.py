@@ -261,7 +261,8 @@ class ImportPlan:
             self._keep(row, checked, id_)
             return
         is_exported = row.ids.record == id_
-        change = (compare_exported if is_exported else compare_row)(checked, row.ids, facts, sources, tags)
+        compare = compare_exported if is_exported else compare_row
+        change = compare(checked, row.ids, facts, sources, tags)
         self._note_disputes(change)
         if not change.fields:
             if change.values and not self._would_publish(id_):  # the register now says what an officer has said

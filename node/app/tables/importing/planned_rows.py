@@ -69,6 +69,8 @@ def describe_row(row: PlannedRow) -> Notice:
             "changed": _("the row has changed since it was imported as record {id}, and is left out"),
             "disputed": _("the row and an officer have changed the same value of record {id}; the officer's stays"),
         }[row.why].format(id=row.record.hex()[:10])
-        text += f" ({', '.join(label(name) if can_ask() else name for name in row.fields)})" if row.fields else ""
+        if row.fields:
+            field_names = map(label, row.fields) if can_ask() else row.fields
+            text += f" ({', '.join(field_names)})"
     text = f"{row.key[:60]}: {text}" if row.key else text
     return Notice(_("line {line}: {reason}").format(line=row.line, reason=text) if row.line else text)

@@ -58,7 +58,8 @@ def log(
 ) -> int:
     """Print the newest entries, those from a cursor on, or those of a period. Exit with 1 if there are none."""
     is_whole = limit is None and not follow and choose_limit(session, None, _ROWS) > _ROWS
-    limit = LIMIT_MAX if is_whole else _ROWS if limit is None else limit
+    if limit is None:
+        limit = LIMIT_MAX if is_whole else _ROWS
     if isinstance(since, str) or until is not None:
         period = _read_period(since, until, cursor, follow=follow)
         return _print_period(session, key or "", period, limit, cursor or 0)
