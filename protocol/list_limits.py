@@ -8,6 +8,7 @@ constant or a default. `node/text/cut_list.py` says what was left out.
 # In an answer of the node.
 NEWS_ROWS = 500  # unless the request has a limit
 REMARKS = 3  # the latest, of one match of a search
+OLDER_LIST_ROWS = 25  # of imported wanted lists, that a person's search has beyond its list
 LATER_ALERTS = 8  # of other agencies, that dispute one alert
 LATER_UPDATES = 10  # if more updates of alerts were replaced in turn, a list leaves them out
 OVERLAPS = 64  # of one operation

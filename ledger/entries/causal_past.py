@@ -59,7 +59,7 @@ def causal_past(ledger: Ledger, entry: Entry) -> dict[PublicKey, int]:
     pending_sizes: dict[PublicKey, int] = {entry.key: entry.seq}
     pending_refs = list(entry.refs)
     while pending_sizes or pending_refs:
-        for ref in pending_refs:
+        for ref in {*pending_refs}:  # most entries of a log name the same few
             referenced = ledger.entry(ref)
             if referenced is not None and referenced.seq >= past.get(referenced.key, 0):
                 pending_sizes[referenced.key] = max(pending_sizes.get(referenced.key, 0), referenced.seq + 1)

@@ -89,8 +89,8 @@ class OpenWorkIndex(Protocol):
     ) -> tuple[Shortlist, list[EntryId]]:
         """Select the most urgent alerts, requests or exhibits, and return the ids of the newest settled ones too.
 
-        Urgent are alerts in force, unanswered requests, and exhibits whose handover is pending or went wrong. Of the
-        others, those that are marked, have not expired or have steps come before the rest.
+        Urgent are alerts in force apart from `lists_in_force`, unanswered requests, and exhibits whose handover is
+        pending or went wrong. Of the others, those that are marked, have not expired or have steps come first.
         """
 
     def owed(
@@ -103,6 +103,15 @@ class OpenWorkIndex(Protocol):
 
     def owed_lists(self, unit: str, now_ms: int) -> list[tuple[str, list[EntryId]]]:
         """Return the name of each imported wanted list, and its rows that a unit must acknowledge, the oldest first."""
+
+    def lists_in_force(self, now_ms: int) -> list[tuple[str, list[OpenRecord]]]:
+        """Return the name of each imported wanted list, and its rows in force, the unacknowledged ones first.
+
+        A row that is marked or has a sighting is not among them, but in `board`.
+        """
+
+    def followed_elsewhere(self) -> list[EntryId]:
+        """Return the records that are not in this index, and that one in it cancels or updates."""
 
     def owed_by_name(
         self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False
@@ -197,8 +206,11 @@ class OpenWorkIndex(Protocol):
     def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
         """Return the latest records that arrived after `after`, except the reader's own. `unit` is the reader's."""
 
-    def new_steps(self, after: int, reader: bytes) -> list[NewStep]:
-        """Return the last step of each type and author on each record after `after`, except the reader's own."""
+    def new_steps(self, after: int, reader: bytes, standing_of: Collection[str] = ()) -> list[NewStep]:
+        """Return the last step of each type and author on each record after `after`, except the reader's own.
+
+        If `standing_of` names types, only their records that are not retracted are looked at.
+        """
 
     def new_to_read(self, after: int, reader: bytes, wanted: Collection[bytes]) -> dict[EntryId, int]:
         """Return, with their arrivals, the records whose kind does not tell where their news belongs.

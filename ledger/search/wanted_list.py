@@ -187,17 +187,19 @@ class WantedList:
 
     def compare(self, sought: Iterable[Sought], *, only_whole: bool = False) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
-        if not self._alerts:
-            return []
-        matches: list[WantedMatch] = []
-        for value in sought:
-            matches += (match._replace(sought=value) for match in self._compare_one(value))
-            matches += self._catch_in_net(value)
         surest: dict[str, WantedMatch] = {}
-        for match in sorted(matches, key=lambda match: match.rank, reverse=True):
+        for match in sorted(
+            (match for _value, match in self.list_matches(sought)), key=lambda match: match.rank, reverse=True
+        ):
             if not only_whole or match.is_whole:
                 surest.setdefault(match.alert, match)
         return [*surest.values()]
+
+    def list_matches(self, sought: Iterable[Sought]) -> Iterator[tuple[Sought, WantedMatch]]:
+        """Yield every match, with the value that has led to it."""
+        for value in sought if self._alerts else ():
+            yield from ((value, match._replace(sought=value)) for match in self._compare_one(value))
+            yield from ((value, match) for match in self._catch_in_net(value))
 
     def _compare_one(self, sought: Sought) -> Iterator[WantedMatch]:
         if sought.kind == "runs":

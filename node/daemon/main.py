@@ -66,6 +66,8 @@ log = logging.getLogger("hamkor")
 _FORCE_EXIT_S: Final = 3.0  # extra time after _STOP_S for a busy thread, such as one that reads the whole index
 _STOP_S: Final = 4.0  # SPEC: stopped within five seconds
 _GC_OBJECTS: Final = 50_000  # allocations between garbage collections; a commit makes many objects and few cycles
+# A quick request gives up Python's lock at each call of SQLite or a socket, and then waits so long for a slow one.
+_THREAD_TURN_S: Final = 0.0001
 _STORE_WAIT_S: Final = 10.0  # how long a starting node waits for a command that has the store open
 
 
@@ -103,6 +105,7 @@ async def run(
         gc.collect()
         gc.freeze()  # spares each garbage collection 100,000 permanent objects
         gc.set_threshold(_GC_OBJECTS)
+        sys.setswitchinterval(_THREAD_TURN_S)
         force_exit_timer = Timer(_STOP_S + _FORCE_EXIT_S, _force_exit)
         force_exit_timer.daemon = True
         try:

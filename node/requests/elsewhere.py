@@ -8,6 +8,7 @@ such an entry finds this out (`node/requests/sealed/index.py`), and the request 
                 which has no words, the expression is empty
     counted_as  [report, the report that counts in its place]
     selected    the reports of a seizure that another index has a matching report of
+    followed    the alerts that an alert in another index cancels or updates
 
 Anybody may send it, so it must not reveal more than the request itself would.
 """
@@ -32,6 +33,7 @@ class Elsewhere:
     steps: Mapping[str, Sequence[OutsideStep]] = field(default_factory=dict)  # by the expression that they match
     counted_as: Mapping[bytes, bytes] = field(default_factory=dict)
     selected: frozenset[Entry] = frozenset()
+    followed: frozenset[bytes] = frozenset()
     # In a ledger of decrypted entries: the plain records that stand for their sealed steps in the answer.
     adopted: frozenset[bytes] = frozenset()
 
@@ -67,9 +69,10 @@ def read_elsewhere(ledger: Ledger, request: Request) -> Elsewhere:
             case _:
                 continue
     selected = (_load(ledger, record, "record") for record in lists.get("selected", ()))
+    followed = frozenset(record for record in lists.get("followed", ()) if isinstance(record, bytes))
     adopted = request.get("adopted")
     adopted_ids = [record for record in adopted if isinstance(record, bytes)] if isinstance(adopted, list) else []
-    return Elsewhere(steps, counted_as, frozenset(filter(None, selected)), frozenset(adopted_ids))
+    return Elsewhere(steps, counted_as, frozenset(filter(None, selected)), followed, frozenset(adopted_ids))
 
 
 def add_elsewhere(request: Request, more: Mapping[str, Any]) -> dict[str, Value]:

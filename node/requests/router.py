@@ -1,7 +1,9 @@
 """Routes a request to its handler, and answers it from one ledger and its index."""
 
 from copy import copy
+from functools import cached_property
 from importlib import import_module
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from node.api.arguments import Request
@@ -10,6 +12,9 @@ from node.api.table import load_all_specs, spec_of
 from node.requests.core.sources import Sources
 from node.requests.elsewhere import read_elsewhere
 from protocol.codec import Value
+
+if TYPE_CHECKING:
+    from node.requests.alerts.kept_list import KeptWantedList
 
 
 def find_handler(op: str) -> Handler[Sources] | None:
@@ -32,6 +37,13 @@ class RequestRouter(Sources):
 
     It neither waits for the index nor opens sealed entries: `node/requests/dispatch.py` does that.
     """
+
+    @cached_property
+    def wanted_list(self) -> "KeptWantedList":
+        """The alerts in force, as they were when the last request needed them."""
+        from node.requests.alerts.kept_list import KeptWantedList  # imported late: few commands need it
+
+        return KeptWantedList()
 
     def answer(self, request: Request) -> Value:
         """Return the answer as it may be shown. Raises UsageError for an unknown request, and what a handler raises."""

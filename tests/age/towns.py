@@ -73,7 +73,7 @@ def make_town(folder: Path, *, is_aged: bool, updates: int = 1) -> dict[str, str
         else:
             for number in range(updates):
                 names["alert"] = _update(town, names["alert"], number)
-            _add_records(town, [("vehicle", {"plate": "10A100AA", "links": _links_to(names["case"])})])
+            add_records(town, [("vehicle", {"plate": "10A100AA", "links": links_to(names["case"])})])
             _log_backup()
         town.carry("mia-hq", "scc-hq", "imt-4")
         _let_nodes_meet(town)
@@ -110,19 +110,19 @@ def _live_a_year(town: Town, names: dict[str, str]) -> None:
         with days_from_now(day - DAYS):
             if day % (DAYS // _MONTHS) == 0:
                 month = day // (DAYS // _MONTHS)
-                marked = _invent(source, MARKED_RECORDS // _MONTHS, handling={"tlp": "AMBER"})
-                in_case = _invent(source, len(range(month, CASE_RECORDS, _MONTHS)), links=_links_to(names["case"]))
-                _add_records(town, [*marked, *in_case])
+                marked = invent(source, MARKED_RECORDS // _MONTHS, handling={"tlp": "AMBER"})
+                in_case = invent(source, len(range(month, CASE_RECORDS, _MONTHS)), links=links_to(names["case"]))
+                add_records(town, [*marked, *in_case])
             if day % (DAYS // UPDATES) == 0:
                 town.ok(f"alert ack {names['alert']}", "Tosheva")
                 names["alert"] = _update(town, names["alert"], day)
             if day % (DAYS // DEPARTURES) == 0:
                 _employ_and_dismiss(town, "Sobirov" + chr(ord("a") + day // (DAYS // DEPARTURES)))
             _log_backup()
-    _add_records(town, [("seizure", fields) for _unit, fields in seizures(None)[1]])
+    add_records(town, [("seizure", fields) for _unit, fields in seizures(None)[1]])
 
 
-def _invent(source: RecordSource, count: int, **more: object) -> list[tuple[str, dict[str, object]]]:
+def invent(source: RecordSource, count: int, **more: object) -> list[tuple[str, dict[str, object]]]:
     """Return records of the types that wait for nobody."""
     records = iter(lambda: source.make_record(time.time_ns() // 10**9, "mia-hq", "scc-hq"), None)
     quiet = (record for record in records if record[0] not in ("alert", "rfi", "operation", "evidence"))
@@ -132,11 +132,11 @@ def _invent(source: RecordSource, count: int, **more: object) -> list[tuple[str,
     ]
 
 
-def _links_to(case: str) -> list[dict[str, str]]:
+def links_to(case: str) -> list[dict[str, str]]:
     return [{"to": case, "relation": "part_of"}]
 
 
-def _add_records(town: Town, records: list[tuple[str, dict[str, object]]]) -> None:
+def add_records(town: Town, records: list[tuple[str, dict[str, object]]]) -> None:
     path = Path("records.jsonl")
     for type_name in sorted({type_name for type_name, _fields in records}):
         path.write_text("".join(json.dumps(fields) + "\n" for name, fields in records if name == type_name))

@@ -17,6 +17,7 @@ from pathlib import Path
 from tests.bench import peers
 from tests.bench.aged import aged, updates
 from tests.bench.alerts import alerts
+from tests.bench.breadth import breadth
 from tests.bench.changes import changes
 from tests.bench.daily import daily
 from tests.bench.files import files
@@ -27,7 +28,6 @@ from tests.bench.library import library
 from tests.bench.lived import lived, slow_link
 from tests.bench.local import Bench, admission, append, audit, commands, memory
 from tests.bench.network import gossip, idle, many, sync
-from tests.bench.page import page
 from tests.bench.sealed import elsewhere, sealed
 from tests.bench.startup import startup
 from tests.bench.station import station
@@ -35,16 +35,14 @@ from tests.bench.stick import stick
 from tests.bench.table import Table, timed
 from tests.bench.tables import export, tables
 from tests.bench.thin import breaking, fleet, thin
-from tests.bench.wanted import wanted
-from tests.bench.years import years
 
 ROWS: dict[str, Callable[[Bench], None]] = {
     "append": append, "admission": admission, "audit": audit, "sync": sync, "stick": stick, "idle": idle, "many": many,
     "gossip": gossip, "files": files, "commands": commands, "memory": memory, "growth": growth, "changes": changes,
-    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "page": page, "hits": hits,
-    "thin": thin, "breaking": breaking, "fleet": fleet, "years": years, "alerts": alerts, "station": station,
+    "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "hits": hits,
+    "thin": thin, "breaking": breaking, "fleet": fleet, "alerts": alerts, "station": station,
     "daily": daily, "lived": lived, "slow-link": slow_link, "library": library, "aged": aged,
-    "updates": updates, "wanted": wanted, "startup": startup, "indexing": indexing,
+    "updates": updates, "breadth": breadth, "startup": startup, "indexing": indexing,
 }  # fmt: skip
 
 

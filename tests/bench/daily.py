@@ -22,11 +22,10 @@ from tests.bench.daily_history import DailyHistory
 from tests.bench.first_sync import measure_audit_s, measure_first_sync, pid_of, wait_for_rest
 from tests.bench.local import Bench
 from tests.bench.pair import WAIT_S, Pair, number
-from tests.bench.table import Row, Table
+from tests.bench.table import Row
 from tests.bench.wire import own_memory, processor_s
-from tests.bench.years import Desk, measure_commands, measure_first_look, measure_screens
 from tests.support.cluster import Node, until
-from tests.support.page_world import PASSPHRASE, Units
+from tests.support.page_world import Units
 
 _GROWTH: Final = 10
 _RECORDS_PER_COMMIT: Final = 20  # so few entries are stored in the same way as single ones
@@ -63,7 +62,6 @@ def _measure(bench: Bench, count: int) -> list[Figure]:
         assert "not written" not in pair.first.home.log_path.read_text(), "it signs receipts and checkpoints"
         figures = [*_measure_first_sync(pair), *_measure_traffic(pair, history)]
         assert pair.second.stop() == 0
-        _measure_waits(units, bench.table, bench.rounds)
         return [*figures, *_measure_upkeep(pair.first, history)]
     finally:
         units.cluster.stop()
@@ -115,17 +113,6 @@ def _measure_traffic(pair: Pair, history: DailyHistory) -> list[Figure]:
             until(lambda: number(node, "entries") >= number(pair.first, "entries"), WAIT_S, "the entry")
     record_bytes = (pair.wire_bytes() - before) / _LIVE_RECORDS
     return [Figure("a new record with its checkpoints, metered", record_bytes / 1e3, "KB", 1)]
-
-
-def _measure_waits(units: Units, table: Table, round_count: int) -> None:
-    """Measure an officer who has never read the news, and then one who last read it a day ago."""
-    node = units.nodes["tosheva"]
-    wait_for_rest(node)
-    desk = Desk(units.folder, node.home, pid_of(node), units.key("tosheva"), PASSPHRASE)
-    measure_first_look(desk, table, round_count)
-    desk = replace(desk, seen_arrival=desk.ask("news", since="1d", limit=1)["start"])
-    measure_screens(desk, table, round_count)
-    measure_commands(desk, table, round_count)
 
 
 def _measure_upkeep(node: Node, history: DailyHistory) -> list[Figure]:

@@ -166,6 +166,9 @@ def check_states(outputs):
     expect_states(outputs, {key: row | {"status": row["state"] or "masked"} for key, row in rows.items()}, "states")
     plain_rows = outputs.ask("plain_states", records=_ids(outputs.view))["rows"]
     assert all(row["fields"] == rows[row["id"]]["fields"] for row in plain_rows if row["fields"])
+    for row in outputs.ask("targets", records=_ids(outputs.view))["rows"]:
+        assert row == outputs.ask("record", prefix=row["named"], merge_proposal=False)
+    assert {row["id"] for row in outputs.ask("attached", records=_ids(outputs.view))["rows"]} <= rows.keys()
     marks = outputs.ask("marks", records=_ids(outputs.view))
     for record, mark in zip(outputs.view.records.values(), marks, strict=True):
         assert record.is_gone or record.is_sealed or bool(mark) == record.is_marked
@@ -442,7 +445,7 @@ def check_watch(outputs):
 
 CHECKS = {
     **dict.fromkeys(["show", "history", "record", "erasure"], check_show),
-    **dict.fromkeys(["states", "plain_states", "marks"], check_states),
+    **dict.fromkeys(["states", "plain_states", "marks", "targets", "attached"], check_states),
     **dict.fromkeys(["find", "select"], check_find),
     "match_table": check_match_table,
     "stats": check_stats,

@@ -9,12 +9,14 @@ from statistics import mean
 
 import pytest
 
+import hamkor
 from ledger.entries.checkpoint_store import draft_next, is_due
 from ledger.entries.ledger import create, load
 from ledger.search.sqlite.projection import Projection
 from protocol.entry import open_row
 from protocol.schema import record_problems
 from sim.machines.disk import MemoryStorage
+from tests.bench.breadth import CALLS
 from tests.bench.daily import write_history
 from tests.bench.daily_history import NODES
 from tests.bench.daily_records import RecordSource
@@ -133,3 +135,7 @@ def test_every_file_of_the_peers_is_locked_by_hash_and_names_no_host() -> None:
     assert "resolved" not in lock
     assert lock.count('"integrity"') > 400
     assert "://" not in "".join(line for line in lock.splitlines() if "url" not in line)
+
+
+def test_every_call_of_the_library_is_timed() -> None:
+    assert {*CALLS} == {name for name, member in vars(hamkor.Client).items() if callable(member) and name[0] != "_"}

@@ -3,6 +3,7 @@
 from typing import Any
 
 from ledger.search.reviews import DAY_MS
+from node.requests.alerts.kept_list import KeptWantedList
 from node.requests.dispatch import dispatch_now
 from node.requests.router import RequestRouter
 from protocol.zone import local
@@ -33,11 +34,13 @@ class FeedNode(ChangingLedger):
     def __init__(self):
         super().__init__()
         self.journal, self.is_index_stuck = Journal(), False
-        self.cursor, self.mirror = "", {}
+        self.cursor, self.mirror, self.wanted_list = "", {}, KeptWantedList()
 
     @property
     def desk(self):
-        return RequestRouter(self.ledger, self._index, journal=self.journal, clock=lambda: self.now_ms)
+        desk = RequestRouter(self.ledger, self._index, journal=self.journal, clock=lambda: self.now_ms)
+        desk.wanted_list = self.wanted_list
+        return desk
 
     async def catch_up(self, _row):
         return self.ledger.arrival() - (self._index if self.is_index_stuck else self.index).cursor()

@@ -7,6 +7,7 @@ import sqlite3
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
+from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.holder_statements import CUSTODY_STEPS
 from ledger.search.open_work import OpenRecord, Shortlist
 from ledger.search.reviews import Term, Terms
@@ -76,6 +77,10 @@ SELECT unit FROM names WHERE EXISTS (SELECT 1 FROM work_units u WHERE u.unit = n
 _URGENT_FIRST: Final = "w.stage, w.due_ms, w.doc DESC"
 _NEWEST_FIRST: Final = "w.doc DESC"
 _IS_LIST_ROW: Final = f"(w.list_name != '' AND NOT {IS_SUPERSEDED})"
+_IS_QUIET_LIST_ROW: Final = (
+    f"({_IS_LIST_ROW} AND NOT w.is_marked AND NOT EXISTS (SELECT 1 FROM successors WHERE doc = w.doc) AND NOT EXISTS"  # noqa: S608
+    " (SELECT 1 FROM steps INDEXED BY steps_record WHERE record = w.record AND type = 'sighting'))"
+)
 
 
 class BoardTables(SignalTables):
@@ -120,7 +125,9 @@ class BoardTables(SignalTables):
             selector = _Selector(db, {**self._bind_time(db, now_ms), "purpose": has_purpose})
             if type_name == "alert":
                 is_in_force = f"w.stage <= {NOTABLE} AND NOT {IS_SUPERSEDED} AND NOT {_HAS_LAPSED}"
-                urgent = selector.select_alerts(unended, _URGENT_FIRST, most, is_in_force)
+                urgent = selector.select_alerts(
+                    f"{unended} AND NOT {_IS_QUIET_LIST_ROW}", _URGENT_FIRST, most, is_in_force
+                )
                 others = selector.rows(f"{unended} AND NOT ({is_in_force})", _NEWEST_FIRST, settled_max)
                 expired = (
                     "docs d INDEXED BY docs_type CROSS JOIN work w ON w.doc = d.arrival"
@@ -163,6 +170,25 @@ class BoardTables(SignalTables):
             for author, name, record in db.execute(sql, {"type": "alert", "unit": unit, **self._bind_time(db, now_ms)}):
                 lists.setdefault((author, name), []).append(record)
         return [(name, records) for (_author, name), records in lists.items()]
+
+    def lists_in_force(self, now_ms: int) -> list[tuple[str, list[OpenRecord]]]:
+        sql = (
+            f"SELECT w.author, w.list_name, w.due_ms, -w.doc, w.record FROM {_UNENDED['alert']}"  # noqa: S608
+            f" AND w.stage <= {NOTABLE} AND {_IS_QUIET_LIST_ROW} AND NOT {_HAS_LAPSED} ORDER BY w.stage, w.doc"
+        )
+        lists: dict[tuple[int, str], list[OpenRecord]] = {}
+        with self.connection() as db:
+            for author, name, *record in db.execute(sql, self._bind_time(db, now_ms)):
+                lists.setdefault((author, name), []).append(OpenRecord._make(record))
+        return [(name, records) for (_author, name), records in lists.items()]
+
+    def followed_elsewhere(self) -> list[EntryId]:
+        sql = (
+            f"SELECT DISTINCT target FROM links WHERE relation IN {ENDING_RELATIONS}"  # noqa: S608
+            " AND NOT EXISTS (SELECT 1 FROM work WHERE type = 'alert' AND record = target)"
+        )
+        with self.connection() as db:
+            return [record for (record,) in db.execute(sql)]
 
     def owed_by_name(
         self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False

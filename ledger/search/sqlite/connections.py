@@ -2,7 +2,7 @@
 
 import os
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from shutil import disk_usage
@@ -43,6 +43,7 @@ class IndexFile:
         check_sqlite_version()
         self._path = path
         self._idle: list[tuple[_File, sqlite3.Connection]] = []  # idle connections, each with the file that it has open
+        self.before_query: Callable[[], None] = lambda: None  # a running node lets slow requests pause there
         finalize(self, _close_all, self._idle)
 
     def close(self) -> None:
@@ -55,6 +56,7 @@ class IndexFile:
 
         Connections are reused: opening costs 0.3 ms, and closing the last one copies the write-ahead log into the file.
         """
+        self.before_query()
         try:
             file = self._identify_file()
             db = self._take_connection(file)

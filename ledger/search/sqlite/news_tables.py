@@ -112,10 +112,11 @@ class NewsTables(ChangeTables):
                     records += (NewRecord(doc, record, _read_kind(kind, authors)) for doc, record, *kind in rows)
         return records
 
-    def new_steps(self, after: int, reader: bytes) -> list[NewStep]:
+    def new_steps(self, after: int, reader: bytes, standing_of: Collection[str] = ()) -> list[NewStep]:
+        of_types = f"AND d.retracted = 0 AND +d.type IN ({', '.join(map(repr, standing_of))})" if standing_of else ""
         sql = (
             "SELECT max(s.arrival), d.record, d.arrival, s.type, (SELECT key FROM authors WHERE number = s.author)"  # noqa: S608
-            f" FROM {_NEW_STEPS} AND d.counts GROUP BY s.doc, s.type, s.author"
+            f" FROM {_NEW_STEPS} AND d.counts {of_types} GROUP BY s.doc, s.type, s.author"
         )
         with self.connection() as db:
             return [*map(NewStep._make, db.execute(sql, _new_since(after, reader)))]

@@ -15,7 +15,7 @@ from node.api.calls.rows import (
     UnauthorisedStep,
 )
 from node.api.request import NodeRequest
-from node.api.table import RequestSpec
+from node.api.table import Joins, RequestSpec
 
 
 class SignalRow(EntryView):
@@ -92,7 +92,7 @@ class OwedList(TypedDict):
     """An imported wanted list, for which one of its rows stands."""
 
     name: str
-    size: int  # how many of its rows the unit has yet to acknowledge
+    size: int  # how many of its rows the unit has yet to acknowledge; on a board, how many are in force
     ids: NotRequired[list[str]]  # those rows, the oldest first, if `WaitingRequest.also` has one of them
 
 
@@ -118,7 +118,7 @@ class AlertsRequest(NodeRequest[AlertsAnswer]):
     """List the alerts, newest first."""
 
     op = "alerts"
-    spec = RequestSpec("rows", answered_in="alerts.board", join="board")
+    spec = RequestSpec("rows", answered_in="alerts.board", join="board", joins=Joins.FOLLOWED_ALERTS)
     settled_max: int | None = None  # those that are in force first, and then only so many of the others
     open_max: int | None = None  # with `settled_max`: only about so many of those in force, the unacknowledged first
     standing_for: AnyText | None = None  # with `open_max`: only a unit's alerts in force that need nothing of it

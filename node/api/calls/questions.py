@@ -8,7 +8,7 @@ from node.api.calls.alerts import AlertRow
 from node.api.calls.exhibits import ExhibitRow
 from node.api.calls.rows import Author, BoardAnswer, BoardRow, FieldValue, SealedCoverage, UnauthorisedStep
 from node.api.request import NodeRequest
-from node.api.table import RequestSpec
+from node.api.table import Joins, RequestSpec
 from protocol.codec import Value
 
 
@@ -127,7 +127,7 @@ class WaitingRequest(NodeRequest[WaitingAnswer]):
     """List the open alerts and questions that are addressed to a unit, or that it has sent."""
 
     op = "waiting"
-    spec = RequestSpec("rows", answered_in="questions.waiting", join="board")
+    spec = RequestSpec("rows", answered_in="questions.waiting", join="board", joins=Joins.FOLLOWED_ALERTS)
     unit: AnyText
     by: bytes | None = None  # also those that this key wrote
     exhibits: bool = False  # also the exhibits that the unit holds

@@ -15,6 +15,7 @@ from node.api.calls.rows import (
     Maskable,
     OverlappingOperation,
     ProposedChange,
+    SealedCoverage,
     SentenceParts,
     StepCaveat,
     Validity,
@@ -243,6 +244,7 @@ class RecordAnswer(Validity):
     merged: NotRequired[dict[str, FieldValue]]  # for each field whose values merge, its packed `MergedField`
     proposals: dict[str, OpenProposal]  # by operation
     amendments: NotRequired[list[str]]  # that an acknowledgement or an answer must name (SPEC.md 11.2)
+    acknowledgers: NotRequired[list[str]]  # beside "amendments": the keys that have ever written an `ack` on it
     to_name: NotRequired[
         dict[str, list[str]]
     ]  # of an exhibit: the steps that a `give` or a `result` names, by its type
@@ -262,6 +264,35 @@ class RecordRequest(NodeRequest[RecordAnswer | UnopenedRecord | None]):
     spec = RequestSpec("", answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
     prefix: RequiredText
     merge_proposal: bool = True  # prepare to accept the proposal that `prefix` names, or the named record's only one
+
+
+class TargetsAnswer(TypedDict):
+    rows: list[RecordAnswer]
+
+
+class TargetsRequest(NodeRequest[TargetsAnswer]):
+    """Do `RecordRequest` for many whole ids. It skips all but the plain records that can take a step."""
+
+    op = "targets"
+    spec = RequestSpec("rows", answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
+    records: Sequence[bytes]
+
+
+class AttachedRow(TypedDict):
+    id: str
+    sealed: NotRequired[bool]
+
+
+class AttachedAnswer(SealedCoverage):
+    rows: list[AttachedRow]
+
+
+class AttachedRequest(NodeRequest[AttachedAnswer]):
+    """Ask which of these records have ever got a step `attach`. The answer has none of their content."""
+
+    op = "attached"
+    spec = RequestSpec(answered_in="records.record", answers=False, join="rows")
+    records: Sequence[bytes]
 
 
 class MarksRequest(NodeRequest[list[str]]):

@@ -62,6 +62,7 @@ class FindAnswer(SealedCoverage):
     format: int
     hits: list[SearchMatch]
     total: NotRequired[int]  # only if it was asked for
+    list_rows_left_out: NotRequired[int]  # see `FindRequest.list_rows_max`
     more_partial: NotRequired[bool]  # the limit has cut off some partial matches
     cursor: int  # how many arrivals the index had
     not_heard: list[SilentNode]
@@ -113,11 +114,13 @@ class FindRequest(NodeRequest[FindAnswer]):
     unexpired_alerts: bool = False  # list only alerts, and skip those that are known to have ended
     # If more matches than this are updates that were replaced in turn, they get no rows: see "replaced_updates".
     updates_max: int | None = None
+    list_rows_max: int | None = None  # further rows of imported wanted lists that are in force are only counted
     counted_seizures: bool = False  # only seizures that statistics count are wanted, so other records may be skipped
     # With `unexpired_alerts`: the answer is for a comparison with the wanted list, so it has no masked rows. It counts
     # in "marked_left_out" the alerts that may be in force.
     is_wanted_list: bool = False
     wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
+    candidates: Sequence[bytes] | None = None  # only within the node: no other alert can want any of those
     only_marked: bool = False
     # Compare only whole values with what the alerts want, and log nothing unless one matches (SPEC.md 12).
     is_recognition: bool = False

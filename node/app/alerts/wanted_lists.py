@@ -10,7 +10,7 @@ from node.app.questions.waiting import own_unit
 from node.app.reading.reader import open_reading
 from node.app.writing.path import write_changes
 from node.app.writing.read import read_step
-from node.app.writing.target import target_of
+from node.app.writing.target import load_plain_targets, target_of
 from node.text.i18n import _
 from node.text.notices import Notice
 
@@ -30,5 +30,7 @@ def acknowledge_list(session: Session, id_: str, *, size: int | None = None) -> 
     """Acknowledge the rows of the list that an alert is a row of. With `size`, only so many have been announced."""
     owed = find_owed_list(session, id_)
     ids = [id_] if owed is None else owed["ids"][:size]
-    written = write_changes(session, [read_step(session, target_of(session, row_id), "ack", {}) for row_id in ids])
+    plain = {} if owed is None else load_plain_targets(session, ids)
+    alerts = (plain.get(row_id) or target_of(session, row_id) for row_id in ids)
+    written = write_changes(session, [read_step(session, alert, "ack", {}) for alert in alerts])
     return written.with_notices(Notice(_("Rows of the list that are acknowledged: {count}").format(count=len(ids))))

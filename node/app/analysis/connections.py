@@ -27,6 +27,7 @@ from node.app.subjects.person_ties import PersonRow, is_standing_person
 from node.client import Node
 from node.text.i18n import _
 from protocol import list_limits
+from protocol.field_meanings import fields_holding
 
 # Any two words may be a name. If no field of so many of their latest matches has it, nor a person's record, it is none.
 _SAMPLE_MATCHES: Final = 200
@@ -179,7 +180,15 @@ def _load_group(search: DiscreetSearch, subject: Subject, matches: Sequence[Pers
 
 
 def _find_latest(search: DiscreetSearch, subject: Subject, limit: int) -> list[SearchMatch]:
-    request = FindRequest(words=subject.safe_query, limit=limit, links=True, updates_max=list_limits.LATER_UPDATES)
+    # A plate or phone leads only to the people that its records name.
+    naming = [*fields_holding("own_name", "person", "target", "plate", "phone"), "date_of_birth", "country"]
+    request = FindRequest(
+        words=subject.safe_query,
+        limit=limit,
+        links=True,
+        updates_max=list_limits.LATER_UPDATES,
+        brief_fields=() if subject.kind == "Person" else naming,
+    )
     return send(search.node, request.with_purpose(search.session.purpose()))["hits"]
 
 

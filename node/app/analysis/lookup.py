@@ -144,7 +144,15 @@ def list_latest(
     """Return the latest matches of both readings of a query. A person's list is not filled up with old updates."""
     phrase_query = find_phrase_query(node, query, session.purpose())
     updates_max = limit if is_for_person and not phrase_query else None
-    search_result = search(session, node, query, limit=limit, phrase_query=phrase_query, updates_max=updates_max)
+    search_result = search(
+        session,
+        node,
+        query,
+        limit=limit,
+        phrase_query=phrase_query,
+        updates_max=updates_max,
+        is_for_person=is_for_person,
+    )
     replaced_count = sum(len(match.get("replaced_updates", ())) for match in search_result.matches)
     is_whole = len(search_result.matches) + replaced_count >= search_result.listed.total
     return MatchList(

@@ -95,8 +95,16 @@ def find_place(fields: Fields) -> MapPlace | None:
 def list_map_lines(rows: Iterable[EntryView], taught: TaughtPlaces, *, joins_imports: bool = False) -> list[MapLine]:
     """Return a line for each record, the oldest first. A retracted or void record gets no place."""
 
+    places_by_words: dict[tuple[str, str], list[MapPlace]] = {}
+
     def places_of(row: EntryView) -> list[MapPlace]:
-        return find_places(row["fields"], taught) if is_standing(row) else []
+        if not is_standing(row):
+            return []
+        if _point_of(fields := row["fields"]) is not None:
+            return find_places(fields, taught)
+        if (words := _read_place(fields)) not in places_by_words:
+            places_by_words[words] = find_places(fields, taught)
+        return places_by_words[words]
 
     lines, imports = [], dict[tuple[str, str], list[EntryView]]()
     for row in sorted(rows, key=lambda row: (event_time_ms(row), row["id"])):

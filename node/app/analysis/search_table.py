@@ -115,13 +115,15 @@ def load_table(session: Session, node: Node, query: str, *, order: str, ascendin
         limit=page * list_limits.PAGE_SEARCH_ROWS,
     )
     if session.why:  # each request is logged, so an empty table must take only one
-        search_result = search(session, node, query, limit=list_limits.PAGE_SEARCH_ROWS)
+        search_result = search(session, node, query, limit=list_limits.PAGE_SEARCH_ROWS, is_for_person=True)
         answer = _sort_matches(session, node, request) if search_result.matches else None
     else:
         answer = _sort_matches(session, node, request)
         if answer is not None and (table := _load_without_search(session, node, query, answer)):
             return table
-        search_result = search(session, node, query, limit=list_limits.PAGE_SEARCH_ROWS, total=answer is None)
+        search_result = search(
+            session, node, query, limit=list_limits.PAGE_SEARCH_ROWS, total=answer is None, is_for_person=True
+        )
     if answer is None or not search_result.matches:
         count, filters = search_result.listed.total, [*_list_filters(query)]
         return SearchTable(

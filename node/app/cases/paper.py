@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from ledger.records.handling import strictest
-from node.api.calls.records import FileRow, ShowAnswer, ShowRequest
+from node.api.calls.records import AttachedRequest, FileRow, ShowAnswer, ShowRequest
 from node.api.calls.rows import RecordRow
 from node.api.case_rows import case_status
 from node.api.request import send
@@ -22,8 +22,11 @@ from node.text.tasks import kind_label
 
 
 def list_attached_files(session: Session, node: Node, case_file: CaseFile) -> list[tuple[ShowAnswer, FileRow]]:
-    """Return the files of a case and of its records. Cost: a request for each record."""
-    requests = (ShowRequest(prefix=row["id"], is_unshown=True, **session.purpose()) for row in case_file.records)
+    """Return the files of a case and of its records. Cost: a request for each record that has any."""
+    attached = send(node, AttachedRequest(records=[bytes.fromhex(row["id"]) for row in case_file.records]))["rows"]
+    attached_ids = {row["id"] for row in attached}
+    ids = (row["id"] for row in case_file.records if row["id"] in attached_ids)
+    requests = (ShowRequest(prefix=id_, is_unshown=True, **session.purpose()) for id_ in ids)
     views = [case_file.case, *case_file.earlier_cases, *filter(None, (send(node, request) for request in requests))]
     return [(view, file) for view in {view["id"]: view for view in views}.values() for file in view.get("files") or ()]
 

@@ -9,7 +9,7 @@ from node.app.reading.all_matches import find_all
 from node.app.reading.linked import load_linked
 from node.app.reading.reader import ReadingNode
 from node.client import Node
-from node.requests.feed.answers import list_targets
+from node.requests.alerts.kept_list import list_targets
 from node.system.clock import wall_ms
 from protocol.limits import NEVER_MS
 

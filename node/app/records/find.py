@@ -28,6 +28,7 @@ from node.text.formatting import last_heard
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force
+from protocol import list_limits
 
 _SAVED_SEARCHES_MAX: Final = 200
 _NAME_CHARS_MAX: Final = 40
@@ -43,6 +44,7 @@ class SearchResult:
     older_alerts: Sequence[SearchMatch]  # matching alerts in force that the limit has cut off
     empty_notice: Notice  # what to say if nothing matches; it admits if not everything was searched
     alert_notices: Sequence[Notice]  # a listed alert may have been cancelled by a node that is not heard from
+    unlisted_alerts: int = 0  # further `older_alerts`, which are rows of imported wanted lists
 
     def with_alerts(self, alerts: Sequence[SearchMatch]) -> "SearchResult":
         """Return the result with further matches at its top."""
@@ -98,6 +100,7 @@ def search(
     links: bool = False,
     phrase_query: str = "",
     updates_max: int | None = None,
+    is_for_person: bool = False,
 ) -> SearchResult:
     """Return at most `limit` records that match `query`, newest first.
 
@@ -105,6 +108,7 @@ def search(
     A full list costs a second request, for the alerts that it cuts off. `links` adds the links of each match.
     The records that match `phrase_query`, the words' other reading, are listed too.
     If more than `updates_max` are replaced updates of alerts, their successors stand for them.
+    A person gets only the first rows of a wanted list among the alerts that are cut off, and the number of the others.
     Raises UsageError if the query is malformed. Typed words must have gone through `read_search`.
     """
     request = FindRequest(words=query, limit=limit, total=total, partly=partly, links=links, updates_max=updates_max)
@@ -116,8 +120,10 @@ def search(
     node.coverage.claims(Claim.MATCHES if matches else Claim.ALL)
     may_hide_alerts = len(matches) + answer["unreadable"] >= limit and "type:" not in query
     older_alerts: list[SearchMatch] = []
+    unlisted_count, rows_max = 0, limit + list_limits.OLDER_LIST_ROWS if is_for_person and not phrase_query else None
     for words in filter(None, (query, phrase_query)) if may_hide_alerts else ():
-        older_alerts += _find_older_alerts(session, node, words, [*matches, *older_alerts])
+        alerts, unlisted_count = _find_older_alerts(session, node, words, [*matches, *older_alerts], rows_max)
+        older_alerts += alerts
     return SearchResult(
         answer,
         matches,
@@ -125,12 +131,16 @@ def search(
         older_alerts,
         nothing_notice(node) if matches else no_match_notice(node, phrase_query or query),
         _warn_of_unheard_senders([*answer["hits"], *older_alerts], answer["not_heard"]),
+        unlisted_count,
     )
 
 
 def search_alerts(session: Session, node: Node, query: str) -> SearchResult:
-    """Return the warnings that `search` would, and every matching alert in force as an older one, but no matches."""
-    answer = find_all(node, FindRequest(words=query, unexpired_alerts=True, **session.purpose()))
+    """Return the warnings that `search` would, and the matching alerts in force as older ones, but no matches."""
+    rows_max = list_limits.PAGE_SEARCH_ROWS + list_limits.OLDER_LIST_ROWS
+    answer = find_all(
+        node, FindRequest(words=query, unexpired_alerts=True, list_rows_max=rows_max, **session.purpose())
+    )
     add_awaited(session, node, answer)
     node.coverage.keys_awaited = answer.get("keys_awaited")
     alerts = [*filter(is_alert_in_force, answer["hits"])]
@@ -141,15 +151,19 @@ def search_alerts(session: Session, node: Node, query: str) -> SearchResult:
         older_alerts=alerts,
         empty_notice=nothing_notice(node),
         alert_notices=_warn_of_unheard_senders(alerts, answer["not_heard"]),
+        unlisted_alerts=answer.get("list_rows_left_out", 0),
     )
 
 
-def _find_older_alerts(session: Session, node: Node, query: str, matches: Sequence[SearchMatch]) -> list[SearchMatch]:
-    """Return the matching alerts in force that `matches` lacks. A list without them would suggest there are none."""
+def _find_older_alerts(
+    session: Session, node: Node, query: str, matches: Sequence[SearchMatch], list_rows_max: int | None
+) -> tuple[list[SearchMatch], int]:
+    """Return the matching alerts in force that `matches` lacks, and how many more there are without a row."""
     listed_ids = {match["id"] for match in matches}
-    request = FindRequest(words=f"type:alert {query}", unexpired_alerts=True, **session.purpose())
-    alerts = find_all(node, request)["hits"]
-    return [alert for alert in alerts if alert["id"] not in listed_ids and is_alert_in_force(alert)]
+    request = FindRequest(words=f"type:alert {query}", unexpired_alerts=True, list_rows_max=list_rows_max)
+    answer = find_all(node, request.with_purpose(session.purpose()))
+    alerts = [alert for alert in answer["hits"] if alert["id"] not in listed_ids and is_alert_in_force(alert)]
+    return alerts, answer.get("list_rows_left_out", 0)
 
 
 def _warn_of_unheard_senders(rows: Sequence[SearchMatch], unheard_nodes: Sequence[SilentNode]) -> list[Notice]:

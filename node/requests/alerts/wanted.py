@@ -19,10 +19,13 @@ def list_candidate_alerts(
     sources: Sources, request: FindRequest, query: Query, marked_ids: Container[bytes]
 ) -> list[Hit]:
     """Return the alerts that may want what a request asks for. For many things, that is every alert."""
-    sought = _unpack_sought(request)
-    if sought and len(sought) <= list_limits.SOUGHT_BY_WORDS:
+    sought = unpack_sought(request)
+    if request.candidates is None and sought and len(sought) <= list_limits.SOUGHT_BY_WORDS:
         query = select_candidates(query, sought)
-    hits = sources.searched.find(query, SEQ_MAX, None, -1)
+    hits = sources.searched.find(query, SEQ_MAX, None, -1) if request.candidates != [] else []
+    if request.candidates:
+        candidate_ids = {*request.candidates}
+        hits = [hit for hit in hits if hit.id in candidate_ids]
     if not query.marked:
         hits = [hit for hit in hits if hit.id not in marked_ids]
     if request.only_marked:
@@ -35,7 +38,7 @@ def select_wanting_alerts(rows: Sequence[SearchMatch], request: FindRequest) -> 
     if not request.wanting:
         return [row for row in rows if is_on_wanted_list(row, with_ended=request.with_ended)]
     wanted = build_wanted_list(rows, with_ended=request.with_ended)
-    wanting_ids = {match.alert for match in wanted.compare(_unpack_sought(request), only_whole=request.is_recognition)}
+    wanting_ids = {match.alert for match in wanted.compare(unpack_sought(request), only_whole=request.is_recognition)}
     return [row for row in rows if row["id"] in wanting_ids]
 
 
@@ -46,8 +49,7 @@ def select_wanted_records(states: CurrentStates, request: FindRequest, *, has_pu
     return [Hit(0, entry.id) for entry, state in records if wanted.compare(list_all_sought(state.fields))]
 
 
-def _unpack_sought(request: FindRequest) -> list[Sought]:
-    count_max = list_limits.SOUGHT_PER_REQUEST if request.why else list_limits.SOUGHT_BY_WORDS
-    if len(request.wanting) > count_max:
-        raise UsageError("a request may have at most {count} searches", count=count_max)
+def unpack_sought(request: FindRequest) -> list[Sought]:
+    if len(request.wanting) > list_limits.SOUGHT_PER_REQUEST:
+        raise UsageError("a request may have at most {count} searches", count=list_limits.SOUGHT_PER_REQUEST)
     return [*map(Sought.unpack, request.wanting)]

@@ -5,6 +5,8 @@ Each board names the nodes that cannot be reached, because their entries may not
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ledger.records.amendments import current_amendments
@@ -12,8 +14,10 @@ from ledger.records.field_values import names
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id, summary
 from ledger.records.workflow import in_name_of
+from ledger.search.open_work import Shortlist
 from ledger.search.operations import list_uncounted, step_operations
 from node.requests.core.rows import clamp_rows, writer_row
+from protocol.limits import SEQ_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -61,22 +65,19 @@ class BoardBuilder:
         total = self._projection.count_listed(type_name)
         if request.settled_max is None or total <= request.settled_max:
             return self._list_newest(type_name)
-        urgent, settled_ids = self._projection.board(
-            type_name,
-            now_ms,
-            self.open_max(type_name, request.open_max),
-            clamp_rows(request.settled_max),
-            has_purpose=bool(request.why),
-        )
+        select = partial(self._projection.board, type_name, now_ms, has_purpose=bool(request.why))
+        urgent, settled_ids = select(clamp_rows(request.open_max), clamp_rows(request.settled_max))
+        urgent = self.with_followed(urgent, lambda most: select(most, 0)[0])
         urgent_ids = [record.id for record in sorted(urgent.records, key=lambda record: record.age)]
         return Listing([*dict.fromkeys([*urgent_ids, *settled_ids])], total, urgent.unlisted)
 
-    def open_max(self, type_name: str, limit: int | None) -> int:
-        """Return how many open records of a type get a row.
-
-        The index cannot count the alerts in force if a sealed entry may have ended some, so then all of them do.
-        """
-        return clamp_rows(None if type_name == "alert" and self._projection.sealed(0, 1) else limit)
+    def with_followed(self, first: Shortlist, select: Callable[[int], Shortlist]) -> Shortlist:
+        """Return a selection with those of its unlisted alerts that a sealed one may end, since only a row can tell."""
+        followed_ids = self._sources.searched.outside.followed - {record.id for record in first.records}
+        if not (first.unlisted and followed_ids):
+            return first
+        added = [record for record in select(SEQ_MAX).records if record.id in followed_ids]
+        return Shortlist([*first.records, *added], first.unlisted - len(added))
 
     def _describe(self, listing: Listing) -> BoardAnswer:
         """Return what a board's answer says besides its rows."""

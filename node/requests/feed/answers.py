@@ -1,22 +1,21 @@
 """Builds the answers to "changes" and "wanted", and logs or hides the marked records in them."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
 from typing import Final, cast
 
 from keys.errors import IndexBehindError, UsageError
 from ledger.records.causes import Status
-from ledger.records.field_values import expiry_ms, extract_message
-from ledger.search.language.targets import read_alert_target
+from ledger.search.marked_records import late_marks
 from node.api.arguments import Request
-from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest, WantedTarget
+from node.api.calls.changes import ChangedRecord, ChangesRequest, Page, Unchanged, Wanted, WantedRequest
 from node.api.calls.states import StateRow, StatesRequest
 from node.api.feed_cursor import is_same_place
 from node.api.request import Purpose, as_value
-from node.api.row_state import is_lapsed
 from node.api.table import spec_of
-from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets, read_wanted_alert
+from node.requests.alerts.kept_list import ListedAlert
 from node.requests.backend import Backend
-from node.requests.feed.reader import FeedReader
+from node.requests.feed.reader import FeedReader, follow_wanted_list
 from protocol.codec import Value
 from protocol.schema import type_names
 
@@ -57,23 +56,35 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
             unchanged: Unchanged = {"unchanged": True, "cursor": changed.cursor, "not_heard": node.desk.absent()}
             return as_value(unchanged)
         await node.catch_up(spec_of(request.op))  # a rebuild may have begun, and no alert must be missing
-    alerts: dict[str, StateRow] = {}
-    cursor = ""
+    alerts: dict[bytes, ListedAlert] = {}
+    kept: dict[bytes, ListedAlert] = {}
+
+    async def select_unkept(ids: Sequence[bytes]) -> list[bytes]:
+        """Return the alerts that must be read, because they are marked or an exercise logs who is shown them."""
+        kept.clear()
+        if not node.desk.ledger.charter.exercise:
+            await follow_wanted_list(node)
+            listed, marks = node.desk.wanted_list.alerts, late_marks(node.desk.ledger, node.desk.index, ids)
+            kept.update(
+                (id_, listed[id_]) for id_ in ids if id_ in listed and not (listed[id_].is_marked or id_ in marks)
+            )
+        return [id_ for id_ in ids if id_ not in kept]
+
+    reader, cursor = replace(reader, select_to_read=select_unkept), ""
     while True:
         page, rows = await reader.read_page(cursor)
         if page.is_reset:
             alerts.clear()
-        alerts |= {row["id"]: row for row in rows}
+        _hide_without_purpose(node, request, rows)
+        kept |= {bytes.fromhex(row["id"]): ListedAlert.of(row) for row in rows}
+        alerts |= {id_: kept[id_] for id_ in page.ids if id_ in kept}
         cursor = page.cursor
         if not page.is_full:
             break
-    _hide_without_purpose(node, request, list(alerts.values()))
-    targets = [target for alert in alerts.values() for target in list_targets(alert)]
-    masked = [alert for alert in alerts.values() if alert.get("masked")]
     answer: Wanted = {
-        "targets": targets,
-        "marked_left_out": sum(not alert["state"] for alert in masked),
-        "closed": sum(map(is_lapsed, alerts.values())),
+        "targets": [target for alert in alerts.values() for target in alert.targets],
+        "marked_left_out": sum(alert.is_left_out for alert in alerts.values()),
+        "closed": sum(alert.is_lapsed for alert in alerts.values()),
         "sealed_unread": page.sealed_unread,
         "cursor": cursor,
         "not_heard": node.desk.absent(),
@@ -81,8 +92,8 @@ async def answer_wanted(node: Backend, raw_request: Request) -> Value:
     if not request.why:
         return as_value(answer)
     # That a marked alert adds nothing to the list says something about it too, so the list is logged even then.
-    marked = [alert for alert in alerts.values() if alert["marked"]]
-    searched = {"searched": sum(not alert.get("sealed") for alert in marked), "searched_sealed": len(marked)}
+    marked = [alert for alert in alerts.values() if alert.is_marked]
+    searched = {"searched": sum(not alert.is_sealed for alert in marked), "searched_sealed": len(marked)}
     return node.desk.disclose(raw_request, as_value({**answer, **searched}))
 
 
@@ -123,26 +134,6 @@ def change_of(row: StateRow) -> ChangedRecord:
     if "results" in row:
         change["results"] = row["results"]
     return change
-
-
-def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
-    """Yield the targets that an alert has on the wanted list. No camera stops a car for an exercise."""
-    fields = alert["fields"]
-    if not is_on_wanted_list(alert) or fields.get("status") == "exercise":
-        return
-    instruction = extract_message("alert", {"instruction": [*read_wanted_alert(alert).texts]})
-    for text in list_alert_targets(alert):
-        for kind, value in read_alert_target(text):
-            yield {
-                "kind": kind,
-                "value": value,
-                "written": text,
-                "alert": alert["id"],
-                "instruction": instruction,
-                "until_ms": expiry_ms("alert", fields),
-                "marked": alert["marked"],
-                "sealed": bool(alert.get("sealed")),
-            }
 
 
 ANSWERS: Final[dict[str, Callable[[Backend, Request], Awaitable[Value]]]] = {

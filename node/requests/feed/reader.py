@@ -1,6 +1,6 @@
 """Reads one page of changed records from a node, plain and sealed together, each with its current state."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, cast
 
@@ -39,6 +39,7 @@ class FeedReader:
     types: Sequence[str]
     unexpired: bool = False  # the first reading may leave out expired records
     limit: int = LIMIT_MAX
+    select_to_read: Callable[[Sequence[bytes]], Awaitable[list[bytes]]] | None = None  # of a page; by default, all
 
     async def read_page(self, since: str) -> tuple[IdPage, list[StateRow]]:
         """Return the next page with its rows. Raises IndexBehindError if the index is being built again."""
@@ -62,8 +63,9 @@ class FeedReader:
         index_file = index.progress(ledger).file
         page = await self.list_ids(since)
         rows: list[StateRow] = []
-        for start in range(0, len(page.ids), LIMIT_MAX):
-            rows += await self._read_states(page.ids[start : start + LIMIT_MAX])
+        ids = await self.select_to_read(page.ids) if self.select_to_read else page.ids
+        for start in range(0, len(ids), LIMIT_MAX):
+            rows += await self._read_states(ids[start : start + LIMIT_MAX])
         if not page.ids:
             return page, rows
         finder = ChangeFinder(ledger, index, self._request("").selection())
@@ -116,6 +118,18 @@ class FeedReader:
         return ChangedIdsRequest(
             since=since, types=self.types, unexpired=self.unexpired, limit=self.limit, touched=touched, **self.purpose
         )
+
+
+async def follow_wanted_list(node: Backend) -> None:
+    """Bring the node's list up to date. Raises IndexBehindError and BusyError as the feed does."""
+    reader = FeedReader(node, {"why": "the list is not shown"}, ("alert",), unexpired=True)
+    kept = node.desk.wanted_list
+    while True:
+        page, rows = await reader.read_page(cursor := kept.cursor)
+        if cursor == kept.cursor:  # or another request has been quicker
+            kept.take(rows, page.cursor, is_reset=page.is_reset)
+            if not page.is_full:
+                return
 
 
 def _index_is_behind() -> IndexBehindError:

@@ -64,12 +64,13 @@ def _add_messages(
     unit, boards, index = request.unit, BoardBuilder(sources), sources.index
     now_ms, has_purpose = sources.clock(), bool(request.why)
     own_keys = [] if request.by is None else [request.by]
-    owed_max, own_max = boards.open_max(type_name, request.owed_max), boards.open_max(type_name, request.own_max)
+    owed_max, own_max = clamp_rows(request.owed_max), clamp_rows(request.own_max)
     # A screen gets one row for all the rows of a wanted list.
     joins_lists = type_name == "alert" and request.owed_max is not None
     select_owed = partial(index.owed, type_name, unit, now_ms, has_purpose=has_purpose, with_lists=not joins_lists)
-    to_answer = select_owed(owed_max)
-    awaited = index.awaited(type_name, unit, own_keys, now_ms, own_max, has_purpose=has_purpose)
+    select_awaited = partial(index.awaited, type_name, unit, own_keys, now_ms, has_purpose=has_purpose)
+    to_answer = boards.with_followed(select_owed(owed_max), select_owed)
+    awaited = boards.with_followed(select_awaited(own_max), select_awaited)
     build_rows = AlertBoard(sources).alert_rows if type_name == "alert" else QuestionBoard(sources).request_rows
     ids = [record.id for record in sorted({*to_answer.records, *awaited.records})]
     for row in build_rows(sources.documents(ids), now_ms):

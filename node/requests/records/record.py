@@ -14,10 +14,18 @@ from ledger.records.view import short_id
 from ledger.search.current import CurrentStates
 from ledger.search.marked_records import record_marks
 from ledger.search.merges import pack_proposal_merges
-from ledger.search.operations import operation, step_operations
+from ledger.search.operations import find_cause_of_absence, operation, step_operations
 from ledger.search.reviews import stated_ms
+from node.api.arguments import LIMIT_MAX
 from node.api.calls.erasures import ErasureRequest
-from node.api.calls.records import HistoryRequest, MarksRequest, RecordRequest, ShowRequest
+from node.api.calls.records import (
+    AttachedRequest,
+    HistoryRequest,
+    MarksRequest,
+    RecordRequest,
+    ShowRequest,
+    TargetsRequest,
+)
 from node.requests.core.alert_chain import chain_members, validity, validity_of
 from node.requests.core.boards import amendment_ids
 from node.requests.core.rows import author_row, document_state, entry_row, history_rows, writer_row
@@ -117,6 +125,35 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
     states = CurrentStates(sources.ledger, sources.index, sources.clock())
+    answer = _describe_target(sources, states, type_name, document, has_purpose=bool(request.why))
+    answer["named"] = entry.id.hex()
+    proposal = next(iter(document.proposals)) if entry.id == record_id and len(document.proposals) == 1 else entry.id
+    if request.merge_proposal and proposal in document.proposals:
+        merges = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
+        answer["proposals"][proposal.hex()]["merged"] = merges
+    if entry.kind == "step" and entry.body is not None:
+        answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
+    return answer
+
+
+def targets(sources: Sources, request: records.TargetsRequest) -> records.TargetsAnswer:
+    if len(request.records) > LIMIT_MAX:
+        raise UsageError("the limit must be from 1 to {limit_max}", limit_max=LIMIT_MAX)
+    states = CurrentStates(sources.ledger, sources.index, sources.clock())
+    stored = sources.index.documents(sources.ledger, request.records)
+    present = ((name, document) for name, entry, document in stored if not find_cause_of_absence(sources.ledger, entry))
+    return {"rows": [_describe_target(sources, states, *record, has_purpose=bool(request.why)) for record in present]}
+
+
+def attached(sources: Sources, request: records.AttachedRequest) -> records.AttachedAnswer:
+    steps = ((record, step_operations(sources.ledger, sources.index.steps_of(record))) for record in request.records)
+    return {"rows": [{"id": record.hex()} for record, own in steps if any(step.step == "attach" for step in own)]}
+
+
+def _describe_target(
+    sources: Sources, states: CurrentStates, type_name: str, document: Document, *, has_purpose: bool
+) -> records.RecordAnswer:
+    record_id = document.record
     answer: records.RecordAnswer = {
         **validity(states, type_name, document),
         "record": record_id,
@@ -125,7 +162,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         "marked": document_mark(document),
         "author": writer_row(sources.ledger, document.author, document.record),
         "to": names(document.fields().get("to")),
-        "named": entry.id.hex(),
+        "named": record_id.hex(),
         "live": _list_live_steps(document),
         "members": _list_members(document),
         "values": document.fields(),
@@ -133,18 +170,14 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
         "merged": {name: merged.pack() for name, merged in document.merged.items()},
         "proposals": {op.hex(): _open_proposal(changes) for op, changes in document.proposals.items()},
     }
-    proposal = next(iter(document.proposals)) if entry.id == record_id and len(document.proposals) == 1 else entry.id
-    if request.merge_proposal and proposal in document.proposals:
-        merges = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
-        answer["proposals"][proposal.hex()]["merged"] = merges
     if type_name in CONTENT_FIELDS:
-        answer["amendments"] = _amendments_of(sources, type_name, document)
+        steps = step_operations(sources.ledger, sources.index.workflow_steps_of(record_id))
+        answer["amendments"] = amendment_ids(type_name, document, steps)
+        answer["acknowledgers"] = sorted({step.author.hex() for step in steps if step.step == "ack"})
     if type_name == "evidence":
         answer["to_name"] = _list_steps_to_name(sources, document)
     answer["saw"] = _list_last_steps(sources, document)
-    if entry.kind == "step" and entry.body is not None:
-        answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
-    if type_name == "alert" and (request.why or sources.ledger.readers_of(record_id) is not None):
+    if type_name == "alert" and (has_purpose or sources.ledger.readers_of(record_id) is not None):
         state = document_state(sources.ledger, document)
         answer["tags"], answer["links"] = state["tags"], state["links"]
         answer["chain"] = chain_members(states.chains, document)
@@ -306,6 +339,8 @@ HANDLERS: Handlers = [
     ShowRequest.answered_by(show),
     HistoryRequest.answered_by(history),
     RecordRequest.answered_by(record),
+    TargetsRequest.answered_by(targets),
+    AttachedRequest.answered_by(attached),
     MarksRequest.answered_by(marks),
     ErasureRequest.answered_by(erasure),
 ]

@@ -41,7 +41,7 @@ class BriefMatches:
         if certificate not in self._authors:
             self._authors[certificate] = writer_row(ledger, entry.key, entry.id)
         record_id = entry.id.hex()
-        return {
+        row: SearchMatch = {
             "id": record_id,
             "short": record_id,
             "kind": entry.kind,
@@ -59,6 +59,9 @@ class BriefMatches:
             "alike": hit.alike,
             **validity_of(self._states, state),
         }
+        if state.counted_as is not None:
+            row["counted_as"] = state.counted_as.hex()
+        return row
 
 
 def _names_a_drug(items: Value) -> bool:

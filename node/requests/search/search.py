@@ -80,6 +80,8 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
         hits[:0] = _find_early_alerts(
             sources, query, authors, range(max(cursor, request.alerts_after + 1), progress.skimmed)
         )
+    left_out_ids = _select_further_list_rows(sources, hits, request.list_rows_max)
+    hits = [hit for hit in hits if hit.id not in left_out_ids]
     partial_fits: dict[EntryId, PartialMatch] = {}
     room, in_force = request.limit - len(hits), partial(_find_alerts_in_force, current_states, search)
     has_room = request.partly and room > 0 and not replaced_updates
@@ -109,9 +111,20 @@ def find(sources: Sources, request: FindRequest) -> FindAnswer:
         answer["cursor"], answer["alerts_cursor"] = (cursor, progress.skimmed) if is_same_index else (0, 0)
     if request.total:
         answer["total"] = total
+    if request.list_rows_max is not None:
+        answer["list_rows_left_out"] = len(left_out_ids)
     if fits and len(fits) > room:
         answer["more_partial"] = True
     return answer
+
+
+def _select_further_list_rows(sources: Sources, hits: list[Hit], rows_max: int | None) -> set[EntryId]:
+    """Return the matches beyond `rows_max` that are rows of imported wanted lists, and surely in force."""
+    if rows_max is None or len(hits) <= rows_max:
+        return set()
+    lists = sources.index.lists_in_force(sources.clock())
+    ids = {record.id for _name, records in lists for record in records} - sources.searched.outside.followed
+    return {*[hit.id for hit in hits if hit.id in ids][max(0, rows_max) :]}
 
 
 def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAnswer:

@@ -31,7 +31,7 @@ def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -
         return [], after
     listed = (row for type_name in RECEIPTED for row in projection.listed(type_name, after=after))
     arrivals = {row.record: row.arrival for row in listed if row.arrival <= last_indexed}
-    for change in projection.new_steps(after, me) if after >= 0 else ():  # it may have been addressed elsewhere
+    for change in projection.new_steps(after, me, RECEIPTED) if after >= 0 else ():  # it may have new addressees
         if change.type in ("amend", "accept", "retract") and change.arrival <= last_indexed:
             arrivals[change.record] = change.record_arrival
     due, records = [], sorted(arrivals, key=arrivals.__getitem__)

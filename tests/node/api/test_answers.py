@@ -198,6 +198,8 @@ class BusyLedger:
             *(operations.RecordsRequest(type=name) for name in type_names()),
             *(seizures.StatsRequest(by=by, twins=True) for by in ("substance", "region", "month", "agency")),
             records.MarksRequest(records=ids),
+            records.TargetsRequest(records=ids),
+            records.AttachedRequest(records=ids),
             erasures.GoneRequest(ids=ids),
             writing.StoredRequest(id=ids[0]),
             erasures.ReturningRequest(ids=ids, keys=[officer], sizes=[0]),

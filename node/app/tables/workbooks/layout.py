@@ -31,6 +31,8 @@ BUILT_IN_FORMATS: Final = {9: "0%", 10: "0.00%", 17: "mmm-yy"}  # the others hav
 _FORMAT_PART: Final = re.compile(
     r'"([^"]*)"|\\(.)|\[\$([^]-]*)[^]]*\]|\[[^]]*\]|[_*].|general|e[+-]|(.)', re.IGNORECASE
 )
+# Styling a whole column may write a million of them. One can be skipped if the next row says where it is.
+_EMPTY_ROW: Final = re.compile(rb'<row (?![^<>]*hidden)[^<>]*+(?:(?<=/)>|>(?:<c [^<>]*/>)*+</row>)(?=<row r=")')
 
 
 class BeyondLimitError(Exception):
@@ -201,7 +203,7 @@ def parse_xml(
     parser.buffer_text = True
     last_position, bytes_there = position(), 0
     for block in blocks_of(archive, member):
-        parser.Parse(block)
+        parser.Parse(_EMPTY_ROW.sub(b"", block))
         bytes_there = bytes_there + len(block) if position() == last_position else 0
         last_position = position()
         if bytes_there > CELL_BYTES_MAX:

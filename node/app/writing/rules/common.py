@@ -125,6 +125,8 @@ class Rules:
     def _has_acknowledged(self, target: Target) -> bool:
         """Return whether the officer has acknowledged the record's present text for their present unit."""
         officer = self.session.officer
+        if target.acknowledgers is not None and officer.public.hex() not in target.acknowledgers:
+            return False
         authors = (step["author"] for step in self.list_standing_steps(target, "ack"))
         return any((author["key"], author["unit"]) == (officer.public.hex(), officer.unit) for author in authors)
 

@@ -149,7 +149,7 @@ def _warn_of_older_alerts(lookup: Lookup[SearchResult]) -> None:
     if lookup.older_alerts:
         command = f"hamkor find type:alert {lookup.query if sys.stdout.isatty() else '…'}"
         text = _("ALERTS IN FORCE that are not shown: {count}; {command}")
-        alarm(text.format(count=len(lookup.older_alerts), command=command))
+        alarm(text.format(count=len(lookup.older_alerts) + lookup.listing.unlisted_alerts, command=command))
 
 
 def _print_readings(query: str, phrase_query: str) -> None:

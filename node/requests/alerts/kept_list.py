@@ -1,0 +1,96 @@
+"""The node's one list of the alerts in force. It follows the change feed, so only what has changed is read again.
+
+It has marked alerts too, and is never shown as it is. It only spares work: a comparison reads afresh the alerts that it
+selects, and `wanted` those that are marked.
+"""
+
+from collections.abc import Iterable, Iterator
+from threading import Lock
+from typing import Final, NamedTuple
+
+from ledger.records.field_values import expiry_ms, extract_message
+from ledger.search.language.targets import read_alert_target
+from ledger.search.wanted_list import Sought, WantedAlert, WantedList, WantedMatch
+from node.api.calls.changes import WantedTarget
+from node.api.calls.states import StateRow
+from node.api.row_state import is_lapsed
+from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets, read_wanted_alert
+
+_UNINDEXED_MAX: Final = 200  # alerts that are compared apart, before the whole list gets a new index
+
+
+class ListedAlert(NamedTuple):
+    """What the wanted list needs of an alert's row."""
+
+    wanted: WantedAlert | None  # None unless it is on the list
+    targets: list[WantedTarget]
+    is_marked: bool
+    is_sealed: bool
+    is_left_out: bool  # it is masked, and may be in force
+    is_lapsed: bool
+
+    @classmethod
+    def of(cls, row: StateRow) -> "ListedAlert":
+        wanted = read_wanted_alert(row) if is_on_wanted_list(row) else None
+        is_left_out = bool(row.get("masked")) and not row["state"]
+        return cls(
+            wanted, [*list_targets(row)], bool(row["marked"]), bool(row.get("sealed")), is_left_out, is_lapsed(row)
+        )
+
+
+class KeptWantedList:
+    """The alerts that have not expired, plain and sealed for the node. `compare` may run in threads."""
+
+    def __init__(self) -> None:
+        self.alerts: dict[bytes, ListedAlert] = {}
+        self.cursor = ""
+        self._indexed = _IndexedAlerts()
+
+    def take(self, rows: Iterable[StateRow], cursor: str, *, is_reset: bool) -> None:
+        """Apply one page of the feed."""
+        if is_reset:  # nothing of an erased text may stay
+            self.alerts, self._indexed = {}, _IndexedAlerts()
+        self.alerts |= {bytes.fromhex(row["id"]): ListedAlert.of(row) for row in rows}
+        self.cursor = cursor
+
+    def compare(self, sought: Iterable[Sought]) -> list[tuple[Sought, WantedMatch]]:
+        """Return every match with an alert in force, and maybe some with what an alert has wanted earlier."""
+        return self._indexed.compare(
+            {alert.wanted.id: alert.wanted for alert in [*self.alerts.values()] if alert.wanted}, [*sought]
+        )
+
+
+class _IndexedAlerts:
+    """Keeps the index of a list that changes a little at a time."""
+
+    def __init__(self) -> None:
+        self._lock = Lock()
+        self._alerts: dict[str, WantedAlert] = {}
+        self._list = WantedList(())
+
+    def compare(self, alerts: dict[str, WantedAlert], sought: list[Sought]) -> list[tuple[Sought, WantedMatch]]:
+        with self._lock:
+            unindexed = [alert for id_, alert in alerts.items() if self._alerts.get(id_) != alert]
+            if len(unindexed) > _UNINDEXED_MAX:
+                self._alerts, self._list, unindexed = alerts, WantedList(alerts.values()), []
+            return [*self._list.list_matches(sought), *WantedList(unindexed).list_matches(sought)]
+
+
+def list_targets(alert: StateRow) -> Iterator[WantedTarget]:
+    """Yield the targets that an alert has on the wanted list. No camera stops a car for an exercise."""
+    fields = alert["fields"]
+    if not is_on_wanted_list(alert) or fields.get("status") == "exercise":
+        return
+    instruction = extract_message("alert", {"instruction": [*read_wanted_alert(alert).texts]})
+    for text in list_alert_targets(alert):
+        for kind, value in read_alert_target(text):
+            yield {
+                "kind": kind,
+                "value": value,
+                "written": text,
+                "alert": alert["id"],
+                "instruction": instruction,
+                "until_ms": expiry_ms("alert", fields),
+                "marked": alert["marked"],
+                "sealed": bool(alert.get("sealed")),
+            }

@@ -1,0 +1,117 @@
+"""The node's kept list of the alerts in force gives what a fresh reading does, and a wanted list is one row."""
+
+import random
+
+import pytest
+
+import hamkor.testing
+from ledger.search.reviews import MONTH_MS
+from ledger.search.wanted_list import Sought, WantedList
+from node.requests.alerts import kept_list
+from node.requests.alerts.kept_list import KeptWantedList
+from protocol import list_limits
+from tests.support.feed_node import DAY_MS, FeedNode
+from tests.support.library_network import ALERT, run
+
+PLATES = [f"01A{number}BC" for number in range(100, 106)]
+LIST_ROW = {"tags": ["wanted-list"], "import_file": "list.csv"}
+
+
+def act_at_random(node, alerts, draw):
+    alert, plate = draw.choice(alerts), draw.choice(PLATES)
+    visitor = node.certify(node.key("mia"), "officer", "mia", f"visitor {draw.random()}")
+    match draw.randrange(11):
+        case 0 | 1:
+            alerts.append(node.alert(plate, days=draw.choice([None, 1])))
+        case 2:
+            alerts.append(node.cancel(alert))
+        case 3:
+            alerts.append(node.alert(plate, kind="update", links=[{"relation": "updates", "to": alert.hex()}]))
+        case 4:
+            node.step(node.mia, alert, "end", cause="cancelled")
+        case 5:
+            node.step(node.mia, alert, "amend", set={"targets": [plate]})
+        case 6:
+            node.step(node.mia, alert, "amend", set={"handling": {"tlp": "AMBER"}})
+        case 7:
+            node.step(node.mia, alert, "retract", reason="mistake")
+        case 8:
+            node.erase(alert)
+        case 9:
+            node.step(visitor, alert, "amend", set={"targets": [plate]})
+            node.request("wanted")
+            node.revoke(node.key("mia"), visitor.public, None)
+        case _:
+            node.now_ms += draw.choice([2 * DAY_MS, 8 * MONTH_MS])
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_the_kept_list_equals_a_fresh_reading(seed, monkeypatch):
+    monkeypatch.setattr(kept_list, "_UNINDEXED_MAX", 1)
+    node, draw, sought = FeedNode(), random.Random(seed), [Sought("plate", plate) for plate in PLATES]
+    alerts = [node.alert(plate) for plate in PLATES]
+    for _step in range(25):
+        act_at_random(node, alerts, draw)
+        answers, kept = [node.request("wanted"), node.request("wanted", why="post")], node.wanted_list
+        node.wanted_list = fresh = KeptWantedList()
+        assert answers == [node.request("wanted"), node.request("wanted", why="post")]
+        node.wanted_list = kept
+        in_force = WantedList(alert.wanted for alert in fresh.alerts.values() if alert.wanted)
+        assert {*in_force.list_matches(sought)} <= {*kept.compare(sought)}
+
+
+def test_an_unchanged_list_is_not_read_again(monkeypatch):
+    node = FeedNode()
+    node.alert(PLATES[0])
+    node.request("wanted")
+    node.alert(PLATES[1])
+    read, list_targets = [], kept_list.list_targets
+    monkeypatch.setattr(kept_list, "list_targets", lambda row: read.append(row["id"]) or list_targets(row))
+    assert (node.plates(), len(read)) == (PLATES[:2], 1)
+
+
+def test_a_list_is_one_row_of_a_short_board_apart_from_marked_and_sighted_rows():
+    node = FeedNode()
+    rows = [node.alert(plate, **LIST_ROW) for plate in PLATES]
+    marked = node.alert("01A200BC", handling={"tlp": "AMBER"}, **LIST_ROW)
+    node.step(node.scc, rows[3], "sighting", target=PLATES[3], outcome="seen")
+    node.step(node.mia, rows[4], "retract", reason="caught")
+    board = node.request("alerts", settled_max=0, open_max=10)
+    sizes = {row["id"]: row.get("wanted_list", {}).get("size") for row in board["rows"]}
+    assert (sizes, board["total"]) == ({rows[0].hex(): 4, rows[3].hex(): None, marked.hex(): None}, 3)
+    assert len(node.request("alerts", settled_max=0)["rows"]) == 6
+
+
+def test_an_alert_that_a_sealed_one_may_end_gets_a_row_beyond_the_limit():
+    node = FeedNode()
+    oldest, *_others = [node.alert(plate) for plate in PLATES]
+    short = node.request("alerts", settled_max=0, open_max=2)
+    told = node.request("alerts", settled_max=0, open_max=2, elsewhere={"followed": [oldest]})
+    assert (short["open_unlisted"], told["open_unlisted"], told["rows"][-1]["id"]) == (4, 3, oldest.hex())
+
+
+def test_further_rows_of_a_list_are_counted_and_other_alerts_are_listed():
+    node = FeedNode()
+    single = node.alert("01A200BC")
+    for plate in PLATES:
+        node.alert(plate, **LIST_ROW)
+    answer = node.request("find", words="stop", list_rows_max=2)
+    assert (len(answer["hits"]), answer["hits"][-1]["id"], answer["list_rows_left_out"]) == (3, single.hex(), 4)
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_a_running_node_compares_many_values_with_its_list():
+    with hamkor.testing.network("mia", "scc") as net:
+        client, table = net.client("mia"), net.folder / "cars.csv"
+        plates = [f"01A{100 + number}BC" for number in range(2 * list_limits.SOUGHT_BY_WORDS)]
+        table.write_text("Гос. номер;Марка\n" + "".join(f"{plate};Nexia\n" for plate in plates))
+
+        def count_wanted():
+            return run(net, "mia", "import", table, "--dry-run")[2].count("is WANTED")
+
+        assert count_wanted() == 0
+        first, _second = (client.add("alert", ALERT | {"targets": [plate]}).id for plate in plates[-2:])
+        assert count_wanted() == 2
+        client.retract(first, "caught")
+        assert count_wanted() == 1
