@@ -46,3 +46,11 @@ groups:
           severity: warning
         annotations:
           summary: The clock on {{ $labels.instance }} differs from the linked nodes by more than five minutes.
+
+      - alert: HamkorBackupOld
+        expr: hamkor_backup_age_seconds > 7 * 86400 or (hamkor_up == 1 unless hamkor_backup_age_seconds)
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: The node on {{ $labels.instance }} has had no backup for a week. Run hamkor backup there.

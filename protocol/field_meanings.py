@@ -50,6 +50,7 @@ FieldKind: TypeAlias = Literal[
     "filled",  # by the program, and not by the officer
 ]
 _KINDS_OF_JSON_TYPES: Final = {"boolean": "choice", "integer": "quantity"}
+COUNTRY_FIELDS: Final = ("country", "citizenship", "producing_country", "departure_country", "destination_country")
 
 
 @dataclass(frozen=True, slots=True)

@@ -36,6 +36,9 @@ def render_metrics(facts: NodeFacts) -> str:
     lines = [*_health_metrics(facts), *_disk_metrics(facts)]
     if facts.status is not None:
         lines += _ledger_metrics(facts.status)
+        backup_ms = facts.status.get("last_backup_ms")
+        age_s = None if backup_ms is None else max(0, facts.now_ms - backup_ms) / 1000
+        lines += _single("backup_age_seconds", "Age of the last backup; absent if none is known.", age_s)
     if facts.status is not None and facts.peers is not None:
         peers = [peer for peer in facts.peers["peers"] if not peer.get("ended")]
         lines += _link_metrics(facts.status, facts.peers)

@@ -29,6 +29,7 @@ from node.text.field_lines import fields_of, lines_of
 from node.text.i18n import _, language, noted
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+from protocol.field_meanings import COUNTRY_FIELDS
 from protocol.own_fields import OWN, OWN_PREFIX, is_own
 from protocol.schema import resolve, type_names, type_schema
 from protocol.zone import ZONE, parse_iso
@@ -186,7 +187,6 @@ _LINK_SENTENCES: Final[Mapping[str, str]] = {  # the other record does not come 
 _CODED_FIELDS: Final = frozenset(
     {"kind", "status", "precedence", "role", "urgency", "condition", "script", "cause", "form", "outcome", "what"}
 )
-_COUNTRY_FIELDS: Final = ("country", "citizenship", "producing_country", "departure_country", "destination_country")
 _CODE_LABELS: Final[Mapping[str, str]] = {  # the codes that need their own entry in the catalogue
     "priority": noted("priority"), "immediate": noted("immediate"), "flash": noted("flash"),
     "latin": noted("Latin"), "cyrillic": noted("Cyrillic"), "arabic": noted("Arabic"), "other": noted("other"),
@@ -328,7 +328,7 @@ def _own_lines(value: Value) -> list[str]:
 
 def _text_for_person(field: str, text: str) -> str:
     """Put what a field stores as a code, an id or a decimal number into the reader's words."""
-    if field in _COUNTRY_FIELDS:
+    if field in COUNTRY_FIELDS:
         return country_name(text, language())
     if field in ("record", "proposal", "comment", "case", "transfer") and re.fullmatch("[0-9a-f]{64}", text):
         return text[:_ID_DIGITS]

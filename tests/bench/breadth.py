@@ -36,6 +36,8 @@ _GIVEN_NAMES = ("Jasur", "Olim", "Rustam", "Bobur", "Aziz", "Sardor", "Timur", "
 _BESIDE_LIST = {
     "find, the wanted list": Use("find tag:wanted-list"),
     "find, a common plate": Use(f"find {_COMMON_PLATE}"),
+    **{f"stats, by {by}": Use(f"stats --by {by} {WHY}") for by in ("place,month", "plate", "phone", "person")},
+    "stats, compared": Use(f"stats since:180d --by place --compare {WHY}"),
     "add, a common plate": Use(f"add vehicle plate={_COMMON_PLATE} --yes", "Karimov"),
     "alert ack, a list": Use("alert ack {listed} --list --yes", "Karimov"),
 }
@@ -44,6 +46,7 @@ CALLS: dict[str, Callable[[hamkor.Client, Mapping[str, str]], object]] = {
     "get": lambda client, names: client.get(names["case"]),
     "cards": lambda client, _names: client.cards(),
     "stats": lambda client, _names: client.stats(),
+    "connections": lambda client, _names: client.connections("phone", limit=20),
     "prove": lambda client, names: client.prove(names["seizure"], f"{time.time_ns()}.html", wait_s=0),
     "changes": lambda client, _names: next(client.changes()),
     "wanted": lambda client, _names: next(client.wanted()),

@@ -195,6 +195,8 @@ def expect_states(outputs, rows, name, select=list):
 
 
 def check_find(outputs):
+    found = outputs.ask("find", words="status:overdue", limit=1000)["hits"]
+    assert {row["id"] for row in outputs.ask("overdue")["rows"]} == {row["id"] for row in found}
     view = outputs.view
     hits = outputs.ask("find", words=f"type:{TYPES}", limit=1000)["hits"]
     for record, hit in outputs.expect_rows([hit for hit in hits if hit["status"] == "ok"], view.present, "find"):
@@ -446,7 +448,7 @@ def check_watch(outputs):
 CHECKS = {
     **dict.fromkeys(["show", "history", "record", "erasure"], check_show),
     **dict.fromkeys(["states", "plain_states", "marks", "targets", "attached"], check_states),
-    **dict.fromkeys(["find", "select"], check_find),
+    **dict.fromkeys(["find", "select", "overdue"], check_find),
     "match_table": check_match_table,
     "stats": check_stats,
     **dict.fromkeys(["same", "seizure_facts", "seizure_briefs", "seizure_questions"], check_seizure_comparisons),

@@ -112,7 +112,19 @@ def dump(projection: Projection) -> dict[str, list[str]]:
     with projection.connection() as db:
         authors = {number: author for number, *author in db.execute("SELECT number, key, agency, unit FROM authors")}
         tables = {}
-        for table in ("docs", "steps", "items", "links", "additions", "spots", "named", "state", *SEIZURE_TABLES):
+        for table in (
+            "docs",
+            "steps",
+            "items",
+            "links",
+            "additions",
+            "spots",
+            "named",
+            "state",
+            "mentions",
+            "seizure_values",
+            *SEIZURE_TABLES,
+        ):
             rows = db.execute(f"SELECT * FROM {table}")
             is_author = [column[0] == "author" for column in rows.description]
             tables[table] = sorted(

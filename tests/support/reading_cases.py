@@ -4,6 +4,7 @@ HIDDEN, PLATE = "Yashirinov", "01A777BC"
 # What is typed after each command. {case} is a case that is in sight, {hidden} a seizure in it that is not.
 COMMANDS = {
     "": [""],
+    "due": [""],
     "find": [PLATE, HIDDEN, "type:alert", "01A777BD", "Yashirinof"],
     "show": ["{case}", "{hidden}", "{seen}"],
     "history": ["{hidden}", "{seen}"],
@@ -47,6 +48,9 @@ SCREENS = {
     "/r/{id}/sighting": ["/r/{alert}/sighting"],
     "/found/{token}/sighting/{id}": ["/found/{plate}/sighting/{alert}"],
     "/r/{id}/update": ["/r/{alert}/update"],
+    "/analysis": ["/analysis?kind=dates&first=20260101", "/analysis?kind=dates&first=20260101&of=person"],
+    "/analysis/records": ["/analysis/records?kind=dates&first=20260101"],
+    "/due": ["/due"],
     "/picture": ["/picture?kind=dates&first=20260101"],
     "/picture/preview": ["/picture/preview?kind=dates&first=20260101"],
     "/picture/report": ["/picture/report?kind=dates&first=20260101"],

@@ -97,8 +97,9 @@ def build_filters(
     require_any("EXISTS (SELECT 1 FROM items i WHERE i.doc = d.arrival AND i.substance = ?)", query.substances)
     if query.statuses:
         db.create_function("is_handed_over", 1, query.handed_over.__contains__)
+        db.create_function("is_overdue", 1, query.overdue.__contains__)
     for statuses in query.statuses:
-        alternatives = [_build_status_condition(status, now_ms) for status in statuses.split(",") if status]
+        alternatives = [_build_status_condition(status) for status in statuses.split(",") if status]
         where.append("(" + (" OR ".join(sql for sql, _values in alternatives) or "1") + ")")
         values += [value for _sql, parameters in alternatives for value in parameters]
     if query.since_ms is not None:
@@ -132,10 +133,10 @@ def build_filters(
     return where, values
 
 
-def _build_status_condition(status: str, now_ms: int) -> Condition:
+def _build_status_condition(status: str) -> Condition:
     """Return the condition for one status. As in the list of cases, a case is open unless it states otherwise."""
     if status == "overdue":
-        return "d.due_ms < ?", [now_ms]
+        return "is_overdue(d.record)", []
     if status == "open":
         is_not_open = f"{_HAS_STATUS} OR {_HAS_STATUS} OR d.retracted OR is_handed_over(d.record)"
         return f"iif(d.type = 'case', NOT ({is_not_open}), {_HAS_STATUS})", ["suspended", "closed", status]

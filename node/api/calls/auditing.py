@@ -42,7 +42,16 @@ class KnowledgeEvent(TypedDict):
     reading: NotRequired[LoggedReading | ReadingRow]
 
 
+class AgencyKnowledge(TypedDict):
+    """The earliest of one agency's events that are in no doubt."""
+
+    agency: str
+    held_ms: int
+    read_ms: int | None  # or wrote, or acknowledged
+
+
 class KnowledgeAnswer(TypedDict):
+    agencies: NotRequired[list[AgencyKnowledge]]  # of all events, the first to hold it first
     records: list[NamingRecord]
     events: list[KnowledgeEvent]  # oldest first
     total: int  # of the events

@@ -1,7 +1,7 @@
 """Requests that count seizures, and that help to count each one only once (SPEC.md 10.2)."""
 
 from collections.abc import Sequence
-from typing import Annotated, Any, NotRequired, TypedDict
+from typing import Annotated, Any, Final, NotRequired, TypedDict
 
 from keys.errors import UsageError
 from node.api.arguments import RequiredText, Truthy
@@ -20,6 +20,8 @@ from node.api.calls.rows import (
 from node.api.request import NodeRequest
 from node.api.table import SELECTING, Joins, RequestSpec
 from protocol.codec import Value
+
+PLAIN_GROUPINGS: Final = ("substance", "region", "month", "agency", "unit")  # the index keeps their sums
 
 
 class StatsRow(TypedDict):
@@ -82,6 +84,10 @@ class StatsAnswer(SealedCoverage):
     no_room_to_log: NotRequired[UnloggedRecords]
     damaged: NotRequired[StoreDamage]
     clock: NotRequired[WrongClock]
+    # Only with `values_of`. For each item: the record's id, its time, region, agency, unit, whether it is marked or
+    # sealed, substance, measure, whole amount, billionths, and the texts of each such field (None if it is closed).
+    items: NotRequired[list[list[Any]]]
+    own_fields: NotRequired[list[str]]  # that those seizures have
     # Only with `twins`:
     alike: NotRequired[list[list[str]]]  # pairs of short ids that look like one seizure
     compared: NotRequired[int]  # always 0; it is a key of `--json`
@@ -95,7 +101,7 @@ class StatsAnswer(SealedCoverage):
 
 
 def _read_grouping(raw: Value, _name: str) -> str:
-    if raw not in ("substance", "region", "month", "agency", "unit"):
+    if raw not in PLAIN_GROUPINGS:
         raise UsageError("statistics can be grouped by substance, region, month or agency")
     return str(raw)
 
@@ -121,6 +127,7 @@ class StatsRequest(NodeRequest[StatsAnswer]):
     also_by: Annotated[Sequence[str], _read_groupings] = ()  # further groupings, which cost less than a request each
     words: str = ""
     twins: bool = False  # also compare the reports with each other
+    values_of: Sequence[str] | None = None  # also list each counted item with these fields, to be grouped by anything
 
 
 class SameSeizureRow(Maskable):

@@ -1,6 +1,6 @@
 """The request for all records that a query selects. Exports and programs get them by it."""
 
-from typing import NotRequired
+from typing import Any, NotRequired
 
 from node.api.calls.rows import Maskable, SealedCoverage
 from node.api.request import NodeRequest
@@ -20,6 +20,9 @@ class SelectAnswer(SealedCoverage):
     rows: list[SelectedMarkedRecord]  # with a purpose, those that are marked: their reading has been logged
     closed: int  # records that are left out, or whose words were not searched, because their review is overdue
     marked_left_out: int  # marked records that were not searched, because no purpose was given
+    # Only with `mentions_of`, instead of the ids. For each: its key, text and date of birth, the id of its record or of
+    # the report that counts for that, whether it is a seizure, its agency and time, and 1 if marked or 2 if sealed.
+    mentions: NotRequired[list[list[Any]]]
     searched: NotRequired[int]  # marked records that were searched; the node logs and removes this key
 
 
@@ -36,3 +39,4 @@ class SelectRequest(NodeRequest[SelectAnswer]):
     words: str = ""  # empty for all records
     counted: bool = False  # only the seizures that "stats" takes, with second reports and those closed to searches
     only_added: bool = False  # only what the answer would lack if the request said "plain"
+    mentions_of: str = ""  # "plate", "phone" or "person": list those that the selected records have in a field

@@ -159,6 +159,7 @@ class StatusAnswer(LedgerStatus):
     far: NotRequired[int]  # nodes that it reaches only through others
     coming: NotRequired[IncomingEntries | None]
     files_only_here: NotRequired[int]
+    last_backup_ms: NotRequired[int | None]  # None if no backup or copy of this home is known
     addresses: NotRequired[list[str]]
     bytes_sent: NotRequired[int]
     bytes_received: NotRequired[int]

@@ -25,6 +25,7 @@ from node.home import Home
 from node.home.copies import damaged_chunks, origin_of, read_origin, save_files, save_settings
 from node.home.layout import UNFINISHED
 from node.home.unfinished import filling, remove_partial_copy
+from node.system.clock import machine_ms
 from protocol.body import parse_step
 
 _BACKUP_NAME: Final = re.compile(r"hamkor-\d{4}-\d\d-\d\d-\d{6}(-\d+)?")
@@ -78,6 +79,9 @@ def make_copy(session: Session, folder: Path) -> CopyResult:
     with open_reader(Home(folder)) as ledger:
         damage, unfetched = inspect_home(Home(folder), ledger)
         missing = count_missing_from(ledger, home)
+        if not damage:
+            with suppress(OSError):  # a full or read-only disk is a reason to make a copy
+                replace_file(home.backed_up_path, str(machine_ms()).encode())
         return CopyResult(folder, ledger.entries, ledger.root(), is_complete, damage, unfetched, missing)
 
 

@@ -4,7 +4,7 @@ Headings and names are in the reader's language, and masses are exact grams.
 """
 
 import csv
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from pathlib import Path
 from typing import IO
@@ -28,7 +28,12 @@ def save_figures(path: Path, figures: PeriodFigures, titles: Mapping[str, str], 
     `titles` are those of the agencies. `banners` come first, and say who may read the file and why its
     figures may be incomplete.
     """
-    lines = [*(SheetLine([banner], is_heading=True) for banner in banners), *_list_lines(figures, titles)]
+    save_lines(path, _list_lines(figures, titles), banners)
+
+
+def save_lines(path: Path, body: Iterable[SheetLine], banners: Sequence[str]) -> None:
+    """Do `save_figures` for any tables."""
+    lines = [*(SheetLine([banner], is_heading=True) for banner in banners), *body]
     try:
         with written_file(path, mode=0o600) as out:
             (write_small_workbook if path.suffix == ".xlsx" else _write_csv)(lines, out)

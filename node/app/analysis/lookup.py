@@ -15,7 +15,7 @@ from node.api.calls.states import StateRow
 from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.all_matches import AllMatches
-from node.app.records.find import SearchResult, search
+from node.app.records.find import SearchResult, search, with_country_filter
 from node.client import Node
 from node.client.searches import find_phrase_query
 from node.text.notices import Notice, notice_of
@@ -78,6 +78,9 @@ def look_up(
     If they match nothing, but are the name of a wanted person, the answer is that for the alert's spelling of it.
     """
     matches = list_matches(session, node, query)
+    by_country = "" if matches.rows else with_country_filter(query)
+    if by_country and (of_country := list_matches(session, node, by_country)).rows:
+        query, matches = by_country, of_country
     partial_matches = matches.search.partial_matches if matches.search else []
     older_alerts = matches.search.older_alerts if matches.search else []
     absent_words = _list_absent_words(query, matches)

@@ -43,12 +43,21 @@ class Period:
     def before(self) -> "Period":
         if self.kind in MONTHS_IN:
             return self.around(self.kind, self.first - _DAY)
+        if month_count := self._count_whole_months():
+            return Period(self.kind, month_start(self.first, -month_count), self.first - _DAY)
         return Period(self.kind, self.first - (self.last - self.first) - _DAY, self.first - _DAY)
 
     def after(self) -> "Period":
         if self.kind in MONTHS_IN:
             return self.around(self.kind, self.last + _DAY)
+        if month_count := self._count_whole_months():
+            return Period(self.kind, self.last + _DAY, month_start(self.last, month_count + 1) - _DAY)
         return Period(self.kind, self.last + _DAY, self.last + (self.last - self.first) + _DAY)
+
+    def _count_whole_months(self) -> int:
+        """Return how many months these days are, such as 6 for half a year; 0 unless they are whole months."""
+        is_whole = self.first.day == 1 == (self.last + _DAY).day
+        return is_whole * (12 * (self.last.year - self.first.year) + self.last.month - self.first.month + 1)
 
     def compared_days(self, today: date) -> "Period":
         """Return the period before. While this one runs, only as much of it as has passed of this one."""

@@ -68,6 +68,12 @@ def country_written(text: str) -> str | None:
     return None
 
 
+def find_distant_country(name: str) -> str | None:
+    """Return the code of the country that has exactly this name, unless it is one of the gazetteer's."""
+    codes = set() if country_of(name) else _codes_by_name().get(_words(name), set())
+    return next(iter(codes)) if len(codes) == 1 else None
+
+
 def is_country_code(code: str) -> bool:
     return country_of(code) == code or code in _USUAL_NAMES or english_country(code) is not None
 

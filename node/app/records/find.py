@@ -7,6 +7,7 @@ from typing import Final
 
 from keys.errors import LocalError, UsageError
 from keys.files import replace_file
+from keys.patterns import LazyPattern
 from keys.translatable import translatable
 from ledger.search.query_limits import check_query
 from node.api.arguments import MATCHES_MAX
@@ -32,6 +33,7 @@ from protocol import list_limits
 
 _SAVED_SEARCHES_MAX: Final = 200
 _NAME_CHARS_MAX: Final = 40
+_MAY_BE_COUNTRY: Final = LazyPattern(r"[^\W\d][^\d\"]{3,60}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +89,20 @@ def read_search(
         with_phrases=with_phrases,
         warn=notify if is_standing else None,
     )
+
+
+def with_country_filter(query: str) -> str:
+    """Return a query for a country, if the words are the name of one that the gazetteer lacks; otherwise "".
+
+    Reading all countries' names is slow, so this is only for words that have found nothing.
+    """
+    name = " ".join(word for word in query.split() if ":" not in word)
+    if not _MAY_BE_COUNTRY.fullmatch(name):
+        return ""
+    from node.app.forms.countries import find_distant_country  # imported late: most searches find something
+
+    code = find_distant_country(name)
+    return " ".join([f"country:{code}", *(word for word in query.split() if ":" in word)]) if code else ""
 
 
 def search(

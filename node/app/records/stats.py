@@ -2,14 +2,15 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from node.api.calls.seizures import StatsAnswer, StatsRequest
 from node.api.request import send
 from node.app.core.session import Session
 from node.app.reading.doubts import claim_all_records
 from node.app.records.contradicted import count_contradicted
-from node.app.records.find import read_search
-from node.app.subjects.unfollowed_names import warn_of_unfollowed_names
+from node.app.records.find import read_search, with_country_filter
+from node.app.subjects.unfollowed_names import describe_unfollowed, warn_of_unfollowed_names
 from node.client import Node
 from node.text.cut_list import cut_list
 from node.text.double_counting import credited_lines, uncounted_notices
@@ -35,11 +36,27 @@ class StatsResult:
         """Whether nothing was counted, and nothing is known to be left out as a second report."""
         return not self.answer["rows"] and not uncounted_notices(self.answer)
 
+    def describe_for_programs(self) -> dict[str, Any]:
+        answer = {key: value for key, value in self.answer.items() if key not in ("items", "own_fields")}
+        contradicted = {"contradicted": self.contradicted_count} if self.contradicted_count else {}
+        return {**answer, "query": self.query, **contradicted, **describe_unfollowed(self.gap_notices)}
 
-def count_seizures(session: Session, node: Node, words: str, *, by: str, also_by: Sequence[str] = ()) -> StatsResult:
+
+def count_seizures(
+    session: Session,
+    node: Node,
+    words: str,
+    *,
+    by: str,
+    also_by: Sequence[str] = (),
+    values_of: Sequence[str] | None = None,
+) -> StatsResult:
     """Count the seizures that match a query and add up their masses, by substance, region, month, agency or unit."""
     query = read_search(session, node, words, for_figures=True)
-    answer = send(node, StatsRequest(words=query, by=by, also_by=also_by, twins=True, **session.purpose()))
+    request = StatsRequest(words=query, by=by, also_by=also_by, twins=True, values_of=values_of, **session.purpose())
+    answer = send(node, request)
+    if not answer["rows"] and (by_country := with_country_filter(query)):
+        return count_seizures(session, node, by_country, by=by, also_by=also_by, values_of=values_of)
     answer.pop("repeated", None)
     claim_all_records(session, answer["marked_left_out"])
     gap_notices = []

@@ -11,6 +11,7 @@ from typing import IO, Any, Final
 from ledger.records.qualifiers import qualifiers_of_item
 from ledger.search.doc_columns import doc_row
 from ledger.search.language.gazetteer import region_name, substance_name
+from ledger.search.language.text_groups import find_meaning
 from node.app.forms.countries import english_country, iso_region_name
 from node.app.tables.cells import cell_text
 from node.app.tables.write_workbook import Rows, mark_cell, open_table_writer
@@ -29,7 +30,18 @@ COLUMNS: Final = (
     "Trafficking Mode of Transportation",
 )
 MARKED_COLUMN: Final = "Marked"
-_NOT_AVAILABLE: Final = "Data not available"  # the last two columns take closed lists, which a seizure has no field for
+_NOT_AVAILABLE: Final = "Data not available"
+_LOCATIONS: Final = {"home": "Private dwelling/Residence/Home/Private Garage", "warehouse": "Warehouse"}
+_MODES: Final = {
+    "air": "Airplane",
+    "boat": "Vessel/boat",
+    "bus": "Train/Bus",
+    "car": "Car/motorcycle",
+    "motorcycle": "Car/motorcycle",
+    "post": "Postal/Mail/Express Parcel",
+    "train": "Train/Bus",
+    "truck": "Truck/lorry/van",
+}
 _DRUG_NAMES: Final = {  # where UNODC's name is not just the English one
     "alprazolam": "Alprazolam (Xanax, Pranax, Ksalol)",
     "buprenorphine": "Subutex (buprenorphine)",
@@ -79,6 +91,10 @@ def _make_lines(row: Mapping[str, Any], substances: Sequence[str]) -> Iterator[_
     city = place[:_PLACE_CHARS_MAX] if isinstance(place, str) else ""
     country, country_code, region_text = _name_place(region)
     where = [written(at_ms)[:10], country, country_code, city, region_text]
+    categories = [
+        names.get(find_meaning(field, str(row["fields"].get(field, ""))), _NOT_AVAILABLE)
+        for field, names in (("concealment", _LOCATIONS), ("transport", _MODES))
+    ]
     for number, substance, unit, amount, grams, nanograms in items:
         if substances and substance not in substances:
             continue
@@ -88,7 +104,7 @@ def _make_lines(row: Mapping[str, Any], substances: Sequence[str]) -> Iterator[_
             quantity = ["g", grams + Decimal(nanograms or 0).scaleb(-9)]
         counted = ["packages"] if quantity[0] == _UNIT_NAMES["package"] else []  # a "unit" may also be a tablet
         qualifiers = ", ".join([*qualifiers_of_item(row["fields"], number), *counted])
-        yield [*where, _name_drug(substance), *quantity, _NOT_AVAILABLE, _NOT_AVAILABLE, mark_cell(row), qualifiers]
+        yield [*where, _name_drug(substance), *quantity, *categories, mark_cell(row), qualifiers]
 
 
 def _name_place(region: str) -> tuple[str, str, str]:

@@ -32,6 +32,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
         "look", "commands.read.history", noted("show who changed which field and when, with the earlier values")
     ),
     "news": CommandRow("look", "commands.news.news", noted("show what has arrived since you last looked")),
+    "due": CommandRow("look", "commands.news.due", noted("list everything that is overdue, and who must act")),
     "watch": CommandRow("look", "commands.read.watch", noted("print new hits as they arrive")),
     "wanted": CommandRow(
         "look", "commands.read.wanted", noted("list the plates, phones and names in all active alerts")

@@ -166,8 +166,8 @@ def _wrap_line(line: str) -> str:
     )
 
 
-def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
-    """Print a table, with numbers aligned to the right.
+def table(head: Sequence[str], rows: Sequence[Sequence[object]], *, numbers_from: int | None = None) -> None:
+    """Print a table, with numbers aligned to the right. From the column `numbers_from` on, no cell is cut.
 
     The widest columns are narrowed until a row fits the terminal.
     """
@@ -175,10 +175,12 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
     cell_widths = [max((len(row[column]) for row in cells), default=0) for column in range(len(head))]
     widths = [max(len(title), width) for title, width in zip(head, cell_widths, strict=True)]
     numeric = [
-        all(isinstance(row[column], (int, Decimal)) or row[column] is None for row in rows)
+        (numbers_from is not None and column >= numbers_from)
+        or all(isinstance(row[column], (int, Decimal)) or row[column] is None for row in rows)
         for column in range(len(head))
     ]
     excess = sum(widths) + 2 * (len(widths) - 1) - terminal_width() if sys.stdout.isatty() else 0
+    excess = 0 if numbers_from is not None else excess
     while excess > 0 and max(widths) > _CELL_CHARS_MIN:
         titles = [width if width > cell else 0 for width, cell in zip(widths, cell_widths, strict=True)]
         # Narrow long texts first, then titles that are wider than their cells, and only then times and names.

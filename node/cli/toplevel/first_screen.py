@@ -47,6 +47,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     from node.app.news.endings import list_endings, load_lapsing_alerts
     from node.app.news.inbox import load_inbox
     from node.app.news.news import certificate_notices
+    from node.app.news.overdue import count_overdue
     from node.app.questions.waiting import ScreenLimits, own_unit
     from node.app.reading.reader import open_reading
     from node.cli.views.endings import ending_lines
@@ -67,7 +68,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
         inbox = load_inbox(session, node, status, limits=limits)
         urgent = describe_urgent(load_signal_cards(session, node, own_unit(session, status), is_shown=False))
         hits, review_due = read_hit_news(session, node), count_reviews_due(node, status)
-        notices += certificate_notices(session, node)
+        notices, overdue_count = [*notices, *certificate_notices(session, node)], count_overdue(node)
         endings = list_endings(load_lapsing_alerts(session, node, session.purpose()), hits.ending)
     lines = _node_lines(session, status, stale_warning, silent_links)
     names = REASONS.keys() - {
@@ -84,6 +85,7 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     if hits.rows:
         lines.append(red(with_command_at_edge(f"{_('hits')}: {len(hits.rows)}", "hamkor news", 0)))
     review_lines = ending_lines(endings, review_due, list_limits.FIRST_ENDINGS, "hamkor news")
+    review_lines += [with_command_at_edge(f"{_('overdue')}: {overdue_count}", "hamkor due", 0)] if overdue_count else []
     lines += first_screen_lines(inbox, min(screen_height(), _LINES_MAX) - len(lines) - len(review_lines))
     lines += review_lines
     free_lines = screen_height() - len(lines) - 2  # news comes before hints; the time zone may be named below

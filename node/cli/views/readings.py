@@ -48,6 +48,13 @@ def _print_repetitions(row: ReadingRow) -> None:
 
 def print_knowledge(target: str, answer: KnowledgeAnswer) -> None:
     """Print the records that name a target, and a line for each event."""
+    for first in answer.get("agencies", ()):
+        read = (
+            _("no reading is on record")
+            if first["read_ms"] is None
+            else _("first read {time}").format(time=when(first["read_ms"]))
+        )
+        say(f"{first['agency']}: " + _("first held {time}").format(time=when(first["held_ms"])) + f"; {read}")
     chained_count = sum(record.get("by_chain", False) for record in answer["records"])
     say(_("records that name {target}: {count}").format(target=target, count=len(answer["records"]) - chained_count))
     if chained_count:

@@ -42,6 +42,7 @@ def running_status(
     return {
         **ledger_status(sources, counts, indexed=not unreadable, index_facts=index_facts),
         "running": True,
+        "last_backup_ms": driver.home.read_backup_ms(),
         "peers": len(driver.engine.peers),
         "far": len(driver.reach.far()),
         "failure": str(driver.engine.failure or driver.ledger.damage) or None,

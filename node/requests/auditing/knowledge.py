@@ -1,11 +1,11 @@
 """Answers who knew about a plate, phone, name or record, and since when."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import closing
 from dataclasses import replace
 from functools import partial
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from ledger.records.naming_history import NameTest, NamingHistory
 from ledger.search.alert_chain import AlertChains
@@ -16,12 +16,14 @@ from ledger.search.operations import step_operations
 from ledger.search.query import parse_query
 from ledger.search.record_persons import find_person
 from ledger.search.sqlite.word_check import WordCheck
-from node.api.calls.auditing import KnowledgeAnswer, KnowledgeEvent, KnowledgeRequest, NamingRecord
+from node.api.calls.auditing import AgencyKnowledge, KnowledgeAnswer, KnowledgeEvent, KnowledgeRequest, NamingRecord
+from node.api.calls.readings import LoggedReading
 from node.api.calls.rows import EntryView
 from node.requests.auditing.consultations import find_record
 from node.requests.auditing.knowledge_events import RecordEvents, list_ends, make_reading_event
 from node.requests.auditing.reading_rows import ReadingLister, may_have_held
 from node.requests.core.periods import period_ms
+from node.requests.core.rows import author_row
 from node.requests.core.sources import Handlers, Sources
 from node.requests.readings.journal_lines import JournalLine
 from node.requests.records.record import marked_views
@@ -70,7 +72,29 @@ def knowledge(sources: Sources, request: KnowledgeRequest) -> KnowledgeAnswer | 
     answer["events"], answer["total"] = events[request.cursor : request.cursor + request.limit], len(events)
     answer["cursor"] = request.cursor + len(answer["events"])
     answer["before_named"] = len(in_period) - len(events)
+    certain_ids = {row["short"] for row in answer["records"] if not (row["similar"] or "comparison" in row)}
+    own_agency = author_row(sources.ledger.authority, sources.me)["agency"] if sources.me else ""
+    answer["agencies"] = _summarize_by_agency((one for one in events if certain_ids & {*one["records"]}), own_agency)
     return answer
+
+
+def _summarize_by_agency(events: Iterable[KnowledgeEvent], own_agency: str) -> list[AgencyKnowledge]:
+    """Return when each agency first held and first read it. The events are in order of time."""
+    agencies: dict[str, AgencyKnowledge] = {}
+    for event in events:
+        reading = cast("LoggedReading", event.get("reading", {}))
+        if (
+            event.get("doubt")
+            or event.get("of_end")
+            or event["status"] not in ("ok", "pending")
+            or reading.get("may_have_held")
+        ):
+            continue
+        agency = event["who"]["agency"] if event["who"] else reading.get("node", {}).get("agency", own_agency)
+        first = agencies.setdefault(agency, {"agency": agency, "held_ms": event["time_ms"], "read_ms": None})
+        if event["what"] != "received" and first["read_ms"] is None:
+            first["read_ms"] = event["time_ms"]
+    return [*agencies.values()]
 
 
 def _describe_record(match: _Match) -> NamingRecord:

@@ -5,7 +5,7 @@ without a purpose, marked records match only by their public facts and are not c
 are. A view of the past also hides the records that were marked since.
 """
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from decimal import Decimal
@@ -18,11 +18,13 @@ from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.seized_items import sum_by_drug, without_calculated_mass
 from ledger.records.view import short_id
+from ledger.search.analysed_values import SeizedItem, SubjectMention
 from ledger.search.case_state import with_handed_over
 from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_matches, without_mixed_names
+from ledger.search.overdue import with_overdue
 from ledger.search.query import Query
 from node.requests.elsewhere import Elsewhere
 from protocol.body import parse_step
@@ -95,7 +97,8 @@ class Searched:
 
     def _complete(self, query: Query) -> Query:
         """Return a query with what the index cannot know by itself."""
-        return with_handed_over(self._ledger, self._search, self.outside.apply(query))
+        query = with_handed_over(self._ledger, self._search, self.outside.apply(query))
+        return with_overdue(self._ledger, self._search, query, self._now_ms())
 
     def _may_hide(self, query: Query) -> bool:
         """Return whether `_find_hidden` can find anything for this query."""
@@ -190,6 +193,25 @@ class Searched:
         query = self._for_seizures(query, authors)
         return search.heaviest(query, most, now_ms=now_ms, authors=authors, hidden=self._find_hidden_seizures(query)[2])
 
+    def seized_items(self, query: Query, authors: Authors) -> list[SeizedItem]:
+        """Return the items that `stats` adds up."""
+        search, now_ms, query = self._search, self._now_ms(), self._for_seizures(query, authors)
+        return search.seized_items(query, now_ms=now_ms, authors=authors, hidden=self._find_hidden_seizures(query)[2])
+
+    def mentions(self, kind: str, records: Container[bytes], *, marked: bool) -> list[SubjectMention]:
+        """Return the plates, phones or persons in some records; in the marked ones only with `marked`."""
+        mentions = [mention for mention in self._search.mentions(kind) if mention.record in records]
+        if marked_since := self._marked_by_now([mention.record for mention in mentions] if self._marks else []):
+            mentions = [row._replace(is_marked=row.is_marked or row.record in marked_since) for row in mentions]
+        return mentions if marked else [mention for mention in mentions if not mention.is_marked]
+
+    def counted_as(self, *, marked: bool) -> dict[bytes, bytes]:
+        """Return the report that counts in place of each second report of a seizure."""
+        return {
+            **self._search.doubles(Query(marked=marked), now_ms=self._now_ms()).counted_as,
+            **self.elsewhere(marked),
+        }
+
     def select_seizures(self, query: Query, authors: Authors) -> list[EntryId]:
         """Return the ids of the seizures that a query for statistics selects, including second reports."""
         query = self._for_seizures(query, authors)
@@ -209,6 +231,7 @@ class Searched:
     def _for_seizures(self, query: Query, authors: Authors) -> Query:
         """Return a query as statistics apply it."""
         query = without_mixed_names(self._ledger, self._search, self.outside.apply(query), self._now_ms(), authors)
+        query = with_overdue(self._ledger, self._search, query, self._now_ms())
         return replace(query, excluded=query.excluded - {step.record.id for step in query.matched_steps})
 
     def _find_hidden_seizures(self, query: Query) -> tuple[frozenset[EntryId], frozenset[bytes], frozenset[bytes]]:

@@ -393,7 +393,12 @@ def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
     query, authors = _parse_words(sources, request)
     figures = sources.searched.stats(query, request.by, authors, twins=request.twins, also_by=request.also_by)
     closed = sources.reviews.closed_to_figures(query)
-    return cast("StatsAnswer", {**figures, "closed": closed, "not_heard": sources.absent()})
+    answer = cast("StatsAnswer", {**figures, "closed": closed, "not_heard": sources.absent()})
+    if request.values_of is not None:
+        from node.requests.search.seized_items import describe_items  # imported late: a look-up does not need it
+
+        answer["items"], answer["own_fields"] = describe_items(sources, query, authors, request.values_of)
+    return answer
 
 
 def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:

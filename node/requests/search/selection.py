@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field, replace
 
 from ledger.entries.in_memory import InMemory
+from ledger.search.analysed_values import SubjectMention
 from ledger.search.marked_records import record_marks
 from ledger.search.query import Query, parse_query, wanted_authors
 from node.api.calls.selection import SelectAnswer, SelectRequest
@@ -37,11 +38,15 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
         selected = _select_through_sealed(sources, request, query)
     else:
         selected = _select(sources, sources.searched, request, query)
+    mentions: list[SubjectMention] = []
+    if request.mentions_of:
+        mentions = sources.searched.mentions(request.mentions_of, {*selected.ids} - selected.alike, marked=query.marked)
+        selected = _Selected([*{mention.record for mention in mentions if mention.is_marked}], closed=selected.closed)
     marks = record_marks(ledger, index, selected.ids) if query.marked and index.marked() else {}
     marked_count = _count_searchable_marked(sources, request, query)
     alike_ids: list[bytes] = [record for record in selected.ids if record in selected.alike]
     left_out_count, searched_count = (0, marked_count) if query.marked else (marked_count, 0)
-    return {
+    answer: SelectAnswer = {
         "plain_ids": [*selected.ids],
         "sealed_ids": [],
         "alike_ids": alike_ids,
@@ -50,6 +55,22 @@ def select(sources: Sources, request: SelectRequest) -> SelectAnswer:
         "marked_left_out": left_out_count,
         "searched": searched_count,
     }
+    if request.mentions_of:
+        counted_as, is_sealed = sources.searched.counted_as(marked=query.marked), isinstance(ledger, InMemory)
+        answer["mentions"] = [
+            [
+                key,
+                text,
+                born,
+                counted_as.get(record, record),
+                type_name == "seizure",
+                agency,
+                at_ms,
+                2 if is_sealed else is_marked,
+            ]
+            for record, key, text, born, type_name, agency, at_ms, is_marked in mentions
+        ]
+    return answer
 
 
 def _count_searchable_marked(sources: Sources, request: SelectRequest, query: Query) -> int:
@@ -58,7 +79,7 @@ def _count_searchable_marked(sources: Sources, request: SelectRequest, query: Qu
         return sources.index.marked("seizure")
     has_period = query.since_ms is not None or query.until_ms is not None
     # Without a purpose, a period selects marked records by when they were written. They are listed, without content.
-    if not (query.asks_content or (has_period and request.only_added)):
+    if not (query.asks_content or request.mentions_of or (has_period and request.only_added)):
         return 0
     named_types = [name for name in type_names() if name.startswith(tuple(query.types))]
     return sum(map(sources.index.marked, named_types)) if named_types else sources.index.marked()

@@ -12,10 +12,11 @@ from keys.translatable import deserialize_message
 from node.api.calls.status import StatusAnswer
 from node.requests.status.capped_lines import capped_before, capped_in_use, long_logs, needs_new_key
 from node.requests.status.checkpoint_lines import agreement, disagreeing_nodes, is_alarmed, late_nodes, mismatches
+from node.system.clock import machine_ms
 from node.text.access import describe_crossed_change, describe_sole_reader
 from node.text.clock_warnings import clock_rows, is_clock_wrong
 from node.text.cut_list import cut_list
-from node.text.formatting import abbreviate_list, last_heard, when
+from node.text.formatting import abbreviate_list, last_heard, span, when
 from node.text.i18n import _, noted, translate
 from node.text.labels import type_label
 from node.text.notices import Notice, notice_of
@@ -160,6 +161,15 @@ def _explain_waiting_readings(answer: StatusAnswer) -> _Lines:
 def _explain_failed_services(answer: StatusAnswer) -> _Lines:
     for reason in answer["failed_services"]:
         yield _("PROBLEM"), notice_of(deserialize_message(reason) or str(reason))
+
+
+def _explain_last_backup(answer: StatusAnswer) -> _Lines:
+    yield _("last backup"), _("{time} ago").format(time=span(machine_ms() - (answer["last_backup_ms"] or 0)))
+
+
+def _explain_missing_backup(answer: StatusAnswer) -> _Lines:
+    if answer.get("last_backup_ms", 0) is None:
+        yield _("last backup"), Notice(_("none is known"), command="hamkor backup FOLDER")
 
 
 def _explain_files_only_here(answer: StatusAnswer) -> _Lines:
@@ -362,6 +372,7 @@ FACTS: Final = (
     StatusFact("conflicts", note=_value_line(noted("unresolved"), "{conflicts}", "hamkor conflicts")),
     StatusFact("review_due", note=_value_line(noted("to review"), "{review_due}", "hamkor review")),
     StatusFact("files_only_here", note=_explain_files_only_here),
+    StatusFact("last_backup_ms", note=_explain_last_backup, detail=_explain_missing_backup),
     StatusFact("not_heard", note=_explain_silent_nodes),
     StatusFact("long_logs", detail=long_logs),
     StatusFact("teams", detail=team_rows),

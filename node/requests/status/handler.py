@@ -111,6 +111,7 @@ def stopped_status(
     return {
         **ledger_status(sources, indexed=indexed),
         "running": False,
+        "last_backup_ms": home.read_backup_ms(),
         "peers": 0,
         "coming": coming,
         "unwell": [

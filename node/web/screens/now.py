@@ -23,6 +23,7 @@ from node.app.news.decisions import load_decisions
 from node.app.news.endings import list_endings, load_lapsing_alerts
 from node.app.news.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
 from node.app.news.news import reader_list_notices
+from node.app.news.overdue import count_overdue
 from node.app.questions.waiting import ScreenLimits, count_unlisted_duties, own_unit
 from node.app.records.local_cleanup import forget_erased_locally
 from node.client import Node
@@ -63,6 +64,7 @@ def now(call: PageCall) -> Response:
         marked_matches = reveal_marked(session, node, own_unit(session, status), [])
         hits = hit_cards(call, node, inbox.now_ms)
         list_notices = reader_list_notices(session, node, status, inbox)
+        overdue_count = count_overdue(node)
         decisions = load_decisions(node, call.shift.owner)
         shown_max = None if call.part("all") else list_limits.PAGE_DECISIONS
     # The oldest first: a new alert must not slide under the pointer of somebody who acknowledges another.
@@ -89,6 +91,7 @@ def now(call: PageCall) -> Response:
         seized=seized,
         hits=hits,
         list_changes=[notice.text for notice in list_notices if notice.text],
+        overdue_count=overdue_count,
         review_due=status.get("review_due"),
         answers=answers,
         awaited=cut_list(

@@ -1,6 +1,6 @@
 """The commander's screen: the figures of a period against the period before, the map, and the report to print."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import date, timedelta
 from decimal import Decimal
 from typing import Final, NamedTuple
@@ -58,9 +58,9 @@ class FigureRow(NamedTuple):
 def picture(call: PageCall) -> Response:
     """Show the figures and the map for the chosen period. By default that is this month."""
     today = local(wall_ms()).date()
-    period = _read_period(call, today)
+    period = read_period(call, today)
     if "-" in call.request.url.query:  # the form of dates; a form can lead back only to an address without dashes
-        return call.go(f"/picture?{_parameters_of(period)}")
+        return call.go(f"/picture?{parameters_of(period)}")
     with call.reading() as node:
         period_figures = load_figures(call.session, node, period, today)
         titles, operations = agency_titles(node), load_operations(call.session, node, period, today)
@@ -82,7 +82,7 @@ def picture(call: PageCall) -> Response:
         exports=EXPORTS,
         name_of=lambda by, key: name_of(by, key, titles),
         mass_column=mass_column,
-        parameters_of=_parameters_of,
+        parameters_of=parameters_of,
         format_mass=_format_mass,
         format_others=_format_others,
         change_percent=change_percent,
@@ -116,7 +116,7 @@ def preview(call: PageCall) -> Response:
 def export(call: PageCall) -> Response:
     """Save the figures as a table, or the seizures of the period in a format for another program."""
     today, format_ = local(wall_ms()).date(), call.field("format")
-    period = _read_period(call, today)
+    period = read_period(call, today)
     if format_ in ("xlsx", "csv"):
         with call.reading() as node:
             period_figures, titles = load_figures(call.session, node, period, today), agency_titles(node)
@@ -128,7 +128,7 @@ def export(call: PageCall) -> Response:
         call.shift.announce([(_("Saved as {path}.").format(path=name), False), *((text, True) for text in warnings)])
     else:
         save_export(call, format_, f"type:seizure {period.query}")
-    return call.go(f"/picture?{_parameters_of(period)}")
+    return call.go(f"/picture?{parameters_of(period)}")
 
 
 def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
@@ -144,21 +144,22 @@ def figures(answer: StatsAnswer, by: str) -> list[FigureRow]:
 def _read_query(call: PageCall) -> str:
     """Return the search words for the period of a report's address."""
     since = call.part("since")
-    return f"since:{since}" if since in _DAYS_BACK else _read_period(call, local(wall_ms()).date()).query
+    return f"since:{since}" if since in _DAYS_BACK else read_period(call, local(wall_ms()).date()).query
 
 
-def _read_period(call: PageCall, today: date) -> Period:
-    """Return the period that the address names. Raises UsageError."""
-    if days_back := _DAYS_BACK.get(call.part("since")):
+def read_period(call: PageCall, today: date, read: Callable[[str], str] | None = None) -> Period:
+    """Return the period that the address names, or that `read` gives the parts of. Raises UsageError."""
+    read = read or call.part
+    if days_back := _DAYS_BACK.get(read("since")):
         return Period("dates", today - timedelta(days=days_back), today)
     try:
-        first, last = (date.fromisoformat(call.part(name) or str(today)) for name in ("first", "last"))
+        first, last = (date.fromisoformat(read(name) or str(today)) for name in ("first", "last"))
     except ValueError:
         raise UsageError("Choose the first and the last day of the period.") from None
-    return choose_period(call.part("kind") or "month", first, last, today)
+    return choose_period(read("kind") or "month", first, last, today)
 
 
-def _parameters_of(period: Period) -> str:
+def parameters_of(period: Period) -> str:
     return f"kind={period.kind}&first={period.first:%Y%m%d}&last={period.last:%Y%m%d}"
 
 

@@ -20,6 +20,7 @@ ALLOWED: Final = frozenset({
     "POST /links", "GET /links/{token}", "POST /links/{token}", "POST /links/{token}/case",
     "POST /links/{token}/export",
     "GET /picture", "GET /picture/preview", "GET /picture/report", "POST /picture/export",
+    "GET /analysis", "POST /analysis", "GET /analysis/records", "POST /analysis/export", "GET /due",
     "GET /new/{type}", "POST /new/{type}", "POST /new/{type}/line", "POST /new/{type}/draft", "POST /new/{type}/drop",
     "GET /r/{id}", "GET /r/{id}/paper", "GET /r/{id}/new/{type}", "POST /r/{id}/read", "POST /r/{id}/step/{step}",
     "GET /r/{id}/correct", "POST /r/{id}/correct", "GET /r/{id}/update", "POST /r/{id}/update",

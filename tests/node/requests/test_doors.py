@@ -148,7 +148,7 @@ def questions(marked: Marked) -> dict[str, list[dict[str, Value]]]:
         "operations": [{"all": True}], "records": [{"type": name} for name in type_names()],
         "moves": [{"record": known} for known in ids], "editions": [{"agency": "mia"}],
         "consult": [{"records": ids, "why": "test", "user": "me"}], "marks": [{"records": ids}],
-        "targets": [{"records": ids}], "attached": [{"records": ids}],
+        "targets": [{"records": ids}], "attached": [{"records": ids}], "overdue": [{}],
         "checkpoints": [{}], "checkpoint": [{"name": "node-1"}], "receipts": [{**one, "all": True} for one in each],
         "who": [{"name": "officer"}], "forks": [{}], "status": [{}], "acts": [{}], "sealed": [{}],
         "prepare": [{"key": key}], "signed": [], "end_reading": [{"reading": "x"}],

@@ -17,6 +17,7 @@ from functools import cached_property
 from itertools import groupby
 from typing import Final, NamedTuple
 
+from ledger.search.analysed_values import SeizedItem
 from ledger.search.index import DoubleReports, PlacedMatch, Total
 from ledger.search.likeness import SeizureFacts, select_by_amount, select_by_plate, sum_amounts
 from ledger.search.query import Query
@@ -215,6 +216,16 @@ class SeizureSelection:
         )
         rows = self._db.execute(sql, (*values, most))
         return [PlacedMatch(record, 0, round(grams * 1000), at_ms) for record, grams, at_ms in rows]
+
+    def items(self, is_open: Condition) -> list[SeizedItem]:
+        """Return the items that `totals` adds up. `is_open` is the condition that excludes closed records."""
+        source, values = self._source(self._period, self._is_counted, self._has_substance, joins=True)
+        sql = (
+            "SELECT d.record, s.at_ms, s.region, s.counting, (SELECT unit FROM authors WHERE number = s.author),"  # noqa: S608
+            f" s.is_marked, NOT {is_open[0] or 1}, s.n, s.substance, s.unit, s.billions * 1000000000 + s.ones,"
+            f" s.billionths, (SELECT packed FROM seizure_values WHERE doc = s.doc) {source}"
+        )
+        return [*map(SeizedItem._make, self._db.execute(sql, [*is_open[1], *values]))]
 
     # -- reports of one event ---------------------------------------------------------------------
 

@@ -2,18 +2,17 @@
 
 from decimal import Decimal
 
-from node.api.calls.seizures import StatsRow
-from node.app.reading.gaps import no_match_notice
+from node.api.calls.seizures import PLAIN_GROUPINGS, StatsRow
 from node.app.reading.reader import open_reading
 from node.app.records.stats import count_seizures
-from node.app.subjects.unfollowed_names import describe_unfollowed
-from node.cli.parsing.arguments import Parser, add_own_key, add_why, list_of, runs
+from node.cli.parsing.arguments import Parser, add_limit, add_own_key, add_why, list_of, runs
 from node.cli.terminal.output import print_json, table
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
-from node.system.clock import wall_ms
+from node.cli.views.figures import introduce_figures
 from node.text.i18n import _
 from node.text.labels import code_text, unit_text
+from node.text.prompter import shows_codes
 
 
 def declare(parser: Parser) -> None:
@@ -26,29 +25,44 @@ def declare(parser: Parser) -> None:
         nargs="*",
         text=_("a period, drugs, regions, units, agencies, and words to search for"),
     )
-    parser.add_argument("--by", choices=("substance", "region", "month", "agency", "unit"), default="substance")
+    parser.add_argument(
+        "--by",
+        default="substance",
+        metavar="A[,B]",
+        help=_("any field of a seizure, unit, week, month, quarter or year; or plate, phone or person to rank those"),
+    )
+    parser.add_argument("--compare", action="store_true", help=_("add the period before, and sort by the change"))
+    parser.add_argument("--shared", action="store_true", help=_("rank only those that several agencies have"))
+    add_limit(parser)
     add_why(parser)
     add_own_key(parser)
 
 
-def stats(session: TerminalSession, *, words: list[str], by: str) -> int:
-    """Print a table of seizures by substance, region, month, agency or unit. Exit with 1 if there are none."""
+def stats(
+    session: TerminalSession,
+    *,
+    words: list[str],
+    by: str,
+    compare: bool = False,
+    shared: bool = False,
+    limit: int | None = None,
+) -> int:
+    """Print a table of seizures, or a ranking of plates, phones or persons. Exit with 1 if it is empty."""
+    if by in PLAIN_GROUPINGS and not (compare or shared or limit) and (session.json or shows_codes()):
+        return _print_totals(session, " ".join(words), by)
+    from node.cli.views.analysis import print_analysis  # imported late: a script's totals do not need it
+
+    return print_analysis(session, " ".join(words), by, compare=compare, shared=shared, limit=limit)
+
+
+def _print_totals(session: TerminalSession, words: str, by: str) -> int:
     with open_reading(session) as node:
-        outcome = count_seizures(session, node, " ".join(words), by=by)
-        answer, rows = outcome.answer, outcome.answer["rows"]
+        outcome = count_seizures(session, node, words, by=by)
+        rows = outcome.answer["rows"]
         if session.json:
-            contradicted = {"contradicted": outcome.contradicted_count} if outcome.contradicted_count else {}
-            print_json({**answer, "query": outcome.query, **contradicted, **describe_unfollowed(outcome.gap_notices)})
+            print_json(outcome.describe_for_programs())
             return 0 if rows else 1
-        if outcome.query:
-            from node.text.queries import query_notice  # imported late: it loads the search code
-
-            print_notices([query_notice(outcome.query, wall_ms())])
-        print_notices(outcome.gap_notices)
-        if outcome.is_empty:
-            from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
-
-            print_notices([no_match_notice(node, outcome.query), *explain_empty_figures(session, node, outcome.query)])
+        if not introduce_figures(session, node, outcome):
             return 1
     if rows:
         table((_(by), _("seizures"), _("grams"), _("other amounts")), [_format_row(row, by) for row in rows])

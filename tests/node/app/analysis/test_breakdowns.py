@@ -1,0 +1,221 @@
+"""Figures by anything and rankings agree with a computation over an export, and show only what a search would."""
+
+import json
+import random
+from collections import defaultdict
+from decimal import Decimal
+
+import pytest
+
+import hamkor
+from ledger.search.language.text_groups import find_meaning
+from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
+
+__all__ = ["net"]
+
+ROUTES = {"Termiz – Toshkent": "a", "Термез-Ташкент": "a", "O‘sh – Andijon": "b", "Ош — Андижан": "b", None: ""}
+PLACES = {
+    "в топливном баке": "fuel_tank",
+    "yonilg‘i baki": "fuel_tank",
+    "sumkada": "luggage",
+    "в ковре": "в ковре",
+    None: "",
+}
+PHONES = [f"+99890123450{number}" for number in range(4)]
+
+
+def write_at_random(net, draw):
+    """Write seizures of two agencies at one node, some of them joint, sealed, marked, corrected or retracted."""
+    clients = [hamkor.Client(net.home("mia"), key=net.key(agency), why="case 7") for agency in ("mia", "scc")]
+    for number in range(14):
+        items = [
+            {"substance": drug, "form": "powder", "amount": str(draw.randrange(1, 900)), "unit": "g"}
+            for drug in draw.sample(["heroin", "opium"], draw.randint(1, 2))
+        ]
+        fields = SEIZURE | {
+            "seized_at": f"2026-{draw.randint(1, 6):02}-{number + 1:02} 00:30",
+            "items": items,
+            "vehicles": None,
+        }
+        fields |= {
+            "route": draw.choice([*ROUTES]),
+            "concealment": draw.choice([*PLACES]),
+            "phones": draw.sample(PHONES, draw.randint(0, 2)) or None,
+        }
+        writer, other = draw.sample(clients, 2)
+        fate = draw.choice(["plain"] * 3 + ["joint", "sealed", "marked", "corrected", "retracted"])
+        marks = {"handling": {"tlp": "AMBER"}} if fate == "marked" else {}
+        id_ = writer.add("seizure", fields | marks, to=["mia-hq", "scc-hq"] if fate == "sealed" else None).id
+        if fate == "joint":
+            second = other.add("seizure", fields).id
+            writer.same(id_, second)
+            other.same(second, id_)
+        elif fate == "corrected":
+            writer.fix(id_, {"route": "Ош — Андижан", "phones": PHONES[:1]})
+        elif fate == "retracted":
+            writer.retract(id_, "twice")
+    return clients[0]
+
+
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 12))])
+def test_figures_and_rankings_equal_a_computation_over_an_export(net, seed):
+    client, path = write_at_random(net, random.Random(seed)), net.folder / "all.jsonl"
+    assert run(net, "mia", "export", path, "type:seizure", "--sealed", "--why", "case 7")[0] == 0
+    reports = [row for row in map(json.loads, path.read_text().splitlines()) if not row["retracted"]]
+    expected, events, agencies = defaultdict(lambda: [0, Decimal()]), defaultdict(set), defaultdict(set)
+    for report in reports:
+        fields = report["fields"]
+        for phone in fields.get("phones", ()):
+            events[phone].add(report["counted_as"] or report["id"])
+            agencies[phone].add(report["agency"])
+        if not report["counted_as"]:
+            cell = expected[ROUTES[fields.get("route")], PLACES[fields.get("concealment")]]
+            cell[:] = cell[0] + 1, cell[1] + sum(Decimal(item["amount"]) for item in fields["items"])
+    cells = client.stats(by="route,concealment")
+    assert {(ROUTES[row["key"] or None], row["column"]): [row["count"], row["mass_g"]] for row in cells} == expected
+    for grouping in ("week", "quarter", "transport"):
+        rows = client.stats(by=grouping)
+        assert sum(row["count"] for row in rows) == sum(count for count, _mass in expected.values())
+        assert sum(row["mass_g"] for row in rows) == sum(row["mass_g"] for row in client.stats())
+    ranked = client.connections("phone")
+    assert {row["key"]: (row["seizures"], row["agencies"]) for row in ranked} == {
+        phone: (len(events[phone]), sorted(agencies[phone])) for phone in events
+    }
+    assert [row["seizures"] for row in ranked] == sorted(map(len, events.values()), reverse=True)
+    assert {row["key"] for row in client.connections("phone", shared=True)} == {
+        phone for phone in events if len(agencies[phone]) > 1
+    }
+
+
+def test_a_comparison_sorts_by_the_change_and_names_the_commonest_form(net):
+    client = net.client("mia")
+    for day, route in (
+        ("01-05", "Ош – Андижан"),
+        ("01-09", "Ош – Андижан"),
+        ("04-02", "Ош – Андижан"),
+        ("04-05", "Термез-Ташкент"),
+        ("05-01", "Termiz – Toshkent"),
+        ("06-30 23:59", "Termiz – Toshkent"),
+    ):
+        client.add(
+            "seizure", SEIZURE | {"seized_at": f"2026-{day}", "route": route, "vehicles": None, "own": {"Smena": "tun"}}
+        )
+    answer = run_json(net, "mia", "stats", "since:2026-04", "until:2026-06", "--by", "route", "--compare")
+    assert [(row["key"], row["count"], row["before"]["count"]) for row in answer["rows"]] == [
+        ("Termiz – Toshkent", 3, 0),
+        ("Ош – Андижан", 1, 2),
+    ]
+    assert (answer["total"]["count"], answer["total"]["mass_g"]) == (4, "12800")
+    assert [(row["key"], row["column"], row["count"]) for row in client.stats(by=["smena", "quarter"])] == [
+        ("tun", "2026-Q1", 2),
+        ("tun", "2026-Q2", 4),
+    ]
+    assert run(net, "mia", "stats", "--by", "маршрут,year")[1].splitlines()[3].split() == ["Total", "6", "6"]
+    for words in (
+        ["--by", "rout"],
+        ["--by", "route", "--compare"],
+        ["2026", "--by", "month", "--compare"],
+        ["--shared"],
+        ["--by", "route,route"],
+    ):
+        assert run(net, "mia", "stats", *words)[0] == 2, words
+
+
+def test_people_are_told_apart_and_a_witness_gives_no_row(net):
+    client = net.client("mia")
+    suspects = (
+        "Karimov Olim 1980",
+        "Олим Каримов 1980",
+        "Karimov Olim 1991",
+        "Karimov Olim",
+        "Saidov Bobur",
+        "Saidov Bobur 1975",
+    )
+    for day, suspect in enumerate(suspects, 1):
+        client.add(
+            "seizure", SEIZURE | {"seized_at": f"2026-03-{day:02} 10:00", "suspects": [suspect], "vehicles": None}
+        )
+    client.add("person", {"names": [{"name": "Nazarov Aziz"}], "role": "witness", "phones": PHONES[:1]})
+    client.add("alert", ALERT | {"targets": ["Karimov Olim 1991"]})
+    rows = [
+        (row["key"], row["seizures"], row["other_records"], row["name_only"], row["wanted"])
+        for row in client.connections("person")
+    ]
+    assert sorted(rows) == sorted(
+        [
+            ("Karimov Olim 1980", 2, 0, False, ""),
+            ("Saidov Bobur 1975", 2, 0, True, ""),
+            ("Karimov Olim 1991", 1, 1, False, "wanted"),
+            ("Karimov Olim", 1, 0, True, "wanted"),
+        ]
+    )
+    assert client.connections("phone") == []
+
+
+def test_marked_records_and_alerts_take_part_only_with_a_purpose(net):
+    client, marked = net.client("mia"), {"handling": {"tlp": "AMBER"}}
+    client.add("seizure", SEIZURE)
+    client.add("vehicle", {"plate": "01A555AA"} | marked)
+    client.add("alert", ALERT | {"targets": SEIZURE["vehicles"]} | marked)
+
+    def rank(*options):
+        return [(row["key"], row["wanted"]) for row in run_json(net, "mia", "stats", "--by", "plate", *options)["rows"]]
+
+    assert (rank(), run(net, "mia", "stats", "--by", "plate")[0]) == ([("75K482MA", "")], 9)
+    assert rank("--why", "case 7") == [("75K482MA", "wanted"), ("01A555AA", "")]
+
+
+def test_the_overdue_list_is_what_its_filter_finds(net):
+    client = net.client("mia")
+    case = client.add("case", {"title": "Janub", "lead_unit": "mia-hq", "deadline": "2026-01-20 18:00"}).id
+    for fields in ({"status": "closed"}, {"deadline": "2099-01-01"}, {"handling": {"tlp": "AMBER"}}):
+        client.add("case", {"title": "Other", "deadline": "2026-01-20 18:00"} | fields)
+    handed = client.add("case", {"title": "Shimol"}).id
+    assert run(net, "mia", "step", handed, "transfer", "to=scc-hq", "reason=theirs", "--yes")[0] == 0
+    exhibit = client.add("evidence", {"exhibit_no": "1", "object": "packet", "seal_no": "A1", "net_mass_g": "40"}).id
+    client.step(exhibit, "give", {"to": "scc-hq", "seal_no": "A1", "net_mass_g": "40"})
+    rows = run_json(net, "mia", "due")["rows"]
+    assert [(row["id"], row["overdue"]["why"], row["overdue"]["owed_by"]) for row in rows] == [
+        (case, "deadline", ["mia-hq"]), (handed, "not_taken", ["scc-hq"]), (exhibit, "not_taken", ["scc-hq"]),
+    ]  # fmt: skip
+    assert {row["id"] for row in client.find("status:overdue")} == {case, handed, exhibit}
+    assert "overdue: 3" in run(net, "mia", has_key=False)[1]
+    assert "mia-hq: the deadline was 2026-01-20 18:00" in run(net, "mia", "due")[1]
+
+
+@pytest.mark.parametrize(("typed", "names"), [("Таджикистан", "Tojikiston Tajikistan"), ("Nigeria", "Нигерия nigeria")])
+def test_a_country_is_found_by_its_names(net, typed, names):
+    client = net.client("mia")
+    id_ = client.add("seizure", SEIZURE | {"departure_country": typed}).id
+    for name in names.split():
+        assert [row["id"] for row in run_json(net, "mia", "find", name)["hits"]] == [id_]
+        assert [row["count"] for row in client.stats(name)] == [1]
+
+
+def test_who_knew_begins_with_each_agency_and_status_has_the_last_backup(net):
+    net.client("mia").add("alert", ALERT)
+    carry(net, "mia", "scc")
+    [first] = run_json(net, "scc", "consultations", "--about", "01A777BC")["agencies"]
+    assert (first["agency"], first["read_ms"]) == ("mia", first["held_ms"])
+    assert run(net, "scc", "consultations", "--about", "01A777BC")[1].startswith("mia: first held ")
+    assert "backup_age" not in run(net, "mia", "metrics", has_key=False)[1].replace(
+        "# HELP hamkor_backup_age", ""
+    ).replace("# TYPE hamkor_backup_age", "")
+    assert run(net, "mia", "backup", net.folder / "disk", has_key=False)[0] == 0
+    assert "\nhamkor_backup_age_seconds " in run(net, "mia", "metrics", has_key=False)[1]
+    assert "0 min ago" in run(net, "mia", "status", has_key=False)[1]
+
+
+@pytest.mark.parametrize(
+    ("field", "meaning", "texts"),
+    [
+        ("concealment", "fuel_tank", "в бензобаке; yuk mashinasi bakida; in the fuel tank; ёнилғи бакида"),
+        ("concealment", "luggage", "в чемодане в багажнике; yukxonadagi sumkada; qo‘l yukida"),
+        ("concealment", "boot", "в багажнике; yukxonada; в багажном отделении"),
+        ("concealment", "", "в банке; в ковре; bakaleya"),
+        ("transport", "truck", "грузовой автомобиль; yuk mashinasi; юк машинасида; MAN"),
+        ("transport", "car", "легковой автомобиль; yengil avtomobil; Cobalt"),
+    ],
+)
+def test_groups_of_the_word_files(field, meaning, texts):
+    assert {find_meaning(field, text) for text in texts.split("; ")} == {meaning}
