@@ -5,6 +5,8 @@ set all of them to 2 or 3 to prove that, so read one where it is used, as `list_
 constant or a default. `node/text/cut_list.py` says what was left out.
 """
 
+from typing import Final
+
 # In an answer of the node.
 NEWS_ROWS = 500  # unless the request has a limit
 REMARKS = 3  # the latest, of one match of a search
@@ -99,6 +101,7 @@ PAGE_LINKED = 50  # linked records that are described; further ones are shown by
 PAGE_LARGEST = 5  # seizures of a period
 PAGE_GROUPS = 30  # rows of a table of figures
 PAGE_GROUP_COLUMNS = 60
+PAPER_GROUP_COLUMNS: Final = 6  # in each part of a table that is too wide for a sheet
 PAGE_TREND_LINES = 5
 PAGE_CONNECTIONS = 20
 PAGE_PREVIEW_ROWS = 20  # of a report

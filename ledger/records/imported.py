@@ -3,6 +3,8 @@
 A **register** is a table that comes again, and each import of it is an **edition**. A record names its register in
 `import_source`, and its edition's id in `import_edition`. A correction sets that field to a sentence with the id, and a
 retraction or restoration has the same sentence in its reason. So the ledger alone says what an edition has signed.
+
+One change to many records is an edition too. Each of its steps has its id in the field `edition`.
 """
 
 import re
@@ -15,16 +17,18 @@ from keys.patterns import LazyPattern
 from protocol.codec import Value
 
 DIGEST_BYTES: Final = 16
+EDITION: Final = "edition"
 IMPORT_FIELDS: Final = frozenset({"import_id", "import_file", "import_key", "import_source", "import_edition"})
 _NOT_CONTENT: Final = IMPORT_FIELDS | {"links", "tags"}  # these two are changed by steps of their own
 _AUTOMATIC_REASON: Final = LazyPattern(r"import of .* undone|no longer in the source .*", re.DOTALL)
 _ABSENCE: Final = "no longer in the source "
 _EDITION: Final = LazyPattern(r"(?:.*: )?import of (.*) \(edition ([0-9a-f]{7})\)( undone)?", re.DOTALL)
+_CHANGE_OF_MANY: Final = LazyPattern("([0-9a-f]{7})( undone)?")
 _GENERATED_NAME: Final = LazyPattern(r".* #[0-9a-f]{7}", re.DOTALL)
 
 
 class EditionStep(NamedTuple):
-    """A step that an import has signed."""
+    """A step of an edition. One that no import has signed has no file, and the action "changed" or "undone"."""
 
     edition: str
     file: str
@@ -113,7 +117,9 @@ def edition_of_record(fields: Mapping[str, Value], author: bytes, time_ms: int) 
 
 
 def edition_of_step(step: str, fields: Mapping[str, Value]) -> EditionStep | None:
-    """Return what a step did for an edition, or None if no import has signed it."""
+    """Return what a step did for an edition, or None if it belongs to none."""
+    if isinstance(stated := fields.get(EDITION), str) and (named := _CHANGE_OF_MANY.fullmatch(stated)):
+        return EditionStep(named[1], "", "undone" if named[2] else "changed")
     values = fields.get("set") if step == "amend" else None
     sentence = values.get("import_edition") if isinstance(values, dict) else step == "retract" and fields.get("reason")
     if not (isinstance(sentence, str) and (named := _EDITION.fullmatch(sentence))):

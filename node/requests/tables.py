@@ -167,7 +167,9 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
                 "author": author_row(sources.ledger.authority, entry.key)["name"],
                 "file": "" if is_masked else _file_of(entry.kind, entry.body),
                 "counts": dict(counts),
-                "registers": [*{part.register for part in parts if part.register is not None}],
+                "registers": [
+                    *{part.register for part in parts if part.register is not None and "changed" not in counts}
+                ],
                 "entries": [[*pair] for pair in entries],
             }
         )

@@ -352,6 +352,7 @@ def is_bookkeeping(field: str) -> bool:
 
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     """Return the translated name of a step, followed by all its fields."""
+    fields = {name: value for name, value in fields.items() if name != "edition"}
     if isinstance(fields.get("set"), dict):
         return _("corrected: {fields}").format(fields=describe_set_fields(fields))
     if step in ("end", "withdraw") or (step == "attach" and fields.get("detach") is True):

@@ -66,6 +66,8 @@ def test_selected_record_is_tagged_and_linked(units: Units, officer: Officer) ->
     officer.click("#tag-selected")
     officer.fill("dialog input", "konvoy north")
     officer.press_on("Enter")
+    officer.see("dialog", "records that change: 1")
+    officer.click("dialog button[name=':answer']")
     until(lambda: len(units.run("karimov", "find", "tag:konvoy")["hits"]) == 1, 60, "the other node has the tag")
     officer.follow("#hits tbody .day a")
     officer.follow("#tags [value=north]")

@@ -106,8 +106,8 @@ def list_edition_entries(db: sqlite3.Connection, agency: str, edition: str) -> l
     """Return (record, entry) for all that an edition has signed. A change of tags comes right before a correction."""
     tags = "SELECT id FROM steps WHERE author = s.author AND seq = s.seq - 1 AND type = 'tag' AND record = s.record"
     sql = (
-        f"SELECT d.record, coalesce(s.id, d.record), ({tags} AND s.type = 'amend') {_ENTRIES}"
-        " AND i.edition = ? AND i.action != 'undone' ORDER BY i.arrival"
+        f"SELECT d.record, coalesce(s.id, d.record), ({tags} AND s.type = 'amend' AND i.action != 'changed')"
+        f" {_ENTRIES} AND i.edition = ? AND i.action != 'undone' ORDER BY i.arrival"
     )
     return [(record, entry) for record, *entries in db.execute(sql, (agency, edition)) for entry in entries if entry]
 

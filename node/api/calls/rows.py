@@ -263,6 +263,7 @@ class ProposedChange(FieldVersion):
     set: Fields
     # Those fields without the proposal: a list or map as its writer saw it, and any other value as it is now.
     replaces: NotRequired[Fields]
+    edition: NotRequired[str]  # in a list of conflicts: the change to many records to which it belongs
 
 
 class LinkRow(TypedDict):

@@ -38,5 +38,6 @@ class SelectRequest(NodeRequest[SelectAnswer]):
     )
     words: str = ""  # empty for all records
     counted: bool = False  # only the seizures that "stats" takes, with second reports and those closed to searches
+    only_matches: bool = False  # without the reports that are brought along
     only_added: bool = False  # only what the answer would lack if the request said "plain"
     mentions_of: str = ""  # "plate", "phone" or "person": list those that the selected records have in a field

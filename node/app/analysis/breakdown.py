@@ -9,6 +9,8 @@ from functools import cache, partial
 from typing import Any, Final, NamedTuple
 
 from keys.errors import UsageError
+from ledger.search.language.text_groups import MEANINGS, find_meaning
+from ledger.search.query import split_query
 from node.api.calls.seizures import StatsRequest
 from node.api.request import send
 from node.app.analysis.figures import SeizedAmounts
@@ -18,19 +20,22 @@ from node.app.analysis.groupings import (
     GROUPINGS,
     NO_VALUE,
     PERIODS,
-    PROTECTED,
     find_own_field,
     is_free_text,
     name_key,
+    title_of,
     to_period_key,
     to_text_key,
 )
 from node.app.analysis.periods import words_for_period_before
+from node.app.core.interaction import notify
 from node.app.core.session import Session
 from node.app.reading.reader import agency_titles
 from node.app.records.stats import StatsResult, count_seizures
 from node.client import Node
 from node.system.clock import wall_ms
+from node.text.i18n import _
+from node.text.notices import Notice
 from protocol.zone import ZONE_OFFSET_S
 
 _Item = Sequence[Any]  # a row of `StatsAnswer["items"]`
@@ -112,12 +117,16 @@ class CountedItems:
     def tabulate(self, by: Sequence[str] = (), *, for_paper: bool = False) -> Breakdown:
         """Return the table, or another one by a period and one of the same groupings.
 
-        `for_paper` puts the texts of sealed and marked seizures into one row.
+        `for_paper` leaves out sealed and marked seizures: beside a name to find, even a day and a mass tell much.
         """
         by, fields = tuple(by or self.by), _list_fields(self.by)
-        readers = [_KeyReader(grouping, fields, for_paper=for_paper) for grouping in by]
-        cells = _add_up(self.stats.answer["items"], readers)
-        before = None if self.items_before is None or PERIODS.keys() & by[:1] else _add_up(self.items_before, readers)
+        readers = [_KeyReader(grouping, fields) for grouping in by]
+
+        def add_up(items: Iterable[_Item]) -> dict[tuple[str, str], SeizureTally]:
+            return _add_up((item for item in items if not (for_paper and item[_IS_PROTECTED])), readers)
+
+        cells = add_up(self.stats.answer["items"])
+        before = None if self.items_before is None or PERIODS.keys() & by[:1] else add_up(self.items_before)
         table = Breakdown(by, (), (), cells, before)
         row_keys, column_keys = {row for row, _column in (*cells, *(before or ()))}, {column for _row, column in cells}
         rows = readers[0].list_groups(row_keys, table.tally, self.agency_titles)
@@ -141,6 +150,7 @@ def load_counted_items(session: Session, node: Node, words: str, by: Sequence[st
     own_fields = {*stats.answer["own_fields"]}
     if (meant := [name if name in GROUPINGS else find_own_field(name, own_fields) for name in by]) != [*by]:
         return load_counted_items(session, node, words, meant, compares=compares)
+    _warn_of_group_names(stats.query)
     items_before, query_before = None, words_for_period_before(stats.query, wall_ms()) if compares else ""
     if compares and not query_before:
         raise UsageError("a comparison needs a period that has begun, such as since:2026-07 or 'this quarter'")
@@ -163,6 +173,15 @@ def list_totals(table: Breakdown) -> list[dict[str, Any]]:
     return totals
 
 
+def _warn_of_group_names(query: str) -> None:
+    """Words select by text, so those of a group such as "fuel tank" do not find its other spellings."""
+    words = " ".join(term for term, _is_phrase in split_query(query)[0])
+    for grouping in MEANINGS if words else ():
+        if key := find_meaning(grouping, words):
+            text = _("Only seizures with these very words are counted. For all of «{group}», group by: {field}")
+            notify(Notice(text.format(group=name_key(grouping, key, {}), field=title_of(grouping)), is_alarm=True))
+
+
 def _doubts_by(by: Sequence[str]) -> str:
     """Figures by agency also say what one agency has reported in another's name."""
     return "agency" if "agency" in by else "substance"
@@ -175,8 +194,8 @@ def _list_fields(by: Iterable[str]) -> list[str]:
 class _KeyReader:
     """Gives items their keys for one grouping, and counts how each free text is spelt."""
 
-    def __init__(self, grouping: str, fields: Sequence[str], *, for_paper: bool) -> None:
-        self._grouping, self._for_paper = grouping, for_paper
+    def __init__(self, grouping: str, fields: Sequence[str]) -> None:
+        self._grouping = grouping
         self._position = _FIRST_FIELD + fields.index(grouping) if grouping in fields else COLUMNS.get(grouping, _AT_MS)
         self._text_key, self._day_key = cache(partial(to_text_key, grouping)), cache(self._find_day_key)
         self._spellings = Counter[str]()
@@ -187,8 +206,8 @@ class _KeyReader:
             return (self._day_key((value + ZONE_OFFSET_S * 1000) // _DAY_MS),)
         if self._position < _FIRST_FIELD:
             return (value,)
-        if value is None or (self._for_paper and item[_IS_PROTECTED]):
-            return (CLOSED if value is None else PROTECTED,)
+        if value is None:
+            return (CLOSED,)
         for text in value:
             self._spellings[text] += 1
         return {*map(self._text_key, value)} or (NO_VALUE,)
@@ -216,7 +235,7 @@ class _KeyReader:
 
 
 def _is_rest(group: Group) -> bool:
-    return group.key in (NO_VALUE, CLOSED, PROTECTED)
+    return group.key in (NO_VALUE, CLOSED)
 
 
 def _add_up(items: Iterable[_Item], readers: Sequence[_KeyReader]) -> dict[tuple[str, str], SeizureTally]:

@@ -27,7 +27,7 @@ PERIODS: Final = {
 }
 GROUPINGS: Final = (*COLUMNS, *PERIODS, *KEPT_FIELDS, *ITEM_FIELDS, "tags")
 SUBJECT_FIELDS: Final = dict(zip(SUBJECT_KINDS, ("vehicles", "phones", "suspects"), strict=True))
-NO_VALUE, CLOSED, PROTECTED = "", "(closed)", "(protected)"  # the keys of the rows that come last
+NO_VALUE, CLOSED = "", "(closed)"  # the keys of the rows that come last
 _CODED_FIELDS: Final = (*COUNTRY_FIELDS, *ITEM_FIELDS, "hs_code", "vehicles", "phones", "participating_agencies")
 _OTHER_NAMES: Final = {
     "counting_agency": "agency",
@@ -112,7 +112,7 @@ def to_text_key(grouping: str, text: str) -> str:
 def is_free_text(grouping: str, key: str) -> bool:
     """Return whether a key stands for what people have typed, which is then shown in its commonest form."""
     is_coded = grouping in (*COLUMNS, *PERIODS, *_CODED_FIELDS) or key in MEANINGS.get(grouping, ())
-    return not is_coded and key not in (NO_VALUE, CLOSED, PROTECTED)
+    return not is_coded and key not in (NO_VALUE, CLOSED)
 
 
 def name_key(grouping: str, key: str, agency_titles: Mapping[str, str]) -> str:
@@ -120,7 +120,6 @@ def name_key(grouping: str, key: str, agency_titles: Mapping[str, str]) -> str:
     if special := {
         NO_VALUE: _("not stated"),
         CLOSED: _("closed to searches"),
-        PROTECTED: _("in sealed or marked records"),
     }.get(key):
         return special
     if key in MEANINGS.get(grouping, ()):

@@ -51,6 +51,7 @@ class Ranking:
     listed: CutList[Connection]  # those in most seizures first
     has_protected: bool  # sealed or marked records have gone into it
     notices: Sequence[Notice]
+    marked_left_out: int
 
 
 def rank_subjects(
@@ -79,7 +80,9 @@ def rank_subjects(
     groups = sorted((group for group in groups if not shared or len({row[_AGENCY] for row in group}) > 1), key=_rank)
     connections, notices, has_protected = _compare_with_wanted(session, node, kind, groups[:limit], for_paper=for_paper)
     has_protected |= any(mention[_PROTECTION] for mention in answer["mentions"])
-    return Ranking(kind, query, cut_by_option(connections, len(groups)), has_protected, notices)
+    return Ranking(
+        kind, query, cut_by_option(connections, len(groups)), has_protected, notices, answer["marked_left_out"]
+    )
 
 
 def _rank(mentions: Sequence[_Mention]) -> tuple[int, int, str, str]:

@@ -76,6 +76,25 @@ def remove_from_case(session: Session, record_id: str, case_id: str) -> WriteRes
         return _remove_ended_membership(session, *ends)
     case, record = _find_case_and_record(session, case_id, record_id, content=True)
     names = {"id": record.short, "case": case.short}
+    steps, comes_along = read_removal_from_case(session, case, record)
+    if not steps:
+        for error in (*list_other_links(record, case.record.hex()), *list_other_links(case, record.record.hex())):
+            raise error
+        return WriteResult().with_notices(Notice(_("{id} is not in the case {case}.").format(**names)))
+    batch = WriteBatch()
+    preview(session, steps, batch)  # so that nobody is asked before a refusal
+    confirm_removal(session, case, record)
+    written = write_changes(session, steps, batch)
+    if comes_along or any(
+        after for step in steps if step.fields.get("remove") for _before, after in step.members.values()
+    ):
+        text = _("The link is removed, but {id} stays in the case {case}, because something else ties it there.")
+        return written.with_notices(Notice(text.format(**names), is_alarm=True))
+    return _confirm(written, _("{id} was removed from the case {case}.").format(**names))
+
+
+def read_removal_from_case(session: Session, case: Target, record: Target) -> tuple[list[RecordChange], bool]:
+    """Return the steps that take a record out of a case, and whether it stays there because of another record."""
     steps = [
         *_read_unlinking(session, case, record.record.hex(), (INCLUDES, NAME_ONLY)),
         *_read_unlinking(session, record, case.record.hex(), (PART_OF, NAME_ONLY)),
@@ -89,20 +108,7 @@ def remove_from_case(session: Session, record_id: str, case_id: str) -> WriteRes
             id=record.short,
             hint=translatable("to see which: hamkor show {id}", id=record.short),
         )
-    if not steps:
-        for error in (*list_other_links(record, case.record.hex()), *list_other_links(case, record.record.hex())):
-            raise error
-        return WriteResult().with_notices(Notice(_("{id} is not in the case {case}.").format(**names)))
-    batch = WriteBatch()
-    preview(session, steps, batch)  # so that nobody is asked before a refusal
-    _confirm_removal(session, case, record)
-    written = write_changes(session, steps, batch)
-    if comes_along or any(
-        after for step in steps if step.fields.get("remove") for _before, after in step.members.values()
-    ):
-        text = _("The link is removed, but {id} stays in the case {case}, because something else ties it there.")
-        return written.with_notices(Notice(text.format(**names), is_alarm=True))
-    return _confirm(written, _("{id} was removed from the case {case}.").format(**names))
+    return steps, comes_along
 
 
 def _find_case_and_record(session: Session, case_id: str, record_id: str, *, content: bool) -> tuple[Target, Target]:
@@ -119,7 +125,7 @@ def _confirm(written: WriteResult, sentence: str) -> WriteResult:
     return written.with_notices(Notice(sentence)) if written.ids and can_ask() else written
 
 
-def _confirm_removal(session: Session, case: Target, record: Target) -> None:
+def confirm_removal(session: Session, case: Target, record: Target) -> None:
     """Raise UsageError if a record would leave another agency's case, and nobody has accepted that."""
     if case.agency == session.key[1].agency:
         return

@@ -16,7 +16,8 @@ WRITING_COMMANDS: Final = _CORRECTING_COMMANDS | {
     "evidence take", "evidence withdraw", "import", "link", "new", "op add", "reply", "retract",
     "review erase", "review keep", "review terms", "rfi ack", "rfi delay", "rfi done", "rfi new", "rfi refuse",
     "rfi reply", "rfi task", "roster add", "same", "seizure", "sitrep add", "sop ack", "sop publish", "step", "tag",
-    "tell",
+    "tell", "case open", "case add", "case remove", "case give", "case take", "case decline", "case withdraw",
+    "case close",
 }  # fmt: skip
 
 

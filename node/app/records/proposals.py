@@ -13,8 +13,8 @@ from node.app.core.results import WriteResult
 from node.app.core.session import Session
 from node.app.merging.list_edits import unsettled_error
 from node.app.writing.change import RecordChange
-from node.app.writing.path import write_changes, write_step
-from node.app.writing.read import read_correction
+from node.app.writing.path import write_changes
+from node.app.writing.read import read_correction, read_step
 from node.app.writing.target import Target, target_of
 from node.text.labels import label
 from node.text.prompter import shows_codes
@@ -29,6 +29,12 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     If `decline` is not None, decline it for that reason.
     """
     target = target_of(session, id_, content=True, merge_proposal=decline is None)
+    return write_changes(session, [read_answer(session, target, decline)])
+
+
+def read_answer(session: Session, target: Target, decline: str | None) -> RecordChange:
+    """Return the step of `accept`, for a record that was loaded with `merge_proposal`. Raises UsageError."""
+    id_ = target.named[:7]
     candidates = [op for op in target.proposals if op == target.named or not target.names_step]
     if not candidates and target.names_step:
         raise UsageError("{id} is not an open proposal", id=id_)
@@ -40,7 +46,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
     proposal = candidates[0]
     if decline is not None:
         fields: dict[str, Value] = {"proposal": proposal, **({"reason": decline} if decline else {})}
-        return write_step(session, target, "decline", fields)
+        return read_step(session, target, "decline", fields)
     changed = target.proposals[proposal]["set"]
     if not changed:  # the proposal is to retract the record
         raise UsageError(
@@ -54,7 +60,7 @@ def accept(session: Session, *, id_: str, decline: str | None) -> WriteResult:
                 hint=translatable("make the change with hamkor fix, and answer the proposal with --decline"),
             )
         changed = changed | MergedField.unpack(name, packed).fields(partial(_proposed_option, target, name, proposal))
-    return write_changes(session, [_read_chosen(session, target, changed, proposal)])
+    return _read_chosen(session, target, changed, proposal)
 
 
 def _proposed_option(target: Target, field: str, proposal: str, _name: str, options: Sequence[Option]) -> Option:

@@ -17,7 +17,10 @@ from node.text.notices import Notice
 
 @dataclass(frozen=True, slots=True)
 class Edition:
-    """One import. `file` is "" if all its records are marked, and the reader has given no purpose."""
+    """One import, or one change to many records.
+
+    `file` is "" for the latter, or if all its records are marked and the reader has given no purpose.
+    """
 
     id: str
     time_ms: int
@@ -29,6 +32,11 @@ class Edition:
     restored: int
     is_undone: bool
     later: tuple[str, ...]  # the editions of its register that must be undone first, the latest last
+    changed: int = 0  # the steps of a change to many records
+
+    @property
+    def title(self) -> str:
+        return self.file or (_("many records at once") if self.changed else _("marked"))
 
     def describe_counts(self) -> str:
         counts = {
@@ -36,6 +44,7 @@ class Edition:
             _("corrected: {count}"): self.corrected,
             _("retracted: {count}"): self.retracted,
             _("restored: {count}"): self.restored,
+            _("changed: {count}"): self.changed,
         }
         return ", ".join(text.format(count=count) for text, count in counts.items() if count)
 
@@ -51,6 +60,9 @@ class UndoneEdition:
         text = _("{count} records from {file} were retracted")
         if is_dry_run:
             text = _("{count} records from {file} would be retracted; nothing was signed")
+        if not self.file:
+            text = _("nothing was signed") if is_dry_run else _("taken back")
+            text += "; " + _("retracted: {count}") if self.retracted else ""
         others = {_("corrections taken back: {count}"): self.reverted, _("restored: {count}"): self.restored}
         counts = (words.format(count=count) for words, count in others.items() if count)
         return "; ".join([text.format(count=self.retracted, file=self.file), *counts])
@@ -69,7 +81,9 @@ def _to_editions(rows: list[EditionRow]) -> list[Edition]:
         numbers = (counts.get(action, 0) for action in ("new", "corrected", "gone", "restored"))
         new, corrected, gone, restored = numbers
         head = row["edition"], row["time_ms"], row["author"], row["file"]
-        editions.append(Edition(*head, new, corrected, gone, restored, is_undone, tuple(later)[::-1]))
+        editions.append(
+            Edition(*head, new, corrected, gone, restored, is_undone, tuple(later)[::-1], counts.get("changed", 0))
+        )
         for key in row["registers"] * (not is_undone):
             later_by_register.setdefault(key, []).append(row["edition"])
     return editions
@@ -80,6 +94,8 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
 
     Raises UsageError if its register has a later edition.
     """
+    if not name:  # which some editions have as their file
+        raise UsageError("{field}: this field is required", field="--undo")
     reader = RecordReader(session)
     editions = _to_editions(reader.list_editions(session.purpose()))
     if not any(name in (edition.id, edition.file) for edition in editions):  # its records may be marked
@@ -88,23 +104,31 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     plans = ((one, _plan(session, reader, one)) for one in editions if name in (one.id, one.file) and not one.is_undone)
     edition, plan = next(((edition, plan) for edition, plan in plans if plan), (None, None))
     if edition is None or plan is None:
+        for notice in (
+            _plan(session, reader, by_id[name]).describe_kept() if name in by_id and not by_id[name].is_undone else ()
+        ):
+            notify(notice)
         notify(Notice(_("there is nothing to take back from {file}").format(file=name), command="hamkor import --list"))
         return None
     if later := next((by_id[id_] for id_ in reversed(edition.later) if _plan(session, reader, by_id[id_])), None):
         hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
         raise UsageError("{file} is a later edition of the same register", hint=hint, file=later.file or later.id)
     plan.show()
-    question = YesOrNo(_("Take back the import of {file}?").format(file=edition.file or name), _("Take it back"))
+    file = "" if edition.changed else edition.file or name
+    text = _("Take back the import of {file}?").format(file=file) if file else _("Take these changes back?")
+    question = YesOrNo(text, _("Take it back"))
     if not is_dry_run:
         if not accepts(session, QuestionKind.CONFIRMATION, question):
             return None
         with import_turn(session):
             plan.sign()
-    return UndoneEdition(edition.file or name, len(plan.retracted), len(plan.reverted), len(plan.restored))
+    return UndoneEdition(file, len(plan.retracted), len(plan.reverted), len(plan.restored))
 
 
 def _plan(session: Session, reader: RecordReader, edition: Edition) -> UndoPlan:
     rows = reader.list_editions(reader.purpose, edition.id)
     entries = [(record, entry) for row in rows for record, entry in row["entries"]]
     sentence = describe_edition(next((row["file"] for row in rows), ""), edition.id, is_undone=True)
+    if edition.changed:
+        return UndoPlan(session, reader, entries, f"edition {edition.id} undone", edition=f"{edition.id} undone")
     return UndoPlan(session, reader, entries, sentence)

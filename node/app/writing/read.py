@@ -14,6 +14,7 @@ from keys.translatable import translatable
 from ledger.records.amendments import RESPONSE_STEPS
 from ledger.records.document import FIELD, RETRACTED, REVIEWED, Operation, changes
 from ledger.records.handling import handling_level
+from ledger.records.imported import EDITION
 from ledger.records.qualifiers import AS_WRITTEN
 from node.app.core.input_errors import as_usage_error
 from node.app.core.interaction import choose, notify
@@ -167,6 +168,17 @@ def with_assigned(change: RecordChange, values: Mapping[str, Value]) -> RecordCh
     fields: dict[str, Value] = {**change.fields, "set": {**change.assigned, **values}}
     body = encode_step(change.target.record, change.step, fields, parse_step(body).saw)
     return replace(change, fields=fields, after={**change.after, **values}, draft=(kind, body, refs))
+
+
+def in_edition(step: RecordChange, edition: str) -> RecordChange:
+    """Return a step that names the command which has signed it together with others (SPEC.md 10.1)."""
+    kind, body, refs = step.draft
+    parsed = parse_step(body)
+    fields = {**step.fields, EDITION: edition}
+    with as_usage_error():
+        return replace(
+            step, fields=fields, draft=(kind, encode_step(parsed.record, step.step, fields, parsed.saw), refs)
+        )
 
 
 def _encode_step(target: Target, step: str, fields: Mapping[str, Value], refs: tuple[EntryId, ...] = ()) -> Draft:

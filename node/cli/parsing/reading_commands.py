@@ -10,7 +10,7 @@ READING: Final = frozenset({
     "review", "review due", "erased", "alert list", "op list", "evidence list", "handover", "rfi list", "rfi due",
     "sop list", "asset list", "roster list", "sitrep list", "prove", "who", "as-of", "receipts", "checkpoint show",
     "checkpoint export", "authority", "forks", "export", "council list", "council show", "conflicts", "hits",
-    "readers", "desk", "status", "metrics", "searches", "watch", "due",
+    "readers", "desk", "status", "metrics", "searches", "watch", "due", "case list",
 })  # fmt: skip
 _WRITING_OPTIONS: Final = {  # with one of these, the command writes
     "conflicts": ("take",),

@@ -61,8 +61,8 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "fetch": CommandRow("write", "commands.read.fetch", noted("download a record's attached files and save them")),
     "tell": CommandRow("write", "commands.access.tell", noted("share a sealed record with more readers")),
     "readers": CommandRow("write", "commands.access.readers", noted("manage reader lists; write to a list with --to")),
-    "tag": CommandRow("write", "commands.write.tag", noted("add or remove a record's tags")),
-    "link": CommandRow("write", "commands.write.link", noted("link a record to a related record")),
+    "tag": CommandRow("write", "commands.write.tag", noted("add or remove the tags of records")),
+    "link": CommandRow("write", "commands.write.link", noted("link records to a related record")),
     "same": CommandRow(
         "write",
         "commands.write.same",
@@ -100,6 +100,7 @@ COMMANDS: Final[Mapping[str, CommandRow]] = {
     "op": CommandRow(
         "units", "commands.operations.op", noted("plan operations, and see whether two overlap in place and time")
     ),
+    "case": CommandRow("units", "commands.case", noted("open, list, fill, hand over, take and conclude cases")),
     "evidence": CommandRow(
         "units", "commands.exhibits.evidence", noted("register exhibits and their handovers, confirmed by both sides")
     ),

@@ -11,13 +11,12 @@ from node.api.request import send
 from node.app.core.interaction import can_ask, choose
 from node.app.core.officer_files import changing_seen, officer_of
 from node.app.records.local_cleanup import forget_erased_locally
-from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.output import bold, hanging_lines, note, red, say, say_lines, screen_height, terminal_width
 from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.cli.toplevel.dispatch import dispatch
 from node.cli.toplevel.errors import near
-from node.cli.toplevel.guesses import commands_meant
+from node.cli.toplevel.guesses import GUESSABLE, commands_meant
 from node.cli.toplevel.parser import parse
 from node.home.layout import SETTINGS, Home
 from node.system.clock import wall_ms
@@ -196,7 +195,7 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     from node.app.reading.typed_ids import typed_id
     from node.cli.toplevel.command_words import commands_called
 
-    similar = (commands_called(word) if can_ask() else []) or near(word, COMMANDS)
+    similar = (commands_called(word) if can_ask() else []) or near(word, GUESSABLE)
     if similar:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():

@@ -6,13 +6,26 @@ from typing import Final
 from node.cli.parsing.table import COMMANDS
 from node.text.i18n import _
 
+# A wrong guess would erase or revoke something, so these are never suggested for a word that is not theirs.
+_NEVER_GUESSED: Final = frozenset({"erase", "revoke", "stolen", "rekey"})
+GUESSABLE: Final = tuple(name for name in COMMANDS if name not in _NEVER_GUESSED)
 _GUESSES: Final = {  # "" is the first screen
-    ("list", "ls"): ("find type:case", "news", "log"),
+    ("list", "ls"): ("case list", "news", "log"),
     ("start", "serve"): ("run",),
     ("sync",): ("run", "stick", "peers"),
     ("whoami",): ("", "who NAME"),
     ("edit", "update"): ("fix ID",),
-    ("delete", "remove", "rm"): ("retract ID", "erase ID"),
+    ("delete", "remove", "rm"): ("retract ID",),
+    ("stop", "sighting", "seen"): ("alert sighting ID", "seizure"),
+    ("check",): ("find PLATE", "wanted PLATE"),
+    ("ack", "acknowledge"): ("alert ack ID", "rfi ack ID", "sop ack ID"),
+    ("cases",): ("case list",),
+    ("case new", "case create"): ("case open TITLE",),
+    ("case transfer", "case handover"): ("case give ID UNIT",),
+    ("case takeover", "case accept"): ("case take ID",),
+    ("case conclude",): ("case close ID",),
+    ("case show",): ("show ID",),
+    ("undo",): ("import --list", "retract ID"),
     ("health", "healthcheck"): ("status",),
     ("officer list", "agency list"): ("authority", "who NAME"),
     ("evidence add", "evidence new", "evidence register"): ("new evidence",),

@@ -16,7 +16,7 @@ from node.cli.parsing.reading_commands import add_source_charter
 from node.cli.parsing.table import COMMANDS
 from node.cli.terminal.startup import use_terminal
 from node.cli.toplevel.errors import Chosen, Front, alone
-from node.cli.toplevel.guesses import commands_meant
+from node.cli.toplevel.guesses import GUESSABLE, commands_meant
 from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words, glued_words
 from node.text.i18n import _
@@ -34,9 +34,9 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     meant = commands_meant(words[words.index(word) :]) if word else {}
     if word and meant and (sys.stdout.isatty() or not alone(words, word)):  # a script may search for any word
         parser.exit(2, list_commands(_("There is no such command. Type one of these:"), meant))
-    if word is not None and word not in (commands := names_of(parser)):
+    if word is not None and word not in names_of(parser):
         if not alone(words, word) and not _is_search(words[words.index(word) :]):
-            parser.error(_suggest_command(word, list(commands)))
+            parser.error(_suggest_command(word))
         return _parse_as_search(words, word)
     args, rest = parser.parse_known_args(words)
     more: tuple[str, type] | None = getattr(args, "more", None)
@@ -64,7 +64,7 @@ def _parse_as_search(words: Sequence[str], word: str) -> argparse.Namespace:
     return args
 
 
-def _suggest_command(word: str, commands: Sequence[str]) -> str:
+def _suggest_command(word: str) -> str:
     """Say that `word` is no command, and which one was probably meant."""
     from difflib import get_close_matches  # not above: these are needed for mistakes only
 
@@ -75,8 +75,8 @@ def _suggest_command(word: str, commands: Sequence[str]) -> str:
         return _(
             "there is no command {word}; a record can be sealed only when it is written: hamkor new TYPE --to AGENCY"
         ).format(word=repr(word))
-    begun = [name for name in commands if name.startswith(word)]
-    nearest = (commands_called(word) or begun or get_close_matches(word, commands, 1, 0.0))[0]
+    begun = [name for name in GUESSABLE if name.startswith(word)]
+    nearest = (commands_called(word) or begun or get_close_matches(word, GUESSABLE, 1, 0.0))[0]
     return _("there is no command {word}; the closest is: hamkor {name}").format(word=repr(word), name=nearest)
 
 

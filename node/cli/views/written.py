@@ -1,6 +1,7 @@
 """Prints what a command has signed, and whether it was sent."""
 
 import sys
+from collections.abc import Mapping
 
 from node.app.core.interaction import notify
 from node.app.core.results import WriteResult
@@ -15,9 +16,14 @@ from node.text.i18n import _
 from protocol import list_limits
 
 
-def print_written(session: TerminalSession, written: WriteResult) -> int:
-    """Print the ids, the notices and the state of delivery, and return the exit status."""
-    if written.ids or (session.json and not written.is_declined):
+def print_written(session: TerminalSession, written: WriteResult, outcome: Mapping[str, object] | None = None) -> int:
+    """Print the ids, the notices and the state of delivery, and return the exit status.
+
+    `outcome` is what became of many records. JSON has it too, and a person needs no ids then.
+    """
+    if outcome is not None and session.json:
+        print_outcome_json({"ids": list(written.ids), **outcome}, written.notices)
+    elif (written.ids and not (outcome and sys.stdout.isatty())) or (session.json and not written.is_declined):
         print_ids(session, written)
     print_notices(written.notices)
     print_delivery(session, written)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
 from ledger.records.causes import alert_is_in_force
+from ledger.records.imported import edition_of_step
 from ledger.records.view import short_id, summary
 from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_outline import earlier_alerts
@@ -414,6 +415,10 @@ def conflicts(sources: Sources, request: ConflictsRequest) -> list[ConflictRow]:
         _entry, document = stored
         state = document_state(sources.ledger, document)
         add_replaced(sources.ledger, sources.index, document, state["proposals"])
+        for proposal in state["proposals"]:
+            for step in step_operations(sources.ledger, [cast("EntryId", bytes.fromhex(proposal["op"]))]):
+                if found := edition_of_step(step.step, step.fields):
+                    proposal["edition"] = found.edition
         rows.append(
             {
                 "id": record.hex(),

@@ -103,18 +103,18 @@ def _select(sources: Sources, searched: Searched, request: SelectRequest, query:
     closed = set(index.closed(query, now_ms=sources.clock(), authors=authors))
     if not request.words.strip():
         return _Selected([record for record in index.newest_ids(SEQ_MAX) if record not in closed], closed=len(closed))
-    return _select_matches(sources, searched, query, authors, closed)
+    return _select_matches(sources, searched, query, authors, closed, only_matches=request.only_matches)
 
 
 def _select_matches(
-    sources: Sources, searched: Searched, query: Query, authors: Authors, closed: set[EntryId]
+    sources: Sources, searched: Searched, query: Query, authors: Authors, closed: set[EntryId], *, only_matches: bool
 ) -> _Selected:
     """Return the matches of a search, followed by the reports that count in place of matching ones."""
     kinds = searched.match_kinds(query, authors)
     ids_by_number = sources.index.ids_of(kinds)
     matches = {ids_by_number[number]: kind for number, kind in kinds.items() if number in ids_by_number}
     # Statistics judge the period report by report, and the type is the same for all reports.
-    may_join = query.asks_content or authors is not None
+    may_join = (query.asks_content or authors is not None) and not only_matches
     seizures = searched.select_seizures(query, authors) if may_join else []
     unmatched = [record for record in seizures if record not in matches and record not in closed]
     states = sources.current_states(marked=query.marked).with_entries(unmatched)

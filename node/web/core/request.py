@@ -99,7 +99,7 @@ class PageCall:
         shift = self.shift
         self.session.why = shift.purpose
         if shift.is_purpose_sealed:
-            may_sign = self.path.startswith("/r/") or self.path.endswith(("/case", "/selected"))
+            may_sign = self.path.startswith(("/r/", "/many/")) or self.path.endswith(("/case", "/selected"))
             errand = Errand.CHECK if self.request.method == "POST" and may_sign else Errand.ANSWER
             self.session.memory.purpose_use = PurposeUse(errand, is_about_sealed=True, opened_id=shift.purpose_record)
 

@@ -17,17 +17,7 @@ from ledger.search.language.periods import month_start
 from node.app.analysis.analysis_tables import Lines, describe_overlap, list_ranking_lines, list_remarks, list_tables
 from node.app.analysis.breakdown import ALL, CountedItems, Group, load_counted_items
 from node.app.analysis.figure_file import save_lines
-from node.app.analysis.figures import describe_protected_figures
-from node.app.analysis.groupings import (
-    CLOSED,
-    GROUPINGS,
-    NO_VALUE,
-    PERIODS,
-    PROTECTED,
-    read_groupings,
-    title_of,
-    to_period_key,
-)
+from node.app.analysis.groupings import CLOSED, GROUPINGS, NO_VALUE, PERIODS, read_groupings, title_of, to_period_key
 from node.app.analysis.periods import Period
 from node.app.analysis.rankings import Ranking, rank_subjects
 from node.app.reading.linked import load_linked
@@ -76,7 +66,7 @@ class _Screen:
         kept = call.shift.questions.get(call.part("q"))
         self.question = AnalystQuestion(*json.loads(kept)) if kept else AnalystQuestion()
         self.period = read_period(call, self.today) if call.part("kind") else half_year_to(self.today)
-        self.words = f"{self.question.words} {self.period.up_to(self.today).query}".strip()
+        self.words = f"{self.question.words} {self.period.query}".strip()
 
     def address(self, path: str = "", period: Period | None = None, **options: object) -> str:
         kept = {name: self.call.part(name) for name in ("q", *_SHOWN_OPTIONS)} | options
@@ -113,15 +103,15 @@ def analysis(call: PageCall) -> Response:
     }
     try:
         with call.reading() as node:
-            items = screen.load_items(node)
             ranking = screen.load_ranking(
                 node, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_CONNECTIONS, for_paper=for_paper
             )
+            items = screen.load_items(node)  # last, so that the screen's count of marked records is that of seizures
     except UsageError as error:
         return call.screen("analysis", **chosen, problem=notice_text(notice_of(error)))
     table, stats = items.tabulate(for_paper=for_paper), items.stats
     rows = cut_list(table.rows, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_GROUPS)
-    named_rows = [row for row in table.rows if row.key not in (NO_VALUE, CLOSED, PROTECTED)]
+    named_rows = [row for row in table.rows if row.key not in (NO_VALUE, CLOSED)]
     risen = [row for row in named_rows if table.before is not None and table.change(row.key) > 0]
     return call.screen(
         "analysis",
@@ -170,6 +160,9 @@ def ask(call: PageCall) -> Response:
     screen, question = _Screen(call), AnalystQuestion(*map(call.field, AnalystQuestion._fields))
     question = question._replace(columns="") if question.columns == question.rows else question
     period = read_period(call, screen.today, call.field)
+    shown = screen.period.up_to(screen.today)
+    if (period.first, period.last) == (shown.first, shown.last):  # a running quarter is compared as a quarter
+        period = screen.period
     return call.go(screen.address("", period, q=call.shift.questions.add(json.dumps(question)), paper="", all=""))
 
 
@@ -223,7 +216,7 @@ def export(call: PageCall) -> Response:
                 *describe_overlap(table),
                 *(notice.text for notice in (*stats.double_count_notices, *stats.gap_notices)),
             ]
-            warnings = [describe_protected_figures()] * items.has_protected
+            warnings = [_("Sealed and marked records are left out.")] * items.has_protected
     banners = [
         exercise_banner(call.workplace.exercise),
         *warnings,

@@ -40,8 +40,14 @@ def follow(call: PageCall) -> Response:
     """Start a chart at the form's entities, search or records, or add the entities to the chart that "from" names."""
     choice = call.shift.charts.get(call.field("from")) or ChartChoice()
     places = [text.partition(":")[2] for text in call.fields("entity") if text.startswith("Location:")]
-    records = tuple(call.fields("record"))
-    query = "" if records else call.field("query") or " ".join(f'"{place.replace(chr(34), " ")}"' for place in places)
+    records = () if call.field("all") else tuple(call.fields("record"))
+    query = (
+        ""
+        if records
+        else call.field("query")
+        or call.field("all")
+        or " ".join(f'"{place.replace(chr(34), " ")}"' for place in places)
+    )
     choice = replace(choice, query=query or choice.query, records=records or choice.records)
     choice = _with_followed(choice, _read_subjects(call, "entity"))
     choice = choice if call.field("from") else replace(choice, start_count=len(choice.followed))

@@ -8,7 +8,6 @@ from keys.errors import UsageError
 from node.app.cases.choice import choose_record
 from node.app.cases.membership import link_records
 from node.app.core.input_errors import parse_id_prefix
-from node.app.core.interaction import ask_text
 from node.app.core.results import WriteResult
 from node.app.records.steps import change_tags
 from node.app.submission.link_lines import parse_relation
@@ -24,22 +23,9 @@ def tag(call: PageCall) -> Response:
     def sign() -> WriteResult:
         if removed := call.fields("remove"):
             return change_tags(call.session, id_, remove=removed)
-        return change_tags(call.session, id_, add=_split_tags(call.field("tags")))
+        return change_tags(call.session, id_, add=split_tags(call.field("tags")))
 
     return call.run(sign, lambda: f"/r/{id_}")
-
-
-def tag_selected(call: PageCall) -> Response:
-    """Add the typed tags to the records that are selected in a search."""
-
-    def sign() -> WriteResult:
-        if not call.fields("record"):
-            raise UsageError("Select some records first.")
-        tags = _split_tags(ask_text(_("Words to find it by")))
-        written = (change_tags(call.session, id_, add=tags) for id_ in call.fields("record"))
-        return WriteResult(tuple(step for result in written for step in result.ids))
-
-    return call.run(sign, call.back)
 
 
 def link(call: PageCall) -> Response:
@@ -56,11 +42,11 @@ def link(call: PageCall) -> Response:
     return call.run(sign, lambda: call.back(f"/r/{id_}"))
 
 
-def _split_tags(text: str) -> list[str]:
+def split_tags(text: str) -> list[str]:
     """Return the typed tags, which spaces or commas separate. Raises UsageError if there are none."""
     if tags := text.replace(",", " ").split():
         return [*dict.fromkeys(tags)]
     raise UsageError("{field}: this field is required", field=label("tags"))
 
 
-ADDRESSES: Final[dict[str, Responder]] = {"POST /r/{id}/tag": tag, "POST /r/{id}/link": link, "POST /tag": tag_selected}
+ADDRESSES: Final[dict[str, Responder]] = {"POST /r/{id}/tag": tag, "POST /r/{id}/link": link}

@@ -12,7 +12,8 @@ FORBIDDEN: Final = frozenset({
 })  # fmt: skip
 ALLOWED: Final = frozenset({
     "POST /enter", "POST /lock", "POST /language", "POST /typed", "POST /typed/drop", "GET /{anything:path}",
-    "GET /", "GET /frame", "POST /dismiss", "POST /typed/gone", "POST /seen", "POST /purpose", "POST /tag",
+    "GET /", "GET /frame", "POST /dismiss", "POST /typed/gone", "POST /seen", "POST /purpose",
+    "POST /many/{action}", "POST /proposals",
     "GET /board", "GET /custody", "GET /review", "GET /handover", "GET /cases", "GET /network", "POST /network/check",
     "POST /find", "GET /found/{token}", "GET /found/{token}/new/{type}", "POST /found/{token}/ask",
     "POST /found/{token}/case", "POST /found/{token}/export", "POST /found/{token}/selected",

@@ -3,7 +3,7 @@
 import pytest
 
 from keys.errors import UsageError
-from node.cli.commands.write.fix import changes
+from node.app.records.field_edits import changes
 from node.cli.views.record_page import history_lines
 from node.text.changes import change_lines, dropped
 from node.text.labels import step_sentence, value_text

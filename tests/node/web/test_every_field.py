@@ -152,3 +152,27 @@ def test_link_that_cannot_be_made_is_refused(units: Units, window: Window, seizu
     window.post("/new/case/draft", {"title": "Oq", "links": sealed[:10], ":began": 7})
     assert not units.key("tosheva").with_suffix(".key.drafts").exists()
     assert units.run("tosheva", "find", "Oq")["hits"] == []
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_all_matches_are_tagged_after_one_plan(units: Units, window: Window, seizures: list[str]) -> None:
+    form = {"all": "type:seizure until:2024-02-10 since:2024-02"}
+    question = window.post("/many/tag", form).json["dialog"]
+    form[re.search(r'name="(:text[^"]*)"', question)[1]] = "february"
+    assert "records that change: 2" in window.post("/many/tag", form).json["dialog"]
+    window.send("/many/tag", form, ["Sign it as shown"])
+    assert {row["id"] for row in units.run("tosheva", "find", "tag:february")["hits"]} == {*seizures}
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_proposals_of_one_command_are_one_card(units: Units, window: Window) -> None:
+    words = ("add", "seizure", "region=UZ-SU", "items=opiy 5 g kukun", "--yes")
+    own = [units.write("tosheva", *words, f"seized_at=0{day}.05.2024 10:00") for day in (1, 5, 9)]
+    proposals = units.run("karimov", "fix", *own, "place=Uzun")["ids"]
+    screen = window.get("/")
+    assert "Proposed corrections: 3" in screen
+    assert 'id="proposal-' not in screen
+    window.send("/proposals", {"record": proposals[:2], "no": "0"}, ["Sign it as shown"])
+    assert [units.run("tosheva", "show", id_)["fields"].get("place") for id_ in own] == ["Uzun", "Uzun", None]

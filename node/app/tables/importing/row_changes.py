@@ -67,7 +67,7 @@ def read_row_steps(
     session: Session, reader: RecordReader, steps: Sequence[tuple[Target, Draft]]
 ) -> Iterator[list[RecordChange]]:
     """Yield steps, each given with its record, in groups that have the same readers. Sign each before the next."""
-    yield _to_changes(step for step in steps if step[0].record not in reader.sealed)
+    yield _to_changes(reader.agency, (step for step in steps if step[0].record not in reader.sealed))
     sealed_steps = [step for step in steps if step[0].record in reader.sealed]
     if not sealed_steps:
         return
@@ -84,11 +84,13 @@ def read_row_steps(
         if index:  # with the keys that were just made
             with session.node() as node:
                 decrypted = refetch_threads(session.home, node, decrypted, [target.record for target, _draft in group])
-        yield _to_changes((replace(target, mine=decrypted, readers=readers), draft) for target, draft in group)
+        yield _to_changes(
+            reader.agency, ((replace(target, mine=decrypted, readers=readers), draft) for target, draft in group)
+        )
 
 
-def _to_changes(steps: Iterable[tuple[Target, Draft]]) -> list[RecordChange]:
-    changes = [apply_step(target, draft, target.agency) for target, draft in steps]
+def _to_changes(agency: str, steps: Iterable[tuple[Target, Draft]]) -> list[RecordChange]:
+    changes = [apply_step(target, draft, agency) for target, draft in steps]
     for change in changes:
         change.is_imported = True
     return changes

@@ -3,8 +3,9 @@
 from collections.abc import Iterator, Sequence
 from typing import cast
 
+from ledger.records.document import LINK
 from ledger.records.handling import keep_mark
-from ledger.records.imported import absence_reason, register_name, row_content
+from ledger.records.imported import EDITION, absence_reason, register_name, row_content
 from node.api.calls.records import HistoryRow
 from node.app.core.interaction import notify
 from node.app.core.session import Session
@@ -15,29 +16,43 @@ from node.app.tables.importing.record_facts import RecordFacts, RecordReader, li
 from node.app.tables.importing.row_changes import Step, write_steps
 from node.app.tables.importing.updated_alerts import warn_before_undo
 from node.text.i18n import _
+from node.text.labels import describe_tag_or_link
 from node.text.notices import Notice
 from protocol.codec import Value
 
 
 class UndoPlan:
-    """`entries` has (record, its own id or that of a step on it). `sentence` is the reason that the new steps give."""
+    """`entries` has (record, its own id or that of a step on it). `sentence` is the reason that the new steps give.
+
+    They also name `edition`, if they take back a change to many records.
+    """
 
     def __init__(
-        self, session: Session, reader: RecordReader, entries: Sequence[tuple[bytes, bytes]], sentence: str
+        self,
+        session: Session,
+        reader: RecordReader,
+        entries: Sequence[tuple[bytes, bytes]],
+        sentence: str,
+        *,
+        edition: str = "",
     ) -> None:
-        self._session, self._reader, self._sentence = session, reader, sentence
+        self._session, self._reader, self._sentence, self._edition = session, reader, sentence, edition
         reader.load([record for record, _entry in entries])
         self.retracted = [record for record, entry in entries if record == entry and reader.stands(record)]
         self.restored: list[bytes] = []
         self.reverted: dict[bytes, PlannedRow] = {}
         self.kept_count = 0  # corrections and retractions that stay, because of what somebody has done since
+        self._proposal_count = 0
         self._steps: list[Step] = [(record, "retract", {"reason": sentence}) for record in self.retracted]
         with session.node():  # a stopped node is then opened once, and not for each record
             for record, entry in entries:
                 facts = None if record == entry else reader.facts(record)
-                for step in facts.history if facts else ():
-                    if facts and entry.hex().startswith(step["short"]):
-                        self._steps += self._take_back(facts, step)
+                steps = [step for step in facts.history if entry.hex().startswith(step["short"])] if facts else []
+                if facts and steps:
+                    self._steps += self._take_back(facts, steps[0])
+                self._proposal_count += bool(facts and not steps and facts.target.agency != reader.agency)
+        if edition:
+            self._steps = [(record, name, {**fields, EDITION: edition}) for record, name, fields in self._steps]
 
     def __bool__(self) -> bool:
         return bool(self._steps)
@@ -45,7 +60,10 @@ class UndoPlan:
     def _take_back(self, facts: RecordFacts, step: HistoryRow) -> Iterator[Step]:
         record = facts.record
         if step["step"] == "amend":
-            yield record, "amend", {"set": self._revert(facts, step)}
+            if values := self._revert(facts, step):
+                yield record, "amend", {"set": values}
+        elif step["step"] == "link":
+            yield from self._take_back_link(facts, step)
         elif step["step"] == "tag":
             (added, removed), tags = list_tag_changes(step), {*facts.target.tags}
             if inverse := {
@@ -57,10 +75,23 @@ class UndoPlan:
             self.kept_count += 1
         elif self._reader.stands(record):
             self.retracted.append(record)
-            yield record, "retract", {"reason": absence_reason(register_name(facts.values), self._sentence)}
+            absence = absence_reason(register_name(facts.values), self._sentence)
+            yield record, "retract", {"reason": self._sentence if self._edition else absence}
         else:
             self.restored.append(record)
             yield record, "retract", {"undo": True, "reason": self._sentence}
+
+    def _take_back_link(self, facts: RecordFacts, step: HistoryRow) -> Iterator[Step]:
+        (change,) = step["changes"]
+        name, was_removed = change["field"].removeprefix("link "), bool(change.get("removed"))
+        if bool((facts.target.members or {}).get(LINK + name)) != was_removed:
+            relation, _colon, other_id = name.rpartition(":")
+            self._add_lines(facts, ["links"], [describe_tag_or_link("link", name, gone=not was_removed)])
+            yield (
+                facts.record,
+                "link",
+                {"to": other_id, "relation": relation} | ({} if was_removed else {"remove": True}),
+            )
 
     def _revert(self, facts: RecordFacts, step: HistoryRow) -> dict[str, Value]:
         """Return the values that take back a correction. A mark that it has raised stays."""
@@ -71,19 +102,30 @@ class UndoPlan:
             earlier = next((version.get("value") for version in change["replaces"]), None)
             value = merge.apply(name, change.get("value"), earlier, current)
             value = keep_mark(value, facts.target.marked, frozenset()) if name == "handling" else value
-            if value != current or name == "import_id":  # that field tells an import's step from an officer's
+            if value != current or (
+                name == "import_id" and not self._edition
+            ):  # that field tells an import's step from an officer's
                 values[name] = value
         self.kept_count += merge.has_clash
         self._add_reverted(facts, row_content(values))
-        return values | {"import_edition": self._sentence}
+        return values if self._edition else values | {"import_edition": self._sentence}
 
     def _add_reverted(self, facts: RecordFacts, values: dict[str, Value]) -> None:
         if values:
-            earlier = self.reverted.get(facts.record, PlannedRow(0, "", facts.record, "changed"))
-            lines = describe_changes(self._session, facts, values)
-            self.reverted[facts.record] = earlier._replace(
-                fields=(*earlier.fields, *values), changes=(*earlier.changes, *lines)
-            )
+            self._add_lines(facts, [*values], describe_changes(self._session, facts, values))
+
+    def _add_lines(self, facts: RecordFacts, fields: Sequence[str], lines: Sequence[str]) -> None:
+        earlier = self.reverted.get(facts.record, PlannedRow(0, "", facts.record, "changed"))
+        self.reverted[facts.record] = earlier._replace(
+            fields=(*earlier.fields, *fields), changes=(*earlier.changes, *lines)
+        )
+
+    def describe_kept(self) -> list[Notice]:
+        counts = {
+            _("changed by somebody since, and left as they are: {count}"): self.kept_count,
+            _("proposals, which only the other agency can decline or correct: {count}"): self._proposal_count,
+        }
+        return [Notice(text.format(count=count)) for text, count in counts.items() if count]
 
     def show(self) -> None:
         session, reader = self._session, self._reader
@@ -95,9 +137,7 @@ class UndoPlan:
         for heading, rows in parts.items():
             for notice in list_rows(heading, rows):
                 notify(notice)
-        if self.kept_count:
-            notify(Notice(_("changed by somebody since, and left as they are: {count}").format(count=self.kept_count)))
-        for warning in warn_before_undo(session, reader, self.retracted):
+        for warning in (*self.describe_kept(), *warn_before_undo(session, reader, self.retracted)):
             notify(warning)
 
     def sign(self) -> None:

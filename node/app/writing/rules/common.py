@@ -101,6 +101,10 @@ class Rules:
             elif not before and not name:
                 yield from list_other_links(target, str(change.fields["to"]))
 
+    def is_held(self, step: RecordChange) -> bool:
+        """Return whether a step is not needed, as `write_changes` would find."""
+        return self.notice_of_held_state(self.adjust(step)) is not None
+
     def notice_of_held_state(self, step: RecordChange) -> Notice | None:
         """Return `describe_held_state` as a notice. A type whose notice names other records overrides this."""
         sentence = self.describe_held_state(step)
@@ -110,6 +114,8 @@ class Rules:
         """Return a sentence if the state that a step asks for holds already, and otherwise ""."""
         target = step.target
         assert target is not None, "a step has a record"
+        if step.step in ("amend", "retract") and self._has_proposed(step, target):
+            return _("Your agency has proposed that for {id} already.").format(id=target.short)
         if step.step == "retract" and is_retraction_settled(target) and not step.fields.get("hide"):
             if "undo" in step.fields:
                 return "" if target.cause == "retracted" else _("{id} is not retracted").format(id=target.short)
@@ -121,6 +127,14 @@ class Rules:
         if (step.step == "amend" and not step.assigned) or (step.members and is_same):
             return _("{id} is like that already, so it was not changed.").format(id=target.short)
         return ""
+
+    def _has_proposed(self, step: RecordChange, target: Target) -> bool:
+        """Return whether an equal proposal is open. One that sets no field retracts the record, or restores it."""
+        is_needed = bool(step.assigned) or (
+            step.step == "retract" and ("undo" in step.fields) == bool(target.retraction)
+        )
+        own_proposals = (proposal for proposal in target.proposals.values() if proposal["agency"] == self.agency)
+        return is_needed and any(proposal["set"] == step.assigned for proposal in own_proposals)
 
     def _has_acknowledged(self, target: Target) -> bool:
         """Return whether the officer has acknowledged the record's present text for their present unit."""
@@ -168,7 +182,7 @@ class Rules:
     def follow_up(self, signed: Sequence[tuple[RecordChange, EntryId]]) -> Iterator[Notice]:
         """Yield what the officer should know once the changes are signed."""
         for change, entry_id in signed:
-            if change.step == "amend" and change.target and change.target.agency != self.agency:
+            if change.step == "amend" and change.target and change.target.agency != self.agency and not change.position:
                 text = _("this is a proposal, because the record belongs to {agency}")
                 advice = _("its officers can accept it with: hamkor accept {id}").format(id=entry_id.hex()[:7])
                 yield Notice(text.format(agency=change.target.agency), advice, kind="proposal")

@@ -81,7 +81,7 @@ def print_editions(session: TerminalSession) -> int:
         return 0 if editions else 1
     for edition in editions:
         counts = _("taken back") if edition.is_undone else edition.describe_counts()
-        say(f"{edition.id}  {when(edition.time_ms)}  {edition.author}  {edition.file or _('marked')}  {counts}")
+        say(f"{edition.id}  {when(edition.time_ms)}  {edition.author}  {edition.title}  {counts}")
     return 0 if editions else 1
 
 

@@ -8,7 +8,7 @@ from node.api.row_duties import units_owing
 from node.app.core.results import WriteResult
 from node.app.forms.fields import parse_fields
 from node.app.presentation.steps import acknowledge
-from node.app.questions.rfi import ask_units, delay, refuse, reply_to
+from node.app.questions.rfi import delay, refuse
 from node.app.questions.tasks import choose_assignees, report_done
 from node.cli.commands.boards import (
     ShortList,
@@ -21,6 +21,8 @@ from node.cli.commands.boards import (
     print_board,
     print_unauthorised_steps,
 )
+from node.cli.commands.questions.ask import add_question, ask
+from node.cli.commands.questions.reply import add_answer, reply
 from node.cli.parsing.arguments import (
     Commands,
     Each,
@@ -51,19 +53,11 @@ def declare(parser: Parser) -> None:
     sub = command(
         commands,
         "new",
-        rfi_new,
+        ask,
         _("send a request for information"),
         "hamkor rfi new --to imt-1 --urgency urgent 'Owner and crossings of 01B204CA since January?'",
     )
-    add_text(sub, "question")
-    sub.add_argument("--to", action=Each, required=True, metavar="UNIT,...")
-    sub.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
-    sub.add_argument("--officer", metavar="NAME", help=_("the officer of that unit for whom it is meant"))
-    sub.add_argument("--purpose")
-    sub.add_argument("--due", metavar="TIME", help=_("the deadline, instead of the one set by the urgency"))
-    sub.set_defaults(fields=[])
-    add_sealed(sub)
-    add_key(sub)
+    add_question(sub)
 
     _declare_tasks(commands)
 
@@ -73,11 +67,7 @@ def declare(parser: Parser) -> None:
     add_id(sub)
     add_more_fields(sub)
 
-    sub = command(commands, "reply", rfi_reply, _("answer a request"), "hamkor rfi reply 3fa9c1d ...")
-    add_id(sub)
-    add_text(sub, "answer")
-    sub.set_defaults(fields=[])
-    add_key(sub)
+    add_answer(command(commands, "reply", reply, _("answer a request"), "hamkor rfi reply 3fa9c1d ..."))
 
     sub = command(
         commands, "refuse", rfi_refuse, _("refuse a request, and give the reason"), "hamkor rfi refuse 3fa9c1d ..."
@@ -163,35 +153,8 @@ def rfi_done(session: TerminalSession, *, id_: str, remark: list[str]) -> WriteR
     return report_done(session, id_, " ".join(remark))
 
 
-def rfi_new(
-    session: TerminalSession,
-    *,
-    question: list[str],
-    to: list[str],
-    urgency: str,
-    purpose: str | None,
-    due: str | None,
-    sealed: bool,
-    fields: list[str],
-    officer: str | None = None,
-) -> WriteResult:
-    return ask_units(
-        session,
-        joined_words(question),
-        to=to,
-        audience=audience_of(sealed=sealed),
-        fields=option_fields(fields, urgency=urgency, officer=officer, purpose=purpose, due_at=due),
-    )
-
-
 def rfi_ack(session: TerminalSession, *, id_: str, fields: list[str]) -> WriteResult:
     return acknowledge(session, id_, "rfi", fields=parse_fields(fields))
-
-
-def rfi_reply(
-    session: TerminalSession, *, id_: str, answer: list[str], fields: list[str], sealed: bool = False
-) -> WriteResult:
-    return reply_to(session, id_, joined_words(answer), is_sealed=sealed, fields=parse_fields(fields))
 
 
 def rfi_refuse(session: TerminalSession, *, id_: str, reason: list[str], fields: list[str]) -> WriteResult:

@@ -72,8 +72,12 @@ def find(
     format_: str,
     save: str | None,
     partly: bool = False,
+    asks_if_wanted: bool = False,
 ) -> int:
-    """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched."""
+    """Print the records that match. Exit with 1 if none does, and with 9 if not everything could be searched.
+
+    With `asks_if_wanted`, exit with 1 unless an alert in force wants what the words name.
+    """
     text = text_of(words, _("Plate, phone or name?"))
     with open_reading(session) as node:
         query = read_search(session, node, text)
@@ -91,6 +95,8 @@ def find(
     else:
         _print_text(lookup, limit, partly=partly)
         warn_if_stale(session)
+    if asks_if_wanted:
+        return 0 if lookup.wanting or lookup.has_unlisted_alert else 1
     lists_followed = session.json or format_ != "ids"
     has_followed = lists_followed and lookup.connections and lookup.connections.followed.records
     has_alert = lists_followed and lookup.has_unlisted_alert

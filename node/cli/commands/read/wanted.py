@@ -6,10 +6,11 @@ from itertools import groupby
 from operator import itemgetter
 from pathlib import Path
 
+from keys.errors import UsageError
 from node.api.calls.changes import Wanted, WantedTarget
 from node.api.incomplete import FAULTS, REASONS
 from node.app.feed.following import read_wanted
-from node.cli.parsing.arguments import Parser, add_passphrase, add_why, runs
+from node.cli.parsing.arguments import Parser, add_passphrase, add_why, list_of, runs
 from node.cli.terminal.output import bold, hanging_lines, note, print_json, say, say_lines
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import StreamDoubts
@@ -20,6 +21,7 @@ from node.text.i18n import _
 
 def declare(parser: Parser) -> None:
     runs(parser, wanted, 'hamkor wanted --follow --json --why "camera 3"')
+    list_of(parser, "words", str, "PLATE", nargs="*", text=_("look up this plate, phone or name, as hamkor find does"))
     parser.add_argument("--follow", action="store_true", help=_("print the whole list again whenever it changes"))
     add_why(parser)
     text = _("your key file; only with this option are the alerts that need your key included")
@@ -27,8 +29,14 @@ def declare(parser: Parser) -> None:
     add_passphrase(parser)
 
 
-def wanted(session: TerminalSession, *, follow: bool) -> int:
-    """Print the list. Exit with 1 if it is empty."""
+def wanted(session: TerminalSession, *, follow: bool, words: list[str]) -> int:
+    """Print the list, or look up the words. Exit with 1 if nothing is wanted."""
+    if words and follow:
+        raise UsageError("--follow prints the whole list; to follow one search: hamkor watch")
+    if words:
+        from node.cli.commands.read.find import find  # imported late: the list needs no search
+
+        return find(session, words=words, limit=None, format_="text", save=None, asks_if_wanted=True)
     is_empty, doubts = True, StreamDoubts(session.coverage, FAULTS if session.json else REASONS)
     for listed in read_wanted(session, follow=follow, before_wait=doubts.print_new):
         is_empty = not listed["targets"]

@@ -10,6 +10,7 @@ from node.api.request import send
 from node.app.core.input_errors import parse_id_prefix
 from node.app.core.results import WriteResult
 from node.app.merging.conflict_choices import worded_conflicts
+from node.app.news.decisions import ProposalGroup, group_proposals
 from node.app.reading.reader import open_reading
 from node.app.records.proposals import settle
 from node.cli.parsing.arguments import Parser, add_key, add_why, runs
@@ -18,11 +19,13 @@ from node.cli.terminal.session import TerminalSession
 from node.cli.views.entry_page import print_competing_value
 from node.cli.views.gaps import count_masked
 from node.text.changes import proposal_lines
+from node.text.cut_list import cut_list
 from node.text.formatting import masked_text, when, who_of
 from node.text.i18n import _
 from node.text.labels import in_words
 from node.text.prompter import shows_codes
 from node.text.record_state import rivals_sentence
+from protocol import list_limits
 
 
 def declare(parser: Parser) -> None:
@@ -48,7 +51,10 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
     if session.json:
         print_json(rows)
         return 0 if rows else 1
-    for row in rows:
+    groups, others = group_proposals(rows)
+    for group in groups:
+        _print_group(group)
+    for row in others:
         _print_record(row)
     count_masked(rows)
     if rows:
@@ -63,6 +69,16 @@ def conflicts(session: TerminalSession, *, id_: str | None, take: list[str] | No
     else:
         note(_("there are no conflicts on this node"))
     return 0 if rows else 1
+
+
+def _print_group(group: ProposalGroup) -> None:
+    heading = _("proposals for records of {agency} ({count}), by {who}, {time}")
+    names = {"agency": group.members[0][0]["agency"], "who": who_of(group.first), "time": when(group.first["time_ms"])}
+    say(f"{group.edition}  {heading.format(count=len(group.members), **names)}")
+    lines = cut_list(group.count_lines(), list_limits.DETAIL_ROWS)
+    for line in (*(f"{line} ({count})" for line, count in lines.rows), *lines.lines()):
+        say_row(f"    {line}")
+    say(f"    hamkor accept --edition {group.edition}")
 
 
 def _print_record(row: ConflictRow) -> None:

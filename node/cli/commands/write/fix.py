@@ -1,28 +1,18 @@
 """`hamkor fix`: correct a record: set fields, add to lists (+=) or take from them (-=)."""
 
-import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from dataclasses import replace
-from typing import Final, cast
+from typing import cast
 
 from keys.errors import UsageError
 from ledger.records.document import FIELD, FILE
-from ledger.records.field_values import names
-from ledger.records.seized_items import without_calculated_mass
-from ledger.search.language.folding import fold
-from ledger.search.language.gazetteer import substance_of
-from node.app.core.interaction import agreed, can_ask, choose
+from node.app.core.interaction import agreed, can_ask
 from node.app.core.results import WriteResult
 from node.app.core.typed_text import keep_unsigned, kept_until_signed, unsigned
-from node.app.forms.amount_phrases import may_name_total
-from node.app.forms.fields import amended_fields, check_quotes, check_removal_alone, removed_fields
-from node.app.forms.lots import check_lots
-from node.app.forms.normalize import fit
-from node.app.forms.plates import split_plate_and_words
 from node.app.forms.questions import questions_of
-from node.app.merging.list_edits import assigned_names
 from node.app.records.correct import changed_fields, current_answers, read_form_correction
+from node.app.records.field_edits import read_field_edits
 from node.app.writing.path import preview, show_difference, warn_of_plain_step, write_changes
 from node.app.writing.protection import Protector
 from node.app.writing.read import read_correction
@@ -30,23 +20,20 @@ from node.app.writing.target import Target, shown_target
 from node.cli.commands.write.fix_in_editor import fix_in_editor
 from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.parsing.field_input import settle_amounts
+from node.cli.parsing.many_records import NamedRecords, add_records
 from node.cli.terminal.output import alarm, note
 from node.cli.terminal.session import TerminalSession
 from node.cli.views.questionnaire import review
 from node.client.unsent_texts import BASED_ON
 from node.system.clock import wall_ms
 from node.text.i18n import _, translate
-from node.text.labels import item_text, value_text
 from protocol.codec import Value
-from protocol.field_meanings import kind_of
-from protocol.schema import resolve, type_names, type_schema
-
-_LIST_EDIT: Final = re.compile(r"(handling\.(?:codes|recipients)|[A-Za-z_]\w*)([+-])=(.*)", re.DOTALL)
+from protocol.schema import type_names
 
 
 def declare(parser: Parser) -> None:
     runs(parser, fix, "hamkor fix 3fa9c1d 'suspects+=Karimov Olim' 'items[0].amount=24.41'")
-    parser.add_argument("id", help=_("the first digits of the record's id"))
+    add_records(parser)
     list_of(
         parser,
         "fields",
@@ -61,23 +48,32 @@ def declare(parser: Parser) -> None:
     add_key(parser)
 
 
-def fix(session: TerminalSession, *, id_: str, fields: list[str], unset: list[str] | None, edit: bool) -> WriteResult:
-    """Correct a record's fields, also with `suspects+=NAME` and `suspects-=NAME`. Without fields, show a form."""
-    target = shown_target(session, id_=id_)
+def fix(
+    session: TerminalSession,
+    *,
+    id_: str | None,
+    fields: list[str],
+    unset: list[str] | None,
+    edit: bool,
+    where: str | None = None,
+    expect: int | None = None,
+) -> WriteResult | int:
+    """Correct records' fields, also with `suspects+=NAME` and `suspects-=NAME`. For one without fields, show a form."""
+    named = NamedRecords(session, id_, fields, where, expect)
+    if named.is_many:
+        from node.app.many.actions import fixing  # imported late: most commands name one record
+
+        if edit or not (named.words or unset):
+            raise UsageError("to correct many records, give FIELD=VALUE or --unset FIELD")
+        return named.change(fixing(session, settle_amounts(session, named.words), unset or ()))
+    target = shown_target(session, id_=named.ids[0])
     if edit:
         return fix_in_editor(session, target)
     if fields or unset:
-        check_removal_alone(fields, unset or [], target.values)
-        changed = changes(target.type, settle_amounts(session, fields), target.values)
-        changed |= removed_fields(unset or [], {**target.values, **changed})
-    elif can_ask() and target.type in type_names():
+        return write_changes(session, [read_field_edits(session, target, settle_amounts(session, fields), unset or ())])
+    if can_ask() and target.type in type_names():
         return _fix_by_questions(session, target)
-    else:
-        raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
-    assigned = assigned_names([*fields, *(unset or [])])
-    if any(word.startswith("handling.codes-=") for word in fields):  # a mark is lowered only by its name
-        assigned.add("handling.codes")
-    return write_changes(session, [read_correction(session, target, changed, assigned=assigned)])
+    raise UsageError("no fields; give FIELD=VALUE, --unset FIELD, or --edit")
 
 
 def _fix_by_questions(session: TerminalSession, target: Target) -> WriteResult:
@@ -140,98 +136,6 @@ def _is_accepted(session: TerminalSession, target: Target, changed: Mapping[str,
         alarm(translate(error.told))
         return False
     return True
-
-
-def changes(type_name: str, words: Sequence[str], now: Mapping[str, Value]) -> dict[str, Value]:
-    """Apply `name=`, `name+=` and `name-=` words to the fields `now`, and return the complete fields that change.
-
-    Raises UsageError if an item to remove is not there.
-    """
-    check_quotes(words)
-    changed: dict[str, Value] = {}
-    for word in words:
-        match = _LIST_EDIT.fullmatch(word)
-        current_fields = {**now, **changed}
-        if match is None:
-            changed |= amended_fields([word], current_fields)
-            continue
-        name, sign, text = match.groups()
-        if name.startswith("handling."):
-            changed["handling"] = _edit_handling(type_name, current_fields.get("handling"), name, sign, text)
-            continue
-        current_value = current_fields.get(name)
-        elements = list(current_value) if isinstance(current_value, list) else []
-        if sign == "+" and not isinstance(current_value, list) and not _is_list(type_name, name):
-            changed[name] = f"{current_value}\n{text}" if current_value else text
-        elif sign == "+" and name == "items":  # two parcels may be alike
-            if may_name_total(text):
-                check_lots([*map(item_text, elements), text], choose)
-            changed[name] = [*elements, text]
-        elif sign == "+":
-            is_listed = _to_stored_form(type_name, name, text) in elements
-            changed[name] = elements if is_listed else [*elements, text]
-        else:
-            changed[name] = _remove_from_list(type_name, name, elements, text) or None
-    return changed
-
-
-def _edit_handling(type_name: str, handling: Value, name: str, sign: str, text: str) -> Value:
-    """Return a record's handling with one code or recipient more, or one less."""
-    parts, part = dict(handling) if isinstance(handling, dict) else {}, name.removeprefix("handling.")
-    elements = names(parts.pop(part, None))
-    if sign == "+":
-        parts[part] = [*dict.fromkeys([*elements, text])]
-    elif remaining := _remove_from_list(type_name, name, elements, text):
-        parts[part] = remaining
-    return parts or None
-
-
-def _remove_from_list(type_name: str, name: str, elements: Sequence[Value], text: str) -> list[Value]:
-    """Return the list without the elements that equal `text`, or else without the one that has it as a part.
-
-    A part is, for example, a person's name or a drug. Raises UsageError if it matches no element, or several.
-    """
-    plate = split_plate_and_words(text).value if kind_of(type_name, name) == "plate" else text
-    stored_form = _to_stored_form(type_name, name, plate)
-
-    def is_meant(element: Value) -> bool:
-        stated = without_calculated_mass(element) if isinstance(element, dict) else element
-        return stored_form in (element, stated) or fold(value_text(element)) == fold(text)
-
-    remaining = [element for element in elements if not is_meant(element)]
-    if len(remaining) < len(elements) and name != "items":  # two parcels may be alike
-        return remaining
-    if len(remaining) == len(elements):
-        remaining = [element for element in elements if not (isinstance(element, dict) and _has_part(element, text))]
-    listing = "; ".join(map(value_text, elements)) or "-"
-    if len(remaining) == len(elements):
-        raise UsageError("{name} has no {text}; it has: {values}", name=name, text=repr(text), values=listing)
-    if len(remaining) < len(elements) - 1:
-        raise UsageError(
-            "{name}: {text} matches several of these values: {values}", name=name, text=repr(text), values=listing
-        )
-    return remaining
-
-
-def _to_stored_form(type_name: str, name: str, text: str) -> Value:
-    """Return the stored form of a list item: a plate without spaces, or a phone number with its country code."""
-    if not _is_list(type_name, name):
-        return text
-    try:
-        fitted = fit(type_schema(type_name), {name: [text]}, 0)[name]
-    except UsageError:  # only part of an item, such as the name of a drug
-        return text
-    return fitted[0] if isinstance(fitted, list) else text
-
-
-def _has_part(element: Mapping[str, Value], text: str) -> bool:
-    """Return whether one of an object's values equals `text`, or is the code of the drug that `text` names."""
-    return any(fold(str(part)) == fold(text) or part == substance_of(text) for part in element.values())
-
-
-def _is_list(type_name: str, name: str) -> bool:
-    properties = type_schema(type_name)["properties"] if type_name in type_names() else {}
-    return bool(resolve(properties.get(name, {})).get("type") == "array")
 
 
 def _ask_changes(session: TerminalSession, target: Target) -> dict[str, Value]:

@@ -22,11 +22,11 @@ from node.app.forms.normalize import record_filler
 from node.app.forms.plates import take_plate_words
 from node.app.forms.questions import questions_of
 from node.app.forms.regions import place_of
+from node.app.records.field_edits import changes
 from node.app.records.show import displayed_fields
 from node.app.tables.column_formats import Column
 from node.app.tables.headers.header_names import drug_named, judge_drug_column, match_name, split_unit
 from node.app.tables.propose_map import proposed
-from node.cli.commands.write.fix import changes
 from protocol.schema import record_problems
 from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town

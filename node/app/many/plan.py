@@ -1,0 +1,246 @@
+"""Shows one plan for a change to many records, asks once, and signs it as an edition that can be taken back."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from keys.entropy import system_entropy
+from keys.errors import LocalError, UsageError
+from ledger.records.view import summary
+from node.app.core.interaction import DeclinedError, QuestionKind, YesOrNo, accepts, count_on, insist, notify, progress
+from node.app.core.results import WriteResult
+from node.app.core.session import Session
+from node.app.many.actions import ManyAction
+from node.app.many.selection import ChosenRecords, check_expected, list_chosen_ids
+from node.app.reading.purpose import note_sealed_ids, prompt_for_purpose
+from node.app.writing.change import RecordChange
+from node.app.writing.findings import RuleFinding
+from node.app.writing.path import WriteBatch, describe_difference, list_obstacles, preview, write_changes
+from node.app.writing.read import in_edition
+from node.app.writing.target import Target, load_plain_targets, target_of
+from node.text.cut_list import cut_list
+from node.text.formatting import fit
+from node.text.i18n import _
+from node.text.labels import in_words, type_label
+from node.text.notices import Notice, notice_of
+from node.text.prompter import Unattended, current_prompter, prompting
+from protocol import list_limits
+
+_WHOLE_ID_DIGITS: Final = 64
+_EDITION_DIGITS: Final = 7
+_SUMMARY_CHARS_MAX: Final = 60
+
+
+@dataclass(slots=True)
+class ManyOutcome:
+    """What became of each record, by its id. `edition` is "" if nothing was signed that can be taken back."""
+
+    changed: list[str] = field(default_factory=list)
+    proposed: list[str] = field(default_factory=list)  # to the record's agency
+    held: list[str] = field(default_factory=list)  # it was like that already, or the same proposal is open
+    refused: dict[str, str] = field(default_factory=dict)  # with the reason
+    marked_skipped: int = 0  # by a query without a purpose
+    edition: str = ""
+
+
+class _Reader(Unattended):
+    """Keeps what is said about one record, so that the plan can say it once for all to which it applies."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.notices: list[Notice] = []
+
+    def notify(self, notice: Notice) -> None:
+        self.notices.append(notice)
+
+    def can_ask_passphrase(self) -> bool:
+        return self._absent.can_ask_passphrase()
+
+    def ask_passphrase(self, prompt: str) -> bytes:
+        return self._absent.ask_passphrase(prompt)
+
+
+def change_many(session: Session, chosen: ChosenRecords, action: ManyAction) -> tuple[ManyOutcome, WriteResult]:
+    """Sign an action on all the chosen records that do not refuse it. Raises UsageError if all of them do."""
+    plan = _Plan(session, action)
+    with session.node():  # a stopped node is then opened once, and not for each record
+        targets = plan.load(list_chosen_ids(session, chosen), is_query=chosen.where is not None)
+        check_expected(session, chosen, len(targets))
+        plan.read(targets)
+    plan.show()
+    outcome = plan.outcome
+    if outcome.refused and not (plan.changes or outcome.held):
+        raise UsageError("nothing was written, because every record was refused")
+    if not plan.changes:
+        return outcome, WriteResult(notices=(Notice(_("There is nothing to sign.")),))
+    plan.confirm()
+    return outcome, plan.sign()
+
+
+class _Plan:
+    def __init__(self, session: Session, action: ManyAction) -> None:
+        self._session, self._action = session, action
+        self._batch = WriteBatch(confirms=False)
+        self._planned: dict[str, tuple[Target, list[RecordChange]]] = {}
+        self._risks: dict[RuleFinding, list[str]] = {}  # with the ids of their records
+        self._remarks: dict[Notice, None] = {}
+        self._retracted_count = 0
+        self.outcome = ManyOutcome()
+
+    @property
+    def changes(self) -> list[RecordChange]:
+        return [change for _target, changes in self._planned.values() for change in changes]
+
+    def load(self, ids: Sequence[str], *, is_query: bool) -> list[Target]:
+        """Return the records with their content. A query passes over marked ones, unless there is a purpose."""
+        session, action = self._session, self._action
+        if session.purpose() and not is_query:
+            with session.node() as node:
+                note_sealed_ids(session, node, [*ids])
+        targets = self._load_each(ids, content=False)
+        if is_query:
+            standing = [target for target in targets if action.takes_retracted or target.cause != "retracted"]
+            self._retracted_count = len(targets) - len(standing)
+            targets = [target for target in standing if session.purpose() or not target.marked]
+            self.outcome.marked_skipped = max(len(standing) - len(targets), session.coverage.marked)
+        marked = [target for target in targets if target.marked]
+        if (plain := [one for one in marked if one.mine is None]) and action.needs_purpose and not session.purpose():
+            session.why = prompt_for_purpose(plain[0].marked)
+        opened = self._load_each([target.named for target in marked], content=True)
+        return [*(target for target in targets if not target.marked), *opened]
+
+    def _load_each(self, ids: Sequence[str], *, content: bool) -> list[Target]:
+        session, action, targets = self._session, self._action, list[Target]()
+        whole_ids = [] if action.answers_proposals else [id_ for id_ in ids if len(id_) == _WHOLE_ID_DIGITS]
+        plain, merges = load_plain_targets(session, whole_ids, content=content), action.answers_proposals
+        with progress(_("records")) as bar:
+            for id_ in count_on(bar, ids, len(ids)):
+                try:
+                    with prompting(_Reader()):
+                        targets.append(
+                            plain.get(id_)
+                            or target_of(session, id_, content=content, steps=action.steps, merge_proposal=merges)
+                        )
+                except (UsageError, LocalError) as error:
+                    if session.memory.has_sealed_target:
+                        session.signer(session.key[0])  # a wrong passphrase is not the fault of this record
+                    self.outcome.refused[id_] = notice_of(error).text
+        return targets
+
+    def read(self, targets: Sequence[Target]) -> None:
+        """Work out what becomes of each record."""
+        session, named = self._session, dict[str, str]()
+        with progress(_("records")) as bar:
+            for target in count_on(bar, targets, len(targets)):
+                if named.setdefault(target.record.hex(), target.named) != target.named:
+                    if self._action.answers_proposals:  # the second would be merged without the first
+                        self.outcome.refused[target.named] = _("its record has another proposal, which comes first")
+                elif target.record.hex() not in self._planned:
+                    self._read_one(target)
+        owners = [id_ for id_, (_target, changes) in self._planned.items() for _change in changes]
+        with prompting(_Reader()):
+            obstacles = [*zip(owners, list_obstacles(session, self.changes, self._batch), strict=True)]
+        for id_, findings in obstacles:
+            if refusal := next((finding for finding in findings if finding.error), None):
+                self.outcome.refused[id_] = refusal.notice.text
+                self._planned.pop(id_, None)
+        for id_, findings in obstacles:
+            for finding in findings if id_ in self._planned else ():
+                self._risks.setdefault(finding, []).append(id_)
+        for id_, (target, changes) in self._planned.items():
+            is_proposal = changes[0].step in ("amend", "retract") and target.agency != session.key[1].agency
+            (self.outcome.proposed if is_proposal else self.outcome.changed).append(id_)
+
+    def _read_one(self, target: Target) -> None:
+        id_, reader = target.record.hex(), _Reader()
+        try:
+            with prompting(reader):
+                changes = [replace(change, position=target.short) for change in self._action.read(target)]
+                needed = [one for one in changes if not self._batch.rules(self._session, one.type).is_held(one)]
+        except UsageError as error:
+            self.outcome.refused[id_] = "; ".join(notice.text for notice in reader.notices or [notice_of(error)])
+            return
+        self._remarks |= dict.fromkeys(reader.notices)
+        if needed:
+            self._planned[id_] = target, needed
+        elif id_ not in self.outcome.held[-1:]:
+            self.outcome.held.append(id_)
+
+    def show(self) -> None:
+        outcome = self.outcome
+        notices = [
+            Notice(self._action.title),
+            *self._list_records(_("records that change: {count}"), outcome.changed),
+            *self._list_records(_("proposals to other agencies, which decide on them: {count}"), outcome.proposed),
+        ]
+        counts = {
+            _("like that already: {count}"): len(outcome.held),
+            _("skipped, because they are retracted: {count}"): self._retracted_count,
+            _("marked records that were skipped, because no purpose was given: {count}"): outcome.marked_skipped,
+        }
+        notices += (Notice(text.format(count=count)) for text, count in counts.items() if count)
+        remarks = cut_list([*self._remarks], list_limits.DETAIL_ROWS)
+        for notice in (*notices, *_list_refusals(outcome.refused), *remarks.rows, *remarks.notices()):
+            notify(notice)
+
+    def _list_records(self, heading: str, ids: Sequence[str]) -> Iterator[Notice]:
+        """A script gets only the count: the outcome has the ids."""
+        if ids:
+            yield Notice(heading.format(count=len(ids)))
+        if not self._session.is_answering:
+            return
+        listed = cut_list(ids, list_limits.DETAIL_ROWS)
+        for target, changes in map(self._planned.__getitem__, listed.rows):
+            is_hidden = target.marked and not self._session.purpose()
+            text = _("marked") if is_hidden else fit(in_words(summary(target.values)), _SUMMARY_CHARS_MAX)
+            lines = describe_difference(self._session, target, changes[0].assigned) if changes[0].assigned else []
+            yield Notice("    " + "; ".join([f"{target.short} {type_label(target.type)}: {text}", *lines]))
+        yield from listed.notices()
+
+    def confirm(self) -> None:
+        """Ask about each risk, and then once about the whole. Raises DeclinedError or RiskError."""
+        session = self._session
+        for risk, ids in self._risks.items():
+            assert risk.kind is not None, "an obstacle that is no error is a risk"
+            warning = replace(risk.notice, text=f"{_name_records(ids)}: {risk.notice.text}")
+            insist(session, risk.kind, warning, risk.question or _("Is that what you mean?"))
+            session.accepted_warnings.add(risk.notice)
+        for target, _changes in self._planned.values() if self._action.ask else ():
+            assert self._action.ask is not None
+            self._action.ask(target)
+        if not session.is_answering:
+            return
+        preview(session, self.changes, self._batch)
+        text = _("Sign this for all these records ({count})?").format(count=len(self._planned))
+        if not accepts(session, QuestionKind.CONFIRMATION, YesOrNo(text, _("Sign it as shown"))):
+            raise DeclinedError("nothing was changed; nothing was written")
+
+    def sign(self) -> WriteResult:
+        changes, notices = self.changes, [Notice(_("Records signed for: {count}.").format(count=len(self._planned)))]
+        if not self._action.answers_proposals:
+            edition = self.outcome.edition = system_entropy(_EDITION_DIGITS).hex()[:_EDITION_DIGITS]
+            changes = [in_edition(change, edition) for change in changes]
+            if self.outcome.changed and current_prompter().can_type_commands:
+                notices.append(Notice(_("to take it back: hamkor import --undo {id}").format(id=edition)))
+            elif self.outcome.changed and current_prompter().is_person():
+                notices.append(Notice(_("You can take it back on the screen for imports.")))
+        written = write_changes(self._session, changes, self._batch)
+        later = cut_list([*dict.fromkeys(written.notices)], list_limits.DETAIL_ROWS)
+        return replace(written, notices=(*notices, *later.rows, *later.notices()))
+
+
+def _list_refusals(refused: Mapping[str, str]) -> Iterator[Notice]:
+    ids_by_reason: dict[str, list[str]] = {}
+    for id_, reason in refused.items():
+        ids_by_reason.setdefault(reason, []).append(id_)
+    if refused:
+        yield Notice(_("refused: {count}").format(count=len(refused)), is_alarm=True)
+    listed = cut_list([*ids_by_reason.items()], list_limits.DETAIL_ROWS)
+    yield from (Notice(f"    {_name_records(ids)}: {reason}") for reason, ids in listed.rows)
+    yield from listed.notices()
+
+
+def _name_records(ids: Sequence[str]) -> str:
+    listed = ", ".join(id_[:7] for id_ in ids[: list_limits.PAGE_EXAMPLES])
+    more = len(ids) - list_limits.PAGE_EXAMPLES
+    return f"{listed} {_('and {count} more').format(count=more)}" if more > 0 else listed

@@ -1,0 +1,272 @@
+"""One change to many records: which are taken, what the plan says, and how it is repeated and taken back."""
+
+import io
+import json
+
+import pytest
+
+from node.app.many import selection
+from tests.support.sealed_town import REPORT, answering
+from tests.support.sealed_town import town as town
+
+OURS, THEIRS = ("Karimov", "mia-hq"), ("Tosheva", "scc-hq")
+
+
+def seize(town, day, more="", by=OURS):
+    words = f"add seizure region=UZ-SU place=Denov seized_at='2025-03-0{day} 10:00' 'items=geroin {day} g kukun' {more}"
+    return town.json(f"{words} --yes", *by)["ids"][0]
+
+
+@pytest.fixture
+def seizures(town):
+    return [seize(town, day) for day in (1, 2, 3)]
+
+
+def show(town, record):
+    return town.json(f"show {record}", *OURS)
+
+
+def found(town, query):
+    return {row["id"] for row in town.json(f"find {query}", *OURS)["hits"]}
+
+
+def test_an_id_is_never_a_tag(town, seizures):
+    first, second, third = seizures
+    town.ok(f"tag {first[:7]} janub {second[:10]} 01A773BC 20250301", *OURS)
+    assert [show(town, id_)["tags"] for id_ in seizures] == [["01A773BC", "20250301", "janub"]] * 2 + [[]]
+    status, out, _err = town.run(f"tag {third} 3fa9c1e 1234567 north --add 77be012 --json", *OURS)
+    assert (status, [*json.loads(out)["refused"]]) == (1, ["1234567", "3fa9c1e"])
+    assert show(town, third)["tags"] == ["77be012", "north"]
+
+
+def test_ids_come_from_standard_input(town, seizures, monkeypatch):
+    def feed(text):
+        monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(text.encode("utf-8-sig"))))
+
+    feed("\r\n".join(seizures))
+    assert town.json("tag - janub", *OURS)["changed"] == seizures
+    feed(f"{seizures[0]} seizure")
+    assert "which is not an id" in town.refused("tag - north", *OURS)
+    feed("")
+    assert town.json("tag - north", *OURS)["ids"] == []
+
+
+def test_a_script_says_how_many_it_expects(town, seizures):
+    assert "--expect 3" in town.refused("fix --where region:UZ-SU region=Buxoro", *OURS)
+    assert "--expect 3" in town.refused("fix --where region:UZ-SU region=Buxoro --expect 2", *OURS)
+    assert "not both" in town.refused(f"tag {seizures[0]} --where Denov north --expect 3", *OURS)
+    assert "empty" in town.refused("tag --where ' ' north --expect 3", *OURS)
+    assert "expected: 4" in town.run("fix --where region:UZ-SU region=Buxoro --expect 4", *OURS)[2]
+    assert found(town, "region:UZ-BU") == {*seizures}
+
+
+def test_too_many_records_are_refused(town, seizures, monkeypatch):
+    monkeypatch.setattr(selection, "RECORDS_MAX", 2)
+    assert "the limit is 2" in town.refused("tag --where Denov north --expect 3", *OURS)
+
+
+def test_a_query_takes_only_certain_matches_of_present_values(town):
+    exact, corrected, retracted = (seize(town, day, "suspects=Abdurahmonov") for day in (1, 2, 3))
+    seize(town, 4, "suspects=Abdurahmanova")
+    seize(town, 5, "suspects=Abdurahmonov handling.codes=H2")
+    town.ok(f"fix {corrected} suspects=Boboev", *OURS)
+    town.ok(f"retract {retracted} twice", *OURS)
+    outcome = town.json("tag --where Abdurahmonov north --expect 9", *OURS)
+    assert exact in outcome["changed"]
+    assert {corrected, retracted}.isdisjoint(outcome["changed"])
+    assert outcome["marked_skipped"] == 1
+
+
+def test_marked_records_need_a_purpose_and_keep_their_mark(town):
+    marked = seize(town, 1, "handling.codes=H2")
+    plain = seize(town, 2)
+    outcome = town.json("fix --where type:seizure place=Uzun --expect 2", *OURS)
+    assert (outcome["changed"], outcome["marked_skipped"]) == ([plain], 1)
+    assert "say why" in town.refused(f"fix {marked} {plain} place=Uzun", *OURS)
+    assert town.json(f"fix {marked} {plain} place=Uzun --why 'case 7'", *OURS)["changed"] == [marked]
+    assert "marked H2" in town.refused(f"show {marked}", *OURS)
+
+
+def test_a_joint_seizure_does_not_bring_the_other_report_along(town):
+    ours = seize(town, 1, "counting_agency=mia")
+    town.carry("mia-hq", "scc-hq")
+    theirs = seize(town, 1, "counting_agency=mia suspects=Boboev", THEIRS)
+    town.ok(f"same {theirs} {ours}", *THEIRS)
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"same {ours} {theirs}", *OURS)
+    assert town.json("tag --where Boboev north --expect 2", *OURS)["changed"] == [theirs]
+
+
+def test_an_incomplete_answer_is_a_risk(town, seizures, monkeypatch):
+    monkeypatch.setattr(selection, "summarize_doubts", lambda *_arguments: "index behind")
+    assert "--allow incomplete" in town.refused("tag --where Denov north --expect 3", *OURS)
+    assert len(town.json("tag --where Denov north --expect 3 --allow incomplete", *OURS)["changed"]) == 3
+
+
+def test_a_person_sees_one_plan_and_confirms_once(town, seizures):
+    town.ok(f"fix {seizures[0]} place=Uzun", *OURS)
+    case = town.json("add case title=Qora", *OURS)["ids"][0]
+    line = f"fix {' '.join(seizures)} {case} place=Uzun"
+    with answering("no"):
+        plan = town.refused(line, *OURS)
+    for words in ("records that change: 2", "Denov → Uzun", "like that already: 1", "refused: 1"):
+        assert words in plan
+    assert found(town, "Uzun") == {seizures[0]}
+    with answering("yes"):
+        assert town.run(line, *OURS)[0] == 1
+    assert found(town, "Uzun") == {*seizures}
+
+
+def test_confirming_answers_no_risk(town):
+    marked = " ".join(seize(town, day, "handling.codes=H2") for day in (1, 2))
+    line = f"fix {marked} handling.codes-=H2 --why 'case 7'"
+    assert "--allow weaker-mark" in town.refused(f"{line} --yes", *OURS)
+    with answering("no"):
+        town.refused(line, *OURS)
+    assert found(town, "Denov") == set()
+
+
+@pytest.mark.parametrize(
+    "words", ["narrative+=Checked", "'items+=opiy 5 g kukun'", "suspects+=Boboev", "vehicles-=01A777BC", "place=Uzun"]
+)
+def test_a_repeated_command_signs_only_what_is_missing(town, words):
+    first, second, third = (seize(town, day, "vehicles=01A777BC narrative=Night") for day in (1, 2, 3))
+    town.ok(f"fix {first} {second} {words}", *OURS)
+    outcome = town.json(f"fix {first} {second} {third} {words}", *OURS)
+    assert (outcome["held"], outcome["changed"]) == ([first, second], [third])
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "fix {ids} narrative=Checked --unset place",
+        "tag {ids} north old --remove gone",
+        "link {ids} {case}",
+        "link {ids} {case} --relation part_of",
+        "retract {ids} twice, see {case}",
+    ],
+)
+def test_it_is_taken_back_like_an_edition(town, command):
+    records = [seize(town, 1, """tags:='["old", "gone"]'"""), seize(town, 2), seize(town, 3, "--to mia")]
+    case = town.json("add case title=Qora --to mia --yes", *OURS)["ids"][0]
+    command = command if "part_of" in command else command.replace("{case}", seize(town, 4))
+
+    def load_states():
+        rows = [show(town, id_) for id_ in (*records, case)]
+        return [(row["fields"], row["tags"], row["links"], row.get("retracted"), row.get("sealed")) for row in rows]
+
+    town.ok(f"tag {records[1]} earlier", *OURS)
+    before = load_states()
+    outcome = town.json(command.format(ids=" ".join(records), case=case), *OURS)
+    assert outcome["changed"] == records
+    assert load_states() != before
+    assert "many records at once" in town.ok("import --list", *OURS)
+    town.ok(f"import --undo {outcome['edition']}", *OURS)
+    assert load_states() == before
+    assert town.run(f"import --undo {outcome['edition']}", *OURS)[0] == 1
+
+
+def test_undoing_leaves_what_somebody_has_changed_since(town, seizures):
+    edition = town.json(f"fix {' '.join(seizures)} place=Uzun", *OURS)["edition"]
+    town.ok(f"fix {seizures[0]} place=Boysun", *OURS)
+    town.ok(f"import --undo {edition}", *OURS)
+    assert [show(town, id_)["fields"]["place"] for id_ in seizures] == ["Boysun", "Denov", "Denov"]
+
+
+def test_records_are_restored_and_unlinked(town, seizures):
+    ids, other = " ".join(seizures[:2]), seizures[2]
+    town.ok(f"retract {ids} twice", *OURS)
+    assert town.json(f"retract {ids} twice", *OURS)["held"] == seizures[:2]
+    restoring = town.json("retract --where Denov --undo --expect 3", *OURS)
+    assert ({*restoring["changed"]}, restoring["held"]) == ({*seizures[:2]}, [other])
+    town.ok(f"link {ids} {other}", *OURS)
+    removal = town.json(f"link {ids} {other} --remove", *OURS)
+    assert show(town, seizures[0])["links"] == []
+    town.ok(f"import --undo {removal['edition']}", *OURS)
+    assert [link["to"] for link in show(town, seizures[0])["links"]] == [other]
+    assert "pair by pair" in town.refused(f"link {ids} {other} --relation same_event", *OURS)
+    assert "reason is required" in town.refused(f"retract {ids}", *OURS)
+
+
+def test_sealed_records_stay_sealed(town):
+    sealed = [town.report(f"Secret{number} --to mia") for number in (1, 2)]
+    town.ok(f"tag {' '.join(sealed)} hidden", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    assert found(town, "tag:hidden") == {*sealed}
+    assert town.json("find tag:hidden", *THEIRS)["hits"] == []
+    case = town.json("add case title=Qora --to mia --yes", *OURS)["ids"][0]
+    assert [*town.json(f"retract {sealed[0]} {case} wrong", *OURS)["refused"]] == [case]
+    assert town.json(f"retract {sealed[0]} {sealed[1]} wrong", *OURS)["held"] == [sealed[0]]
+
+
+def test_the_other_agency_answers_proposals_at_once(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    proposing = town.json(f"fix {' '.join(seizures)} region=Buxoro", *THEIRS)
+    assert (proposing["proposed"], proposing["changed"]) == (seizures, [])
+    assert town.json(f"fix {' '.join(seizures)} region=Buxoro", *THEIRS)["held"] == seizures
+    assert "only the other agency" in town.run(f"import --undo {proposing['edition']}", *THEIRS)[2]
+    town.carry("scc-hq", "mia-hq")
+    listing = town.ok("conflicts", *OURS)
+    assert f"accept --edition {proposing['edition']}" in listing
+    assert "records of mia (3)" in listing
+    town.ok(f"accept {seizures[0]} --decline no", *OURS)
+    accepting = town.json(f"accept --edition {proposing['edition']}", *OURS)
+    assert ({*accepting["changed"]}, accepting["edition"]) == ({*seizures[1:]}, "")
+    assert town.json(f"accept {' '.join(proposing['ids'])}", *OURS)["held"] == seizures
+    assert found(town, "region:UZ-BU") == {*seizures[1:]}
+
+
+def test_two_proposals_for_one_record_are_not_accepted_together(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    first, second = (
+        town.json(f"fix {seizures[0]} suspects+={name}", *THEIRS)["ids"][0] for name in ("Aliev", "Boboev")
+    )
+    town.carry("scc-hq", "mia-hq")
+    assert [*town.json(f"accept {first} {second}", *OURS)["refused"]] == [second]
+    town.ok(f"accept {second}", *OURS)
+    assert show(town, seizures[0])["fields"]["suspects"] == ["Aliev", "Boboev"]
+
+
+def test_a_case_from_its_opening_to_its_conclusion(town):
+    reports = [town.json(f"{REPORT} narrative=Lead{number}", *OURS)["ids"][0] for number in (1, 2, 3)]
+    assert town.run("case list", *OURS)[0] == 1
+    case = town.json("case open Qora yol narrative=Night", *OURS)["ids"][0]
+    assert show(town, case)["fields"]["title"] == "Qora yol"
+    town.ok(f"case add {case} {' '.join(reports)}", *OURS)
+    assert town.json(f"case remove {case} {reports[0]} {reports[1]}", *OURS)["changed"] == reports[:2]
+    assert [bool(show(town, id_)["links"]) for id_ in reports] == [False, False, True]
+    town.ok(f"case give {case} scc-hq not ours", *OURS)
+    town.ok(f"case withdraw {case} by mistake", *OURS)
+    town.ok(f"case give {case} scc-hq theirs", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"case decline {case} busy", *THEIRS)
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"case give {case} scc-hq really theirs", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"case take {case}", *THEIRS)
+    (own,) = (row["id"] for row in town.json("case list", *THEIRS) if row["author"]["agency"] == "scc")
+    town.ok(f"case close {own} sent to court", *THEIRS)
+    assert "[closed]" in town.ok("case list", *THEIRS)
+
+
+def test_wanted_looks_a_plate_up(town):
+    seize(town, 1, "vehicles=01A772BC")
+    town.ok("alert send --to all --target 01A771BC Stop it", *OURS)
+    assert [town.run(f"wanted {plate}", *OURS)[0] for plate in ("01a771bc", "01A772BC")] == [0, 1]
+
+
+@pytest.mark.parametrize("word", ["delete", "eras", "erse", "revok", "revoce", "cases", "stop", "check", "ack"])
+def test_no_guess_erases_or_revokes(town, word):
+    suggestion = town.refused(f"{word} 3fa9c1d").replace("hamkor erased", "")
+    assert "hamkor " in suggestion.removeprefix("hamkor: ")
+    assert "hamkor erase" not in suggestion
+    assert "hamkor revoke" not in suggestion
+
+
+@pytest.mark.parametrize(("short", "long"), [("ask", "rfi new"), ("reply", "rfi reply")])
+def test_both_spellings_have_the_same_options(town, short, long):
+    options = [
+        {word for word in town.ok(f"{name} --help").split("example")[0].split() if word[:2] == "--"}
+        for name in (short, long)
+    ]
+    assert options[0] == options[1]
