@@ -166,6 +166,7 @@ def editions(sources: Sources, request: EditionsRequest) -> list[EditionRow]:
                 "time_ms": (sources.ledger.entry(parts[0].first) or entry).time_ms,
                 "author": author_row(sources.ledger.authority, entry.key)["name"],
                 "file": "" if is_masked else _file_of(entry.kind, entry.body),
+                "step": parse_step(entry.body).step if "changed" in counts else "",
                 "counts": dict(counts),
                 "registers": [
                     *{part.register for part in parts if part.register is not None and "changed" not in counts}

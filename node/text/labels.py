@@ -57,6 +57,7 @@ LABELS: Final[Mapping[str, str]] = {
     "headline": noted("headline"), "holder": noted("holder"), "holder_unit": noted("held by"),
     "hs_code": noted("customs code"), "imei": noted("IMEI"), "import_file": noted("imported from"),
     "import_key": noted("key in the source"), "import_source": noted("register"), "import_edition": noted("edition"),
+    "edition": noted("edition"),
     "import_id": noted("imported row"), "imsi": noted("IMSI"), "in_force_from": noted("in force from"),
     "info_grade": noted("accuracy of the information"), "instruction": noted("instruction"),
     "issued": noted("issued"), "issuer": noted("issuer"), "issues": noted("issues"), "items": noted("seized"),

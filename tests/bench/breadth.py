@@ -56,6 +56,7 @@ CALLS: dict[str, Callable[[hamkor.Client, Mapping[str, str]], object]] = {
     "task": lambda client, _names: client.task({"to": ["scc-hq"], "question": "Set up a post"}),
     "retract": lambda client, names: client.retract(names["asset"], "twice"),
     "same": lambda client, names: client.same(names["seizure"], names["other seizure"], no=True),
+    "many": lambda client, names: client.many([names["seizure"], names["other seizure"]]).tag(str(time.time_ns())),
     "feed": lambda client, _names: client.feed("vehicle", {1: {"plate": "80Y002YY"}}, source="gate", whole=True),
 }
 

@@ -10,7 +10,7 @@ from tests.support.page_world import serving_officer
 
 # These screens show only what records say now. The others also show corrections, remarks and proposals.
 CURRENT_SCREENS = ("/custody", "/cases", "/picture", "/picture/preview", "/picture/report", "/network", "/review")
-OTHER_SCREENS = ("/", "/frame", "/board", "/handover", "/map")
+OTHER_SCREENS = ("/analysis", "/analysis/records", "/due", "/", "/frame", "/board", "/handover", "/map")
 RECORD_SCREENS = (
     "/r/{id}",
     "/r/{id}/correct",

@@ -44,6 +44,7 @@ from tests.support.sealed_town import PASSPHRASE, Town
 # for those of them that are {whole} without any separately sealed comment, or for those with a file {attached}.
 SAME_JSON = {
     **{f"{name} list": ("",) for name in ("alert", "op", "evidence", "rfi", "sop", "asset", "roster", "sitrep")},
+    **dict.fromkeys(("case list", "due"), ("",)),
     **dict.fromkeys(("rfi due", "conflicts", "review", "review due", "same"), ("",)),
     **dict.fromkeys(("news", "handover"), ("--since 30d",)),
     **dict.fromkeys(("show", "history"), ("{record}",)),
@@ -93,6 +94,7 @@ SCREENS = (
     "/", "/frame", "/board", "/custody", "/handover", "/cases", "/review", "/network", "/picture", "/r/{id}",
     "/r/{id}/correct", "/r/{id}/update", "/r/{id}/paper", "/r/{id}/new/{type}", "/found/{token}",
     "/found/{token}/new/{type}", "/links/{token}", "/map", "/found/{token}/map", "/r/{id}/map", "/r/{id}/sighting",
+    "/analysis", "/analysis/records", "/due",
 )  # fmt: skip
 SCREENS_WITHOUT_SEALED = ("/picture/preview", "/picture/report")  # they are `report` without --sealed
 # Readings differ by design, erasures have their own laws, and only some histories have a case that needs the last.
@@ -266,7 +268,10 @@ class World:
             elif screen == "/handover":  # the rows that fit into its short list depend on the order of arrival
                 yield screen, f"{screen}?all=1"
             else:
-                yield screen, screen + "?kind=month&first=20260301&last=20260331" * screen.startswith("/picture")
+                yield (
+                    screen,
+                    screen + "?kind=month&first=20260301&last=20260331" * screen.startswith(("/picture", "/analysis")),
+                )
 
     def gist(self, text, *, has_amounts=False):
         named = self.name(text)

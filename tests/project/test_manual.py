@@ -43,7 +43,7 @@ hamkor() {
     *" run "*) exec "$PYTHON" -m node.cli "$@" ;;
     *" officer new "* | *" agency new "* | *" rekey --key "*)
       "$PYTHON" -m node.cli "$@" --kdf interactive --passphrase-fd 9 9<<<'a long secret' ;;
-    *" --key keys/"* | *" --key safe/"*) "$PYTHON" -m node.cli "$@" ;;
+    *" --key keys/"*) "$PYTHON" -m node.cli "$@" ;;
     *" --key "*".key "*) "$PYTHON" -m node.cli "$@" --passphrase-fd 9 9<<<'a long secret' ;;
     *) "$PYTHON" -m node.cli "$@" ;;
   esac

@@ -28,7 +28,7 @@ COMMANDS = {
             "news", "wanted", "changes", "review", "review due", "erased", "alert list", "op list", "evidence list",
             "rfi list", "rfi due", "sop list", "asset list", "roster list", "sitrep list", "checkpoint show",
             "authority", "forks", "council list", "conflicts", "hits", "readers", "desk", "status", "metrics",
-            "searches",
+            "searches", "case list",
         )
     },
 }  # fmt: skip

@@ -218,6 +218,8 @@ class SearchSuite:
                 {"heroin", "opium"},
             )
         assert [match.key for match in index.heaviest(Query(), 9, now_ms=0)] == [1_500_000]
+        assert {item.substance for item in index.seized_items(Query(), now_ms=0)} == {"heroin", "opium"}
+        assert "01A777BC" in {mention.key for mention in index.mentions("plate")}
         assert index.doubles(Query(), now_ms=0).counted_as == {max(pair): min(pair)}
         assert index.possibly_alike(Query(), now_ms=0) == []
         assert [*index.ids_of(index.match_kinds(parse_query("denov", 0), 9, now_ms=0)).values()] == [office.case]

@@ -8,6 +8,7 @@ from tests.support.record_examples import example_words
 PLATE = "01A555AA"
 GIVE = "evidence give {id} --to scc-hq --seal A1 --mass 24350"
 PROPOSE = ("fix {id} precedence=flash", "Tosheva")
+TRANSFER = ("case give {id} scc-hq Theirs", "Karimov")
 CONFLICT = ("two officers correct the instruction apart", "")
 TABLE = "plate,make\n01A777BC,MAN\n"
 MAP = '[fields]\nplate = "plate"\nmake = "make"\n'
@@ -43,6 +44,14 @@ def is_wanted(record):
 CASES = {
     "add": [Case("case", f"add case {example_words('case')}")],
     "new": [Case("case", f"new case {example_words('case')}")],
+    "case open": [Case("case", "case open Burgut")],
+    "case add": [Case("case", "case add {id} {other}")],
+    "case remove": [Case("case", "case remove {id} {other}", first=("case add {id} {other}", "Karimov"))],
+    "case give": [Case("case", TRANSFER[0])],
+    "case withdraw": [Case("case", "case withdraw {id} Mistaken", first=TRANSFER)],
+    "case decline": [Case("case", "case decline {id} Busy", by="Tosheva", first=TRANSFER)],
+    "case take": [Case("case", "case take {id}", by="Tosheva", first=TRANSFER)],
+    "case close": [Case("case", "case close {id} Done --allow open-items")],
     "seizure": [Case("seizure", f"seizure {example_words('seizure')}")],
     "asset add": [Case("asset", f"asset add {example_words('asset')}")],
     "roster add": [Case("roster", f"roster add {example_words('roster')}")],

@@ -203,6 +203,7 @@ class OpenProposal(TypedDict):
     # For each list or map that has changed since, its packed `MergedField` with the proposal; None if there is none.
     # Only the proposal that the request can accept has this key.
     merged: NotRequired[dict[str, FieldValue]]
+    overtaken: NotRequired[list[str]]  # likewise: the other fields, that got another value which its writer did not see
 
 
 class NamedStep(TypedDict):

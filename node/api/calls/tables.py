@@ -96,6 +96,7 @@ class EditionRow(TypedDict):
     time_ms: int
     author: str
     file: str  # "" if all its records are marked, and no purpose is given
+    step: str  # the type of its first step, if it is a change to many records
     counts: dict[str, int]  # by "new", and by the actions of `EditionStep`
     registers: list[int]  # that its records are in now
     entries: list[list[bytes]]  # only for `entries_of`; each is a record, and its own id or that of a step on it

@@ -18,7 +18,7 @@ from node.app.writing.change import RecordChange
 from node.app.writing.read import read_correction, read_step
 from node.app.writing.target import Target, target_of
 from node.text.i18n import _
-from node.text.labels import label, relation_label
+from node.text.labels import is_bookkeeping, label, relation_label
 from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 
@@ -42,7 +42,8 @@ def fixing(session: Session, words: Sequence[str], unset: Sequence[str] = ()) ->
     def read(target: Target) -> list[RecordChange]:
         return [read_field_edits(session, target, words, unset, is_repeatable=True)]
 
-    return ManyAction(_("correction"), read, CORRECTING_STEPS, needs_purpose=True)
+    title = f"{_('correction')}: {'; '.join([*words, *(f'{name}=' for name in unset)])}"
+    return ManyAction(title, read, CORRECTING_STEPS, needs_purpose=True)
 
 
 def setting(session: Session, values: Mapping[str, Value]) -> ManyAction:
@@ -101,14 +102,14 @@ def retracting(session: Session, reason: str, *, keep_text: bool = False) -> Man
 
     def read(target: Target) -> list[RecordChange]:
         hides = target.mine is not None and target.agency == session.key[1].agency and not keep_text
-        if hides and target.cause == "retracted":
+        if target.cause == "retracted":  # also by an import: undoing a second retraction would end the first
             return []
         if hides and target.type == "case":  # its members are first tied to the case that continues it
             raise UsageError("a sealed case is retracted by itself, not among other records")
         fields: dict[str, Value] = {"reason": reason, "hide": True} if hides else {"reason": reason}
         return [read_step(session, target, "retract", fields)]
 
-    return ManyAction(_("retraction: {reason}").format(reason=reason), read, steps=(), takes_retracted=True)
+    return ManyAction(_("retraction: {reason}").format(reason=reason), read, steps=())
 
 
 def restoring(session: Session) -> ManyAction:
@@ -121,9 +122,19 @@ def restoring(session: Session) -> ManyAction:
 def answering(session: Session, decline: str | None) -> ManyAction:
     """Accept the proposals, or decline them for the reason `decline`."""
 
-    def read(target: Target) -> list[RecordChange]:
-        is_open = target.named in target.proposals if target.names_step else bool(target.proposals)
-        return [read_answer(session, target, decline)] if is_open else []
+    def read(target: Target) -> Sequence[RecordChange]:
+        proposals = [row for op, row in target.proposals.items() if op == target.named or not target.names_step]
+        if len(proposals) == 1 and decline is None:
+            if not proposals[0]["set"] and target.cause != "retracted":
+                return retracting(session, _("as {agency} has proposed").format(agency=proposals[0]["agency"])).read(
+                    target
+                )
+            if overtaken := [name for name in proposals[0].get("overtaken", ()) if not is_bookkeeping(name)]:
+                raise UsageError(
+                    "{field} was corrected after this was proposed, so decide on it by itself",
+                    field=label(overtaken[0]),
+                )
+        return [read_answer(session, target, decline)] if proposals else []
 
     title = _("accept the proposals") if decline is None else _("decline the proposals")
     return ManyAction(title, read, ("amend", "retract"), takes_retracted=True, answers_proposals=True)

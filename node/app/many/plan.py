@@ -21,9 +21,9 @@ from node.app.writing.target import Target, load_plain_targets, target_of
 from node.text.cut_list import cut_list
 from node.text.formatting import fit
 from node.text.i18n import _
-from node.text.labels import in_words, type_label
+from node.text.labels import in_words, step_label, type_label
 from node.text.notices import Notice, notice_of
-from node.text.prompter import Unattended, current_prompter, prompting
+from node.text.prompter import Unattended, current_prompter, id_and_name, prompting
 from protocol import list_limits
 
 _WHOLE_ID_DIGITS: Final = 64
@@ -32,7 +32,7 @@ _SUMMARY_CHARS_MAX: Final = 60
 
 
 @dataclass(slots=True)
-class ManyOutcome:
+class RecordFates:
     """What became of each record, by its id. `edition` is "" if nothing was signed that can be taken back."""
 
     changed: list[str] = field(default_factory=list)
@@ -60,7 +60,7 @@ class _Reader(Unattended):
         return self._absent.ask_passphrase(prompt)
 
 
-def change_many(session: Session, chosen: ChosenRecords, action: ManyAction) -> tuple[ManyOutcome, WriteResult]:
+def change_many(session: Session, chosen: ChosenRecords, action: ManyAction) -> tuple[RecordFates, WriteResult]:
     """Sign an action on all the chosen records that do not refuse it. Raises UsageError if all of them do."""
     plan = _Plan(session, action)
     with session.node():  # a stopped node is then opened once, and not for each record
@@ -70,7 +70,7 @@ def change_many(session: Session, chosen: ChosenRecords, action: ManyAction) -> 
     plan.show()
     outcome = plan.outcome
     if outcome.refused and not (plan.changes or outcome.held):
-        raise UsageError("nothing was written, because every record was refused")
+        raise UsageError("nothing was written: {why}", why=next(iter(outcome.refused.values())))
     if not plan.changes:
         return outcome, WriteResult(notices=(Notice(_("There is nothing to sign.")),))
     plan.confirm()
@@ -85,7 +85,7 @@ class _Plan:
         self._risks: dict[RuleFinding, list[str]] = {}  # with the ids of their records
         self._remarks: dict[Notice, None] = {}
         self._retracted_count = 0
-        self.outcome = ManyOutcome()
+        self.outcome = RecordFates()
 
     @property
     def changes(self) -> list[RecordChange]:
@@ -192,9 +192,16 @@ class _Plan:
         listed = cut_list(ids, list_limits.DETAIL_ROWS)
         for target, changes in map(self._planned.__getitem__, listed.rows):
             is_hidden = target.marked and not self._session.purpose()
-            text = _("marked") if is_hidden else fit(in_words(summary(target.values)), _SUMMARY_CHARS_MAX)
+            text = (
+                _("marked")
+                if is_hidden
+                else fit("; ".join(target.all_targets) or in_words(summary(target.values)), _SUMMARY_CHARS_MAX)
+            )
             lines = describe_difference(self._session, target, changes[0].assigned) if changes[0].assigned else []
-            yield Notice("    " + "; ".join([f"{target.short} {type_label(target.type)}: {text}", *lines]))
+            lines += [step_label("retract")] * (self._action.answers_proposals and changes[0].step == "retract")
+            labels = "".join(f" [{word}]" for word in (_("sealed") * bool(target.mine), target.marked) if word)
+            name = id_and_name(target.short, f"{type_label(target.type)}: {text}")
+            yield Notice("    " + "; ".join([name + labels, *lines]))
         yield from listed.notices()
 
     def confirm(self) -> None:
@@ -221,7 +228,8 @@ class _Plan:
             edition = self.outcome.edition = system_entropy(_EDITION_DIGITS).hex()[:_EDITION_DIGITS]
             changes = [in_edition(change, edition) for change in changes]
             if self.outcome.changed and current_prompter().can_type_commands:
-                notices.append(Notice(_("to take it back: hamkor import --undo {id}").format(id=edition)))
+                advice = _("to take it back: hamkor import --undo {id}").format(id=edition)
+                notices = [Notice(notices[0].text.removesuffix("."), advice)]
             elif self.outcome.changed and current_prompter().is_person():
                 notices.append(Notice(_("You can take it back on the screen for imports.")))
         written = write_changes(self._session, changes, self._batch)

@@ -34,7 +34,7 @@ class ChosenRecords:
 def list_chosen_ids(session: Session, chosen: ChosenRecords) -> list[str]:
     """Return the ids, or those of the records whose present values certainly match. Raises UsageError."""
     if chosen.where is not None and chosen.ids:
-        raise UsageError("give either ids or --where, not both")
+        raise UsageError("give either ids or a query, not both")
     ids = [*dict.fromkeys(chosen.ids)] if chosen.where is None else _select(session, chosen.where)
     if len(ids) > RECORDS_MAX:
         raise UsageError(

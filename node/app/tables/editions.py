@@ -12,6 +12,7 @@ from node.app.tables.importing.guards import import_turn
 from node.app.tables.importing.record_facts import RecordReader
 from node.app.tables.importing.undo import UndoPlan
 from node.text.i18n import _
+from node.text.labels import step_label
 from node.text.notices import Notice
 
 
@@ -33,10 +34,11 @@ class Edition:
     is_undone: bool
     later: tuple[str, ...]  # the editions of its register that must be undone first, the latest last
     changed: int = 0  # the steps of a change to many records
+    step: str = ""  # their type
 
     @property
     def title(self) -> str:
-        return self.file or (_("many records at once") if self.changed else _("marked"))
+        return self.file or (f"{_('many records at once')}: {step_label(self.step)}" if self.changed else _("marked"))
 
     def describe_counts(self) -> str:
         counts = {
@@ -82,7 +84,17 @@ def _to_editions(rows: list[EditionRow]) -> list[Edition]:
         new, corrected, gone, restored = numbers
         head = row["edition"], row["time_ms"], row["author"], row["file"]
         editions.append(
-            Edition(*head, new, corrected, gone, restored, is_undone, tuple(later)[::-1], counts.get("changed", 0))
+            Edition(
+                *head,
+                new,
+                corrected,
+                gone,
+                restored,
+                is_undone,
+                tuple(later)[::-1],
+                counts.get("changed", 0),
+                row["step"],
+            )
         )
         for key in row["registers"] * (not is_undone):
             later_by_register.setdefault(key, []).append(row["edition"])

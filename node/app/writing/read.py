@@ -311,4 +311,5 @@ def check(problems: Sequence[Problem], what: str, position: str = "") -> None:
 def check_named_fields(type_name: str, fields: Mapping[str, Value], field_names: Container[str]) -> None:
     """Check a record's fields like `check`, but ignore the problems outside the top-level fields that are named."""
     problems = record_problems(type_name, fields)
-    check([problem for problem in problems if re.split(r"[.\[]", problem.field)[0] in field_names], type_name)
+    named = (one for one in problems if one.field in field_names or re.split(r"[.\[]", one.field)[0] in field_names)
+    check([*named], type_name)

@@ -1,5 +1,6 @@
 """The arguments with which a command names many records, and how it prints what became of them."""
 
+import os
 import sys
 from argparse import ArgumentParser
 from collections.abc import Sequence
@@ -104,6 +105,9 @@ def _read_ids() -> list[str]:
     raw = sys.stdin.buffer.read(_INPUT_BYTES_MAX + 1)
     if len(raw) > _INPUT_BYTES_MAX:
         raise UsageError("standard input has too many ids for one command")
+    if sys.stderr.isatty():  # the person who has piped the ids in is still to confirm the plan
+        with open(os.ttyname(sys.stderr.fileno()), "rb") as terminal:  # noqa: PTH123
+            os.dup2(terminal.fileno(), sys.stdin.fileno())
     ids = raw.decode("utf-8-sig", "replace").lower().split()
     if other := next((word for word in ids if not ID_PREFIX.fullmatch(word)), None):
         hint = translatable("hamkor find QUERY --format ids prints only ids")

@@ -130,7 +130,12 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     proposal = next(iter(document.proposals)) if entry.id == record_id and len(document.proposals) == 1 else entry.id
     if request.merge_proposal and proposal in document.proposals:
         merges = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
-        answer["proposals"][proposal.hex()]["merged"] = merges
+        row, seen = answer["proposals"][proposal.hex()], {*(sources.ledger.entry(proposal) or creation).refs}
+        changed = (name for name in row["set"] if not seen.issuperset(document.live([FIELD + name])))
+        row["merged"] = merges
+        row["overtaken"] = [
+            name for name in changed if name not in merges and answer["values"].get(name) != row["set"][name]
+        ]
     if entry.kind == "step" and entry.body is not None:
         answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
     return answer

@@ -84,3 +84,11 @@ addEventListener("click", event => {
   const region = target.closest(".map g[id]");
   if (region) document.querySelector(`[data-region="${region.id}"]`)?.click();
 });
+
+// "All matches" ticks every row of a list, and ends when one of them is unticked.
+document.addEventListener("change", ({ target }) => {
+  const all = document.querySelector("#all-matches");
+  if (!all || target.form !== all.form) return;
+  if (target !== all) all.checked = false;
+  else for (const box of all.form.elements) if (box.name === "record") box.checked = all.checked;
+});

@@ -26,7 +26,7 @@ def test_long_dash_before_an_option_stops_the_command(words, option):
 
 @pytest.mark.parametrize("text", ["—", "bag — sealed", "Denov—sealed", "—Стой!", "–5", "—Rustamov", "он —from Denov"])
 def test_dash_in_a_sentence_is_a_dash(text):
-    assert parse(["ask", "hq", text]).question == [text]
+    assert parse(["ask", "hq", text]).question == ["hq", text]
 
 
 @pytest.mark.parametrize("space", "\xa0\u202f\u2007\u2009\u3000\u200b\u2060\ufeff\u2028\u2800")
@@ -50,12 +50,12 @@ def test_option_that_an_unusual_space_glues_to_a_word_stops_the_command(space, w
     "text", ["5\xa0kg", "bag\xa0--\xa0sealed", "minus\xa0-5", "Denov\xa0-to Termiz", "a\xa0--nothing"]
 )
 def test_no_break_space_in_a_sentence_is_text(text):
-    assert parse(["ask", "hq", text]).question == [text]
+    assert parse(["ask", "hq", text]).question == ["hq", text]
 
 
 def test_after_two_hyphens_everything_is_text():
-    assert parse(["ask", "hq", "--", "—sealed"]).question == ["—sealed"]
-    assert parse(["ask", "hq", "--", "x\xa0--sealed"]).question == ["x\xa0--sealed"]
+    assert parse(["ask", "hq", "--", "—sealed"]).question == ["hq", "—sealed"]
+    assert parse(["ask", "hq", "--", "x\xa0--sealed"]).question == ["hq", "x\xa0--sealed"]
 
 
 def test_command_is_known_in_other_languages_and_layouts():

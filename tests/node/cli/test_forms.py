@@ -217,7 +217,7 @@ def test_a_terminal_says_that_a_correction_is_a_step_on_the_record(town, sit, mo
 
 @pytest.mark.parametrize(
     ("command", "advice"),
-    [("fix", "required: id;"), ("add intel --sealed", "--to WHO"), ("comment 1234 seen --sealed", "--to WHO")],
+    [("fix", "which record?"), ("add intel --sealed", "--to WHO"), ("comment 1234 seen --sealed", "--to WHO")],
 )
 def test_a_wrong_command_line_is_told_what_it_needs(town, command, advice):
     assert advice in town.refused(command)

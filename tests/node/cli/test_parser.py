@@ -40,6 +40,7 @@ def test_issue_commands_are_all_there() -> None:
         |review due|review keep|review erase|review terms
         |seizure|new|news|handover|ask|reply|fix|help|setup|found|unlink|text|completion|copy"""
     wanted += "|rfi task|rfi done|evidence result|evidence record|alert sighting"
+    wanted += "|due|case open|case list|case add|case remove|case give|case take|case decline|case withdraw|case close"
     wanted += "|alert cancel|hit|hits|desk"
     wanted += "|backup|restore|metrics|version|changes|wanted|officer passphrase|agency passphrase"
     assert {f"hamkor {name.strip()}" for name in wanted.split("|")} == set(COMMANDS)
@@ -163,7 +164,7 @@ def test_help_of_a_command_is_its_parsers(capsys: pytest.CaptureFixture[str]) ->
 @pytest.mark.ci
 def test_only_the_parser_that_is_needed_is_built() -> None:
     parser = build_parser(["find", "x"], whole=False)
-    assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.cli.commands.read.find"
+    assert parser.parse_args(["find", "x"]).run.function.__module__ == "node.cli.commands.read.looking_up"
     assert set(names_of(parser)) == set(names_of(build_parser()))
     assert all(names_of(build_parser()).values())
 

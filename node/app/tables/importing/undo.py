@@ -86,7 +86,9 @@ class UndoPlan:
         name, was_removed = change["field"].removeprefix("link "), bool(change.get("removed"))
         if bool((facts.target.members or {}).get(LINK + name)) != was_removed:
             relation, _colon, other_id = name.rpartition(":")
-            self._add_lines(facts, ["links"], [describe_tag_or_link("link", name, gone=not was_removed)])
+            is_hidden = facts.target.marked and not self._session.purpose()
+            line = _("marked") if is_hidden else describe_tag_or_link("link", name, gone=not was_removed)
+            self._add_lines(facts, ["links"], [line])
             yield (
                 facts.record,
                 "link",

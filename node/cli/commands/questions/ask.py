@@ -1,62 +1,9 @@
 """`hamkor ask`, which is also `hamkor rfi new`: ask another unit; its answer comes as news."""
 
-from argparse import ArgumentParser
-
-from keys.errors import UsageError
-from node.app.core.interaction import can_ask
-from node.app.core.results import WriteResult
-from node.app.questions.rfi import ask_units
-from node.app.questions.sending import stated_fields
-from node.cli.commands.boards import audience_of, joined_words
-from node.cli.parsing.arguments import Each, Parser, add_key, add_sealed, add_text, runs
-from node.cli.terminal.session import TerminalSession
-from node.text.i18n import _
+from node.cli.commands.questions.asking import add_question, ask
+from node.cli.parsing.arguments import Parser, runs
 
 
 def declare(parser: Parser) -> None:
     runs(parser, ask, "hamkor ask scc-hq 'Owner of 01A777BC?' --urgent")
     add_question(parser)
-
-
-def add_question(parser: ArgumentParser) -> None:
-    add_text(parser, "question", text=_("the units, separated by commas, unless --to names them; then the question"))
-    parser.add_argument("--to", action=Each, metavar="UNIT,...", help=_("one or more units, separated by commas"))
-    urgency = parser.add_mutually_exclusive_group()
-    urgency.add_argument("--urgency", choices=("urgent", "normal", "routine"), default="normal")
-    urgency.add_argument("--urgent", action="store_true", help=_("ask for an answer within 8 hours instead of 3 days"))
-    parser.add_argument("--officer", metavar="NAME", help=_("the officer of that unit for whom it is meant"))
-    parser.add_argument("--purpose")
-    parser.add_argument("--due", metavar="TIME", help=_("the deadline, instead of the one set by the urgency"))
-    add_sealed(parser)
-    add_key(parser)
-
-
-def ask(
-    session: TerminalSession,
-    *,
-    question: list[str],
-    to: list[str] | None = None,
-    urgency: str = "normal",
-    urgent: bool = False,
-    officer: str | None = None,
-    purpose: str | None = None,
-    due: str | None = None,
-    sealed: bool = False,
-) -> WriteResult:
-    """Send a request for information. A person may name several units, in their own words, before the question."""
-    if to is None:
-        if len(question) < 2 and not can_ask():
-            raise UsageError("name a unit before the question, or with --to")
-        unit, question = _split_off_units(session, question)
-        to = [name.strip().casefold() for name in unit.split(",") if name.strip()]
-    fields = stated_fields(urgency="urgent" if urgent else urgency, officer=officer, purpose=purpose, due_at=due)
-    return ask_units(session, joined_words(question), to=to, audience=audience_of(sealed=sealed), fields=fields)
-
-
-def _split_off_units(session: TerminalSession, words: list[str]) -> tuple[str, list[str]]:
-    if len(words) < 2 or not can_ask():
-        return "".join(words[:1]), words[1:]
-    from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
-
-    with session.node() as node:
-        return UnitNames(node).split(words)

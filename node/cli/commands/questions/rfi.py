@@ -21,8 +21,7 @@ from node.cli.commands.boards import (
     print_board,
     print_unauthorised_steps,
 )
-from node.cli.commands.questions.ask import add_question, ask
-from node.cli.commands.questions.reply import add_answer, reply
+from node.cli.commands.questions.asking import add_answer, add_question, ask, reply
 from node.cli.parsing.arguments import (
     Commands,
     Each,

@@ -34,7 +34,7 @@ def wanted(session: TerminalSession, *, follow: bool, words: list[str]) -> int:
     if words and follow:
         raise UsageError("--follow prints the whole list; to follow one search: hamkor watch")
     if words:
-        from node.cli.commands.read.find import find  # imported late: the list needs no search
+        from node.cli.commands.read.looking_up import find  # imported late: the list needs no search
 
         return find(session, words=words, limit=None, format_="text", save=None, asks_if_wanted=True)
     is_empty, doubts = True, StreamDoubts(session.coverage, FAULTS if session.json else REASONS)

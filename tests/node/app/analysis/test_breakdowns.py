@@ -9,6 +9,8 @@ import pytest
 
 import hamkor
 from ledger.search.language.text_groups import find_meaning
+from node.app.analysis.breakdown import load_counted_items
+from node.app.reading.reader import open_reading
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 
 __all__ = ["net"]
@@ -219,3 +221,16 @@ def test_who_knew_begins_with_each_agency_and_status_has_the_last_backup(net):
 )
 def test_groups_of_the_word_files(field, meaning, texts):
     assert {find_meaning(field, text) for text in texts.split("; ")} == {meaning}
+
+
+def test_a_table_for_paper_has_nothing_of_a_sealed_seizure(net):
+    client = hamkor.Client(net.home("mia"), key=net.key("mia"))
+    client.add("seizure", SEIZURE | {"region": "UZ-QR", "suspects": ["Sirliyev Maxfiy"]}, to=["mia-hq"])
+    with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
+        items = load_counted_items(session, node, "Sirliyev", ("region", "day"), compares=False)
+    assert [row.key for row in items.tabulate().rows] == ["UZ-QR"]
+    assert (items.has_protected, items.tabulate(for_paper=True).cells) == (True, {})
+
+
+def test_the_name_of_a_group_as_words_is_not_taken_for_the_group(net):
+    assert "very words" in run(net, "mia", "stats", "fuel", "tank", "--by", "route")[2]

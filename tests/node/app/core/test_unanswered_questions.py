@@ -133,7 +133,7 @@ STOPPING = {
     "custody": retract_sample,
     "review-term": shorten_review_term,
 }
-PROTECTED = {"watch", "purpose", "without-marked"}  # each has its own test below
+PROTECTED = {"watch", "purpose", "without-marked", "incomplete"}  # each has its own test, most of them below
 NO_RISKS = {"confirmation", "fact", "reading", "offer"}
 
 

@@ -2,11 +2,18 @@
 
 import io
 import json
+import os
+import pty
+import subprocess
+import sys
+from functools import partial
+from pathlib import Path
 
 import pytest
 
+import hamkor
 from node.app.many import selection
-from tests.support.sealed_town import REPORT, answering
+from tests.support.sealed_town import PASSPHRASE, REPORT, answering
 from tests.support.sealed_town import town as town
 
 OURS, THEIRS = ("Karimov", "mia-hq"), ("Tosheva", "scc-hq")
@@ -270,3 +277,72 @@ def test_both_spellings_have_the_same_options(town, short, long):
         for name in (short, long)
     ]
     assert options[0] == options[1]
+
+
+def test_a_record_that_an_import_has_retracted_is_not_revived(town, seizures):
+    town.ok(f"retract {seizures[0]} 'import of week.csv (edition 3fa9c1d) undone'", *OURS)
+    for records in ("--where Denov --expect 3", " ".join(seizures)):
+        outcome = town.json(f"retract {records} again", *OURS)
+        assert {*outcome["changed"]} == {*seizures[1:]}
+        town.ok(f"import --undo {outcome['edition']}", *OURS)
+    assert [bool(show(town, id_).get("retracted")) for id_ in seizures] == [True, False, False]
+
+
+def test_proposed_retractions_are_accepted_together(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(f"retract {' '.join(seizures)} twice", *THEIRS)["edition"]
+    assert town.json(f"retract {' '.join(seizures)} twice", *THEIRS)["held"] == seizures
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"accept --edition {edition}", *OURS)
+    assert {show(town, id_)["retracted"] for id_ in seizures} == {"as scc has proposed"}
+    assert town.json("conflicts", *OURS) == []
+
+
+def test_accepting_many_overwrites_no_later_correction(town, seizures):
+    town.ok(f"fix {seizures[1]} region=Andijon", *OURS)  # the proposal sees this one
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(f"fix {' '.join(seizures)} region=Buxoro", *THEIRS)["edition"]
+    town.ok(f"fix {seizures[0]} region=Navoiy", *OURS)
+    town.carry("scc-hq", "mia-hq")
+    assert "corrected after" in town.json(f"accept --edition {edition}", *OURS)["refused"][seizures[0]]
+    assert found(town, "region:UZ-BU") == {*seizures[1:]}
+
+
+def test_undoing_names_no_member_of_a_marked_case(town, seizures):
+    case = town.json("case open Qora handling.codes=H2", *OURS)["ids"][0]
+    edition = town.json(f"case add {case} {' '.join(seizures)}", *OURS)["edition"]
+    plan = town.run(f"import --undo {edition} --dry-run", *OURS)[2]
+    assert case[:7] in plan
+    assert not any(id_[:7] in plan for id_ in seizures)
+
+
+@pytest.mark.parametrize("name", ["handling.tlp", "items[0].amount"])
+def test_the_library_signs_no_part_of_a_field_as_a_field(town, seizures, name):
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    for fix in (partial(client.fix, seizures[0]), client.many(seizures).fix):
+        with pytest.raises(hamkor.RefusedError):
+            fix({name: "AMBER"})
+
+
+def test_the_library_tags_links_and_corrects(town, seizures):
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    assert {*client.many(where="Denov", expect=3).tag("north").changed} == {*seizures}
+    assert client.many(seizures).tag(remove="north").changed == seizures
+    linked = client.many(seizures).link(seizures[0])
+    assert (linked.changed, [*linked.refused]) == (seizures[1:], seizures[:1])
+    assert client.many(seizures).fix({"place": "Denov"}).held == client.many(seizures).accept().held == seizures
+    assert client.many(seizures).retract("twice").changed == seizures
+
+
+@pytest.mark.slow
+def test_a_person_who_pipes_ids_is_asked(town, seizures):
+    master, terminal = pty.openpty()
+    os.write(master, b"n\n")
+    Path("secret").write_text(PASSPHRASE)
+    line = "exec $0 -m hamkor --home mia-hq retract - oops --key Karimov.key --passphrase-fd 3 3<secret"
+    ids = "\n".join(seizures).encode()
+    done = subprocess.run(["bash", "-c", line, sys.executable], input=ids, stderr=terminal, timeout=60, check=False)
+    assert (done.returncode, b"Sign this for all" in os.read(master, 9999)) == (2, True)
+    assert not show(town, seizures[0]).get("retracted")
+    os.close(master)
+    os.close(terminal)

@@ -88,7 +88,8 @@ def test_stopped_or_broken_node_is_down_and_the_command_still_succeeds(office: O
     assert "store" in error
 
 
-def test_rules_and_manual_name_only_metrics_that_exist(office: Office) -> None:
+def test_rules_and_manual_name_only_metrics_that_exist(office: Office, tmp_path: Path) -> None:
+    office.ok(0, "backup", str(tmp_path / "disk"))
     printed = set(re.findall(r"^hamkor_\w+", with_odd_peers(office) + office.ok(0, "metrics"), re.MULTILINE))
     manual = (ROOT / "docs" / "operations.md").read_text()
     assert set(re.findall(r"hamkor_\w+", RULES.read_text() + manual)) <= printed
