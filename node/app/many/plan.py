@@ -24,6 +24,7 @@ from node.text.i18n import _
 from node.text.labels import in_words, step_label, type_label
 from node.text.notices import Notice, notice_of
 from node.text.prompter import Unattended, current_prompter, id_and_name, prompting
+from node.text.record_state import warn_of_restored_alerts
 from protocol import list_limits
 
 _WHOLE_ID_DIGITS: Final = 64
@@ -176,12 +177,21 @@ class _Plan:
         counts = {
             _("like that already: {count}"): len(outcome.held),
             _("skipped, because they are retracted: {count}"): self._retracted_count,
-            _("marked records that were skipped, because no purpose was given: {count}"): outcome.marked_skipped,
+            _("marked records that may match, and were skipped for want of a purpose: {count}"): outcome.marked_skipped,
         }
         notices += (Notice(text.format(count=count)) for text, count in counts.items() if count)
+        notices += self._warn_of_alerts()
         remarks = cut_list([*self._remarks], list_limits.DETAIL_ROWS)
         for notice in (*notices, *_list_refusals(outcome.refused), *remarks.rows, *remarks.notices()):
             notify(notice)
+
+    def _warn_of_alerts(self) -> Iterator[Notice]:
+        changes = (self._planned[id_][1][0] for id_ in self.outcome.changed)
+        steps = [change for change in changes if change.type == "alert" and change.step == "retract"]
+        if count := sum(change.target is not None and not change.target.cause for change in steps):
+            text = _("alerts in force that end, so that their targets are no longer wanted: {count}")
+            yield Notice(text.format(count=count), is_alarm=True)
+        yield from warn_of_restored_alerts(sum("undo" in change.fields for change in steps))
 
     def _list_records(self, heading: str, ids: Sequence[str]) -> Iterator[Notice]:
         """A script gets only the count: the outcome has the ids."""

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, cast
 
+from ledger.records.imported import EDITION
 from ledger.records.signals import rank_precedence
 from ledger.search.language.moments import span
 from ledger.search.query_limits import fit_query
@@ -443,6 +444,23 @@ def _add_news(inbox: OfficerInbox, row: InboxRow, search_names: Mapping[str, str
         inbox.watched.append((search_name, row))
     elif row["new"] or steps:
         inbox.others.append(row)
+
+
+def split_off_editions(rows: Sequence[InboxRow]) -> tuple[list[list[InboxRow]], list[InboxRow]]:
+    """Return the rows whose only news is one change to several records, by that change, and the other rows."""
+    by_edition: dict[tuple[str, str], list[InboxRow]] = {}
+    for row in rows:
+        editions = {(str(step["fields"].get(EDITION, "")), step["author"]["key"]) for step in row["steps"]}
+        if len(editions) == 1 and (edition := editions.pop())[0]:
+            by_edition.setdefault(edition, []).append(row)
+    groups = [group for group in by_edition.values() if len(group) > 1]
+    grouped_ids = {row["id"] for group in groups for row in group}
+    return groups, [row for row in rows if row["id"] not in grouped_ids]
+
+
+def is_proposed(row: InboxRow) -> bool:
+    step = row["steps"][0]
+    return step["type"] in ("amend", "retract") and step["author"]["agency"] != row["author"]["agency"]
 
 
 def _is_alert_news_for(alert: InboxRow, unit: str) -> bool:

@@ -195,7 +195,8 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     from node.app.reading.typed_ids import typed_id
     from node.cli.toplevel.command_words import commands_called
 
-    similar = (commands_called(word) if can_ask() else []) or near(word, GUESSABLE)
+    meant = commands_meant([word.casefold()])
+    similar = (commands_called(word) if can_ask() else []) or ([] if meant else near(word, GUESSABLE))
     if similar:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():
@@ -215,7 +216,7 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     if plate is not None and any(map(str.isalpha, word)):
         with changing_seen(session) as seen:
             seen.update({"plate": plate, "plate_about": []})  # offered when a seizure is written
-    if meant := commands_meant([word.casefold()]):
+    if meant:
         names = ", ".join(map(for_this_node, meant))
         note(_("searching the records; if you meant a command: {names}").format(names=names))
     return dispatch(parse([*home, "find", word]), session)

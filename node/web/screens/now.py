@@ -21,7 +21,7 @@ from node.app.forms.points import describe_vicinity
 from node.app.hits.summaries import target_text
 from node.app.news.decisions import load_decisions
 from node.app.news.endings import list_endings, load_lapsing_alerts
-from node.app.news.inbox import InboxRow, OfficerInbox, load_inbox, mark_read
+from node.app.news.inbox import InboxRow, OfficerInbox, is_proposed, load_inbox, mark_read, split_off_editions
 from node.app.news.news import reader_list_notices
 from node.app.news.overdue import count_overdue
 from node.app.questions.waiting import ScreenLimits, count_unlisted_duties, own_unit
@@ -107,9 +107,14 @@ def _list_own_records(
     """Return the records that have answers, and the others for which the unit waits. None repeats what a card says."""
     signal_cards = [card for card in cards.cards[: list_limits.PAGE_ALARMS] if isinstance(card, SignalCard)]
     steps_on_cards = {signal.entry["id"] for card in signal_cards for signal in card.latest}
+    editions, others_of_mine = split_off_editions(inbox.mine)
+    mine = [
+        *(row for rows in editions if not is_proposed(rows[0]) for row in rows),
+        *others_of_mine,
+    ]  # they have a card
     answers = [
         row
-        for row in (*(row for row in settled_alerts if row["steps"]), *inbox.answers, *inbox.mine)
+        for row in (*(row for row in settled_alerts if row["steps"]), *inbox.answers, *mine)
         if not (row["steps"] and steps_on_cards.issuperset(step["id"] for step in row["steps"]))
     ]
     shown_ids = {row["id"] for row in answers} | {card.row["id"] for card in signal_cards}

@@ -18,6 +18,7 @@ from node.app.tables.importing.updated_alerts import warn_before_undo
 from node.text.i18n import _
 from node.text.labels import describe_tag_or_link
 from node.text.notices import Notice
+from node.text.record_state import warn_of_restored_alerts
 from protocol.codec import Value
 
 
@@ -139,7 +140,9 @@ class UndoPlan:
         for heading, rows in parts.items():
             for notice in list_rows(heading, rows):
                 notify(notice)
-        for warning in (*self.describe_kept(), *warn_before_undo(session, reader, self.retracted)):
+        restored_facts = filter(None, map(reader.facts, self.restored))
+        revived = warn_of_restored_alerts(sum(facts.target.type == "alert" for facts in restored_facts))
+        for warning in (*self.describe_kept(), *warn_before_undo(session, reader, self.retracted), *revived):
             notify(warning)
 
     def sign(self) -> None:

@@ -13,7 +13,7 @@ import pytest
 
 import hamkor
 from node.app.many import selection
-from tests.support.sealed_town import PASSPHRASE, REPORT, answering
+from tests.support.sealed_town import PASSPHRASE, REPORT, answering, first_screen
 from tests.support.sealed_town import town as town
 
 OURS, THEIRS = ("Karimov", "mia-hq"), ("Tosheva", "scc-hq")
@@ -346,3 +346,19 @@ def test_a_person_who_pipes_ids_is_asked(town, seizures):
     assert not show(town, seizures[0]).get("retracted")
     os.close(master)
     os.close(terminal)
+
+
+def test_the_plan_says_when_alerts_end_and_return(town):
+    alerts = [town.json(f"alert send --to all --target 01A77{n}BC Stop", *OURS)["ids"][0] for n in (1, 2)]
+    _status, out, plan = town.run(f"retract {' '.join(alerts)} old --json", *OURS)
+    assert "no longer wanted: 2" in plan
+    assert "wanted again: 2" in town.run(f"import --undo {json.loads(out)['edition']}", *OURS)[2]
+
+
+def test_the_first_screen_has_one_item_for_many_proposals(town, seizures, monkeypatch):
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"fix {' '.join(seizures)} place=Uzun", *THEIRS)
+    town.carry("scc-hq", "mia-hq")
+    screen = first_screen(town, monkeypatch, "Karimov")
+    assert "the same for other records: 2" in screen
+    assert sum(id_[:7] in screen for id_ in seizures) == 1
