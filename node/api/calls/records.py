@@ -277,6 +277,7 @@ class TargetsRequest(NodeRequest[TargetsAnswer]):
     op = "targets"
     spec = RequestSpec("rows", answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
     records: Sequence[bytes]
+    merge_proposal: bool = False  # then the ids may also be those of open proposals
 
 
 class AttachedRow(TypedDict):

@@ -6,6 +6,7 @@ from typing import Final
 
 from keys.entropy import system_entropy
 from keys.errors import LocalError, UsageError
+from keys.patterns import WHOLE_ID
 from ledger.records.view import summary
 from node.app.core.interaction import DeclinedError, QuestionKind, YesOrNo, accepts, count_on, insist, notify, progress
 from node.app.core.results import WriteResult
@@ -27,7 +28,6 @@ from node.text.prompter import Unattended, current_prompter, id_and_name, prompt
 from node.text.record_state import warn_of_restored_alerts
 from protocol import list_limits
 
-_WHOLE_ID_DIGITS: Final = 64
 _EDITION_DIGITS: Final = 7
 _SUMMARY_CHARS_MAX: Final = 60
 
@@ -112,8 +112,8 @@ class _Plan:
 
     def _load_each(self, ids: Sequence[str], *, content: bool) -> list[Target]:
         session, action, targets = self._session, self._action, list[Target]()
-        whole_ids = [] if action.answers_proposals else [id_ for id_ in ids if len(id_) == _WHOLE_ID_DIGITS]
-        plain, merges = load_plain_targets(session, whole_ids, content=content), action.answers_proposals
+        whole_ids, merges = [*filter(WHOLE_ID.fullmatch, ids)], action.answers_proposals
+        plain = load_plain_targets(session, whole_ids, content=content, merge_proposal=merges)
         with progress(_("records")) as bar:
             for id_ in count_on(bar, ids, len(ids)):
                 try:
@@ -131,6 +131,7 @@ class _Plan:
     def read(self, targets: Sequence[Target]) -> None:
         """Work out what becomes of each record."""
         session, named = self._session, dict[str, str]()
+        self._batch.protector(session).finder.remember(targets)
         with progress(_("records")) as bar:
             for target in count_on(bar, targets, len(targets)):
                 if named.setdefault(target.record.hex(), target.named) != target.named:

@@ -85,6 +85,11 @@ class RecordChange:
         return self.target.mine is not None or bool(self.readers)
 
     @property
+    def is_among_many(self) -> bool:
+        """Whether it is a row of an import or a file, or one of many records that a command changes."""
+        return self.is_imported or bool(self.position)
+
+    @property
     def is_restored(self) -> bool:
         """Whether its record was read as retracted, and has been restored since: an import corrects no other such."""
         return self.is_imported and self.target is not None and self.target.cause == "retracted"

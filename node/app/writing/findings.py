@@ -27,7 +27,7 @@ class RuleFinding:
 
     def of(self, change: RecordChange) -> "RuleFinding":
         """Return the finding with the place of its change in a file. Among many rows, only a risk is a question."""
-        if not (change.position or change.is_imported):
+        if not change.is_among_many:
             return self
         place = change.position or str(change.after.get("import_key", ""))
         notice = replace(self.notice, text=f"{place}: {self.notice.text}" if place else self.notice.text)

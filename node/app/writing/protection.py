@@ -210,9 +210,8 @@ class Protector:
 
     def _refuse_sealed_ids(self, change: RecordChange) -> None:
         """Raise UsageError if a plain change brings in the id of a sealed record, which would show everybody a tie."""
-        is_bulk = change.is_imported or bool(change.position)
         for word in dict.fromkeys(find_ids(dict(change.fields))):
-            if is_bulk and not word.islower() and len(word) < ID_DIGITS:
+            if change.is_among_many and not word.islower() and len(word) < ID_DIGITS:
                 continue  # a register has a phone or a number such as AA1234567 in every row
             prefix = word.lower()
             sealed_id = self.finder.find_sealed(prefix)

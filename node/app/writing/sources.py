@@ -46,8 +46,14 @@ class RecordFinder:
 
     def __init__(self, session: Session) -> None:
         self._session = session
-        self._answers: dict[str, RecordAnswer | EntryId | None] = {}
+        self._answers: dict[str, RecordSource | EntryId | None] = {}
         self._views: dict[EntryId, DecryptedView | None] = {}
+
+    def remember(self, targets: Iterable[Target]) -> None:
+        """Take note of the plain ones among records that the command has loaded anyway."""
+        for target in (target for target in targets if target.mine is None):
+            source = RecordSource(target.record, target.agency, target.marked, tuple(target.to), type=target.type)
+            self._answers |= dict.fromkeys((target.record.hex(), target.named), source)
 
     def find_sealed(self, prefix: str) -> EntryId | None:
         """Return the id of the sealed entry that begins with `prefix`, or None if there is none."""
@@ -73,7 +79,7 @@ class RecordFinder:
         answer = self._look_up(prefix)
         if isinstance(answer, bytes):
             return self._describe_sealed(answer)
-        return None if answer is None else _to_source(answer)
+        return answer
 
     def find_readable(self, prefix: str) -> RecordSource | None:
         """Do `find_source`, but return None for a record that is sealed for others."""
@@ -114,8 +120,8 @@ class RecordFinder:
         author = view.sealed.held.people.authority.of(view.opened.records.items[entry_id].entry.key)
         return RecordSource(record, author.agency if author else "", view.opened.mark(record), (), view)
 
-    def _look_up(self, prefix: str) -> RecordAnswer | EntryId | None:
-        """Return the node's answer for a plain record, the whole id of a sealed entry, or None for anything else."""
+    def _look_up(self, prefix: str) -> RecordSource | EntryId | None:
+        """Return a plain record, the whole id of a sealed entry, or None for anything else."""
         if prefix not in self._answers:
             try:
                 answer = send(self._session, RecordRequest(prefix=prefix, merge_proposal=False))
@@ -123,7 +129,7 @@ class RecordFinder:
                 self._answers[prefix] = self._find_erased_sealed(prefix)
             else:
                 if answer is None or "record" in answer:
-                    self._answers[prefix] = answer
+                    self._answers[prefix] = None if answer is None else _to_source(answer)
                 else:
                     self._answers[prefix] = EntryId(bytes.fromhex(answer["sealed"]))
         return self._answers[prefix]

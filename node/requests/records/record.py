@@ -33,7 +33,8 @@ from node.requests.core.sources import Handlers
 from node.requests.erasures.erasures import check_there, erasure_view, gone_view
 from node.requests.records.caveats import add_caveats, add_replaced, order_steps
 from node.requests.records.named_step import describe_named_step
-from protocol.body import parse_record
+from protocol.body import parse_record, parse_step
+from protocol.ids import EntryId
 from protocol.limits import SAW_MAX
 
 if TYPE_CHECKING:
@@ -127,27 +128,44 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     states = CurrentStates(sources.ledger, sources.index, sources.clock())
     answer = _describe_target(sources, states, type_name, document, has_purpose=bool(request.why))
     answer["named"] = entry.id.hex()
-    proposal = next(iter(document.proposals)) if entry.id == record_id and len(document.proposals) == 1 else entry.id
-    if request.merge_proposal and proposal in document.proposals:
-        merges = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
-        row, seen = answer["proposals"][proposal.hex()], {*(sources.ledger.entry(proposal) or creation).refs}
-        changed = (name for name in row["set"] if not seen.issuperset(document.live([FIELD + name])))
-        row["merged"] = merges
-        row["overtaken"] = [
-            name for name in changed if name not in merges and answer["values"].get(name) != row["set"][name]
-        ]
+    if request.merge_proposal:
+        _add_proposal_merge(sources, answer, document, entry.id)
     if entry.kind == "step" and entry.body is not None:
         answer["step"] = describe_named_step(sources.ledger, sources.index, entry, document)
     return answer
+
+
+def _add_proposal_merge(sources: Sources, answer: records.RecordAnswer, document: Document, named: EntryId) -> None:
+    """Add what is needed to accept the proposal that is named, or else the record's only one."""
+    proposal = next(iter(document.proposals)) if named == document.record and len(document.proposals) == 1 else named
+    if proposal not in document.proposals or (entry := sources.ledger.entry(proposal)) is None:
+        return
+    row = answer["proposals"][proposal.hex()]
+    merges = row["merged"] = pack_proposal_merges(sources.ledger, sources.index, document, proposal)
+    changed = (name for name in row["set"] if not {*entry.refs}.issuperset(document.live([FIELD + name])))
+    row["overtaken"] = [
+        name for name in changed if name not in merges and answer["values"].get(name) != row["set"][name]
+    ]
 
 
 def targets(sources: Sources, request: records.TargetsRequest) -> records.TargetsAnswer:
     if len(request.records) > LIMIT_MAX:
         raise UsageError("the limit must be from 1 to {limit_max}", limit_max=LIMIT_MAX)
     states = CurrentStates(sources.ledger, sources.index, sources.clock())
-    stored = sources.index.documents(sources.ledger, request.records)
-    present = ((name, document) for name, entry, document in stored if not find_cause_of_absence(sources.ledger, entry))
-    return {"rows": [_describe_target(sources, states, *record, has_purpose=bool(request.why)) for record in present]}
+    named = {record: [record] for record in request.records}
+    for entry in sources.ledger.entries_of(request.records) if request.merge_proposal else ():
+        if entry.kind == "step" and entry.body is not None and sources.ledger.status(entry) == "ok":
+            named.pop(entry.id, None)
+            named.setdefault(parse_step(entry.body).record, []).append(entry.id)
+    rows = []
+    for type_name, entry, document in sources.index.documents(sources.ledger, [*named]):
+        for id_ in () if find_cause_of_absence(sources.ledger, entry) else named[entry.id]:
+            if id_ == entry.id or id_ in document.proposals:
+                rows.append(_describe_target(sources, states, type_name, document, has_purpose=bool(request.why)))
+                rows[-1]["named"] = id_.hex()
+                if request.merge_proposal:
+                    _add_proposal_merge(sources, rows[-1], document, EntryId(id_))
+    return {"rows": rows}
 
 
 def attached(sources: Sources, request: records.AttachedRequest) -> records.AttachedAnswer:

@@ -39,7 +39,7 @@ class SeizureRules(Rules):
         if change.target is None or self.session.purpose() or not change.target.marked:
             yield from doubt_repeated_lots(change)
         is_retraction = change.step == "retract" and "undo" not in change.fields
-        if change.target is not None and is_retraction and not (change.is_imported or change.position):
+        if change.target is not None and is_retraction and not change.is_among_many:
             yield from self._warn_of_exhibits(change.target.record.hex())
         if change.target is not None and (self.session.purpose() or not change.target.marked):
             yield from doubt_large_changes(change)
@@ -111,7 +111,7 @@ class SeizureRules(Rules):
         """Return the corrections that the person wants to repeat in the reports from which the seizures are counted."""
         session, proposals = self.session, list[RecordChange]()
         for change in changes:
-            if not change.is_imported and (counted := self._find_counted_instead(change)) is not None:
+            if not change.is_among_many and (counted := self._find_counted_instead(change)) is not None:
                 from node.app.writing.second_reports import may_carry_over, offer_proposal  # imported late: as above
 
                 proposals += offer_proposal(session, change, counted) if may_carry_over(change, counted) else []
@@ -122,7 +122,7 @@ class SeizureRules(Rules):
         target = change.target
         if target is None or target.agency != self.agency or not change.alters(*FIGURE_FIELDS):
             return None
-        if change.is_imported and not any(slot.startswith(LINK) for slot in target.members or ()):
+        if change.is_among_many and not any(slot.startswith(LINK) for slot in target.members or ()):
             return None  # most rows of a table would cost a needless request
         linked = self._load_linked(target)
         counted = linked.counted_for(target.record) if target.record in linked.reports else None
@@ -149,7 +149,7 @@ class SeizureRules(Rules):
             return False
         if change.target is None:
             return True
-        return change.target.agency == self.agency and not change.is_imported and change.alters(*_COMPARED_FIELDS)
+        return change.target.agency == self.agency and not change.is_among_many and change.alters(*_COMPARED_FIELDS)
 
     @cached_property
     def _twin_check(self) -> "TwinCheck":
