@@ -236,10 +236,11 @@ NOT_RUN = {"watch", "prove", "as-of", "checkpoint export"}  # they wait, or need
 # A screen holds only so many rows. The node counts the others, which `test_same_answers.py` checks.
 SCREEN_ARGUMENTS = {"limit", "updates_max", "open_max", "settled_max", "owed_max", "own_max", "brief", "named"}
 SHORTENED = {"alert list", "evidence list", "rfi list", "rfi due", "news", "handover"}
-SHORTENED |= {"find", "erased", "review", "review due", "hits", "consultations"}
+SHORTENED |= {"find", "erased", "review", "review due", "hits", "consultations", "due"}
 # These print something else in a pipe, on which released scripts rely.
 OTHER_OUTPUT = {
     "log",  # a terminal gets the newest entries, and a pipe all
+    "stats",  # a terminal also gets the total, for which each seizure must count once
     "news --since 1d",  # a terminal also lists what the unit itself has written
     "report 2026-03 -o out.html",  # a terminal gets the paper's figures, and a pipe the count of all records
 }

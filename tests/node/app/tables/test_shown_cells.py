@@ -223,3 +223,15 @@ def test_list_of_cyrillic_plates_is_not_misread(encoding: str) -> None:
         plates = rng.choices(["01А777ВС", "75 В 913 НА", "30К923ЕН"], k=count)
         text = "\n".join(f"{number};{plate}" for number, plate in enumerate(["Номер", *plates]))
         assert decoded(text.encode(encoding)) == text
+
+
+def test_styled_empty_rows_do_not_move_a_hidden_row_or_an_error(tmp_path: Path) -> None:
+    with xlsxwriter.Workbook(tmp_path / "t.xlsx") as book:
+        sheet, bold = book.add_worksheet(), book.add_format({"bold": True})
+        sheet.write_row(0, 0, ROWS[0])
+        for line in range(1, 9):
+            sheet.write_blank(line, 0, None, bold)
+        sheet.set_row(4, options={"hidden": True})
+        sheet.write_formula(9, 1, "=A99", None, "#REF!")
+    layout = sheet_of(tmp_path / "t.xlsx", "t.xlsx").layout()
+    assert (layout.hidden_lines, layout.errors) == ({5}, {10: {1: "#REF!"}})

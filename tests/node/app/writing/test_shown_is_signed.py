@@ -17,7 +17,7 @@ from tests.support.writing_cases import CASES, CONFLICT, MAP, TABLE
 
 ENDINGS = {  # the ways in which a record of a type ends
     "alert": ["alert cancel {id} Found", "alert send --update {id} Armed", "fix {id} valid_until=2025-01-01"],
-    "case": ["fix {id} status=closed"],
+    "case": ["fix {id} status=closed --allow open-items"],
     "intel": ["fix {id} expires_at=2025-01-01"],
     "operation": ["fix {id} 'window.from=2025-01-01 01:00' 'window.to=2025-01-01 06:00'"],
     "rfi": ["fix {id} due_at=2025-01-01"],

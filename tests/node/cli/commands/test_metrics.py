@@ -111,7 +111,7 @@ def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path
     healthy = {
         "up": 1, "healthy": 1, "metrics_timestamp_seconds": now, "peer_lag_seconds": 60, "peer_reachable": 1,
         "peer_unlinked": 0, "peer_last_contact_timestamp_seconds": now, "disk_free_bytes": 10**11, "store_bytes": 10,
-        "store_limit_bytes": 100, "clock_error_seconds": 1,
+        "store_limit_bytes": 100, "clock_error_seconds": 1, "backup_age_seconds": day,
     }  # fmt: skip
     cases = [
         ("", {}),
@@ -124,6 +124,7 @@ def test_each_rule_fires_for_its_fault_and_not_for_a_healthy_node(tmp_path: Path
         ("HamkorPeerBehind", {"peer_last_contact_timestamp_seconds": 0, "peer_reachable": 0}),
         ("HamkorDiskLow", {"disk_free_bytes": 10**9}),
         ("HamkorDiskLow", {"store_bytes": 90}),
+        ("HamkorBackupOld", {"backup_age_seconds": 8 * day}),
         ("HamkorClockWrong", {"clock_error_seconds": -900}),
     ]
     series = [  # each case is a node of its own
