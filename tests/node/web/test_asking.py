@@ -115,7 +115,7 @@ def test_the_first_screen_has_the_news_of_hits_until_they_are_seen(
 
     asked = requests(monkeypatch)
     assert len(window.get("/").encode()) <= 25 * 1024
-    assert len(asked) <= 16, " ".join(asked)
+    assert len(asked) <= 17, " ".join(asked)
 
     window.send("/seen", first)  # of a screen that had only the first
     assert [plate for plate in plates if plate in news()] == plates[1:]

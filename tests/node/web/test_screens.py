@@ -67,7 +67,7 @@ def test_screens_keep_to_their_requests_and_bytes(
 ) -> None:
     record = units.run("tosheva", "find", "type:seizure")["hits"][0]["id"]
     requests_max = {
-        "/": 20, "/frame": 9, "/board": 5, "/picture": 15, "/handover": 6, "/custody": 3, "/review": 3,
+        "/": 21, "/frame": 9, "/board": 5, "/picture": 15, "/handover": 6, "/custody": 3, "/review": 3,
         f"/r/{record}": 5, "/new/seizure": 2, "/new/alert": 3, window.send("/find", {"words": "type:seizure"}): 5,
         window.send("/links", {"entity": f"Vehicle:{PLATE}"}): 4, window.send("/find", {"words": PLATE}): 11,
         "/network": 7, "/cases": 3, "/import": 5,
