@@ -226,7 +226,10 @@ def test_groups_of_the_word_files(field, meaning, texts):
 def test_a_table_for_paper_has_nothing_of_a_sealed_seizure(net):
     client = hamkor.Client(net.home("mia"), key=net.key("mia"))
     client.add("seizure", SEIZURE | {"region": "UZ-QR", "suspects": ["Sirliyev Maxfiy"]}, to=["mia-hq"])
+    client.add("seizure", SEIZURE | {"region": "UZ-BU", "vehicles": None, "seized_at": "2026-01-02 10:00"})
     with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
+        everything = load_counted_items(session, node, "", ("region",), compares=False)
+        assert [row.key for row in everything.tabulate(for_paper=True).rows] == ["UZ-BU"]
         items = load_counted_items(session, node, "Sirliyev", ("region", "day"), compares=False)
     assert [row.key for row in items.tabulate().rows] == ["UZ-QR"]
     assert (items.has_protected, items.tabulate(for_paper=True).cells) == (True, {})

@@ -362,3 +362,15 @@ def test_the_first_screen_has_one_item_for_many_proposals(town, seizures, monkey
     screen = first_screen(town, monkeypatch, "Karimov")
     assert "the same for other records: 2" in screen
     assert sum(id_[:7] in screen for id_ in seizures) == 1
+
+
+def test_a_query_takes_sealed_records_and_with_a_purpose_marked_ones(town):
+    records = {seize(town, 1, "--to mia"), seize(town, 2, "handling.codes=H2")}
+    assert {*town.json("tag --where Denov north --expect 2 --why 'case 7'", *OURS)["changed"]} == records
+
+
+def test_a_similar_spelling_is_not_changed(town):
+    exact, alike = seize(town, 1, "suspects=Abdurahmonov"), seize(town, 2, "suspects=Abdurahmanov")
+    assert found(town, "Abdurahmonov") == {exact, alike}
+    _status, out, plan = town.run("tag --where Abdurahmonov north --expect 2 --json", *OURS)
+    assert (json.loads(out)["changed"], "only a similar spelling matches: 1" in plan) == ([exact], True)
