@@ -223,9 +223,9 @@ class _Plan:
             warning = replace(risk.notice, text=f"{_name_records(ids)}: {risk.notice.text}")
             insist(session, risk.kind, warning, risk.question or _("Is that what you mean?"))
             session.accepted_warnings.add(risk.notice)
-        for target, _changes in self._planned.values() if self._action.ask else ():
-            assert self._action.ask is not None
-            self._action.ask(target)
+        if self._action.ask is not None:
+            for target, _changes in self._planned.values():
+                self._action.ask(target)
         if not session.is_answering:
             return
         preview(session, self.changes, self._batch)

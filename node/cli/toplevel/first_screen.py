@@ -196,7 +196,9 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     from node.cli.toplevel.command_words import commands_called
 
     meant = commands_meant([word.casefold()])
-    similar = (commands_called(word) if can_ask() else []) or ([] if meant else near(word, GUESSABLE))
+    similar = commands_called(word) if can_ask() else []
+    if not similar and not meant:
+        similar = near(word, GUESSABLE)
     if similar:
         names = ", ".join(f"hamkor {name}" for name in similar)
         if not can_ask():

@@ -24,8 +24,8 @@ def describe_items(
         row: list[Any] = [*item[:5], is_sealed or bool(item.is_marked), *item[8:12]]
         for name in names[:_FIELDS_MAX]:
             texts = values.get(name, [])
-            row.append(
-                None if item.is_closed else texts[item.number : item.number + 1] if name in ITEM_FIELDS else texts
-            )
+            if name in ITEM_FIELDS:
+                texts = texts[item.number : item.number + 1]
+            row.append(None if item.is_closed else texts)
         rows.append(row)
     return rows, sorted(name for name in all_names if is_own(name))
