@@ -22,6 +22,7 @@ DIFFERENCES = {
         "wanted": (1, "the alert has lapsed"),
         "hit": (9, "no alert in force makes it a hit, and the desk is stopped"),
         "fix": (2, "a lapsed alert gets no further target"),
+        "due": (0, "the questions, tasks and reviews are overdue"),
         "review": (0, "the alerts are due"),
         "review terms": (2, "the shorter term would close old records at once"),
         "review due": (0, "the alerts are due"),
