@@ -17,9 +17,9 @@ however long the list is.
 import re
 from bisect import bisect_left
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import takewhile
 from string import ascii_lowercase
 from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
@@ -181,9 +181,23 @@ class _Place(NamedTuple):
 
 
 class WantedList:
-    def __init__(self, alerts: Iterable[WantedAlert]) -> None:
+    """Each part of its index is built when it is first needed. Meanwhile, `give_way` is called before each alert."""
+
+    def __init__(self, alerts: Iterable[WantedAlert], give_way: Callable[[], None] = lambda: None) -> None:
         self._alerts = [*alerts]
+        self._give_way = give_way
         self._places_by_word = Remembered(self._find_places_with, _CACHED_WORDS_MAX)
+        self._read_target = cache(read_target)  # its own cache is shorter than a long list
+
+    def build_index(self) -> None:
+        """Do now what the first comparison would."""
+        _parts = self._handsets, self._sorted_parts, self._runs, self._names, self._places_with_part_of_name
+        self._read_target.cache_clear()
+
+    def _enumerate_alerts(self) -> Iterator[tuple[int, WantedAlert]]:
+        for position, alert in enumerate(self._alerts):
+            self._give_way()
+            yield position, alert
 
     def compare(self, sought: Iterable[Sought], *, only_whole: bool = False) -> list[WantedMatch]:
         """Return the surest match of each alert with any of these, the certain ones first."""
@@ -230,9 +244,9 @@ class WantedList:
     @cached_property
     def _numbers(self) -> Mapping[str, list[_Place]]:
         places = defaultdict(list)
-        for position, alert in enumerate(self._alerts):
+        for position, alert in self._enumerate_alerts():
             for target in alert.targets:
-                for number in read_target(target).numbers:
+                for number in self._read_target(target).numbers:
                     places[number.token].append(_Place(position, target))
             for number in (number for text in alert.texts for number in find_numbers(text)):
                 places[number.token].append(_Place(position, ""))
@@ -276,8 +290,8 @@ class WantedList:
     def _runs(self) -> Mapping[tuple[str, str], list[_Place]]:
         """The places that a run of a compared text matches, by that run's strength and key."""
         places = defaultdict(list)
-        for position, alert in enumerate(self._alerts):
-            texts = [(target, list_runs(target, read_target(target).numbers)) for target in alert.targets]
+        for position, alert in self._enumerate_alerts():
+            texts = [(target, list_runs(target, self._read_target(target).numbers)) for target in alert.targets]
             texts += (("", list_runs(text, find_numbers(text), is_prose=True)) for text in alert.texts)
             for target, runs in texts:
                 for strength, keys in ((_STRONG, runs.strong | runs.weak), (_WEAK, runs.strong)):
@@ -291,9 +305,9 @@ class WantedList:
     def _names(self) -> Mapping[str, set[_Place]]:
         """The places that have a word, under each of its `word_keys`."""
         by_word: dict[str, set[_Place]] = defaultdict(set)
-        for position, alert in enumerate(self._alerts):
+        for position, alert in self._enumerate_alerts():
             for target in alert.targets:
-                spellings = (word for person in read_target(target).persons for word in list_name_words(person))
+                spellings = (word for person in self._read_target(target).persons for word in list_name_words(person))
                 for word in (*words_of(fold(target)), *spellings):
                     by_word[word].add(_Place(position, target))
             for word in words_of(fold(" ".join(alert.texts))):
@@ -357,14 +371,19 @@ class WantedList:
     def _initials_in_texts(self) -> Mapping[_Place, list[tuple[str, str]]]:
         return {
             _Place(position, ""): initials
-            for position, alert in enumerate(self._alerts)
+            for position, alert in self._enumerate_alerts()
             if (initials := [short for text in alert.texts for short in find_initials(text)])
         }
 
     @cached_property
     def _places_with_part_of_name(self) -> set[_Place]:
-        targets = (_Place(position, target) for position, alert in enumerate(self._alerts) for target in alert.targets)
-        return {*self._initials_in_texts, *(place for place in targets if _may_have_part_of_name(place.target))}
+        places = (_Place(position, target) for position, alert in self._enumerate_alerts() for target in alert.targets)
+        return {*self._initials_in_texts, *(place for place in places if self._may_have_part_of_name(place.target))}
+
+    def _may_have_part_of_name(self, target: str) -> bool:
+        """Return whether a target may be a surname with initials, or a given name with a patronymic."""
+        persons = self._read_target(target).persons
+        return not persons or bool(find_initials(target)) or any(person.father_as_surname for person in persons)
 
 
 def _find_passed_over(target: str, suspect: PersonDescription) -> PersonVerdict:
@@ -385,12 +404,6 @@ def _find_passed_over(target: str, suspect: PersonDescription) -> PersonVerdict:
 def _has_only_numbers(target: str) -> bool:
     reading = read_target(target)
     return bool(reading.numbers) and not reading.persons
-
-
-def _may_have_part_of_name(target: str) -> bool:
-    """Return whether a target may be a surname with initials, or a given name with a patronymic."""
-    persons = read_target(target).persons
-    return not persons or bool(find_initials(target)) or any(person.father_as_surname for person in persons)
 
 
 def list_number_keys(sought: Sought) -> tuple[list[str], list[str], bool]:

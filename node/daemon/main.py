@@ -155,10 +155,8 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
     settings = driver.home.settings
     async with trio.open_nursery() as nursery:
         with trio.open_signal_receiver(*_stop_signals()) as signals:
-            group = open_home_to(driver.home)
-            await nursery.start(
-                partial(serve_control, driver.home.socket_path, LiveRequests(driver).answer, group=group)
-            )
+            group, requests = open_home_to(driver.home), LiveRequests(driver)
+            await nursery.start(partial(serve_control, driver.home.socket_path, requests.answer, group=group))
             nursery.start_soon(driver.commits)
             nursery.start_soon(driver.timers)
             nursery.start_soon(driver.services.keep_running, "index", driver.indexing.run)
@@ -177,6 +175,7 @@ async def _serve(driver: Driver, signer: SigningKey, end: Timer) -> None:
                 nursery.start_soon(driver.listening)
                 for name, service in _services(driver, transport).items():
                     nursery.start_soon(driver.services.keep_running, name, service)
+                nursery.start_soon(driver.services.keep_running, "wanted list", requests.prepare_wanted_list)
                 tell_systemd(_("running; for details: hamkor status"), "READY=1")
                 log.info("ready", extra={"addresses": list(transport.addresses), "entries": driver.ledger.entries})
                 try:

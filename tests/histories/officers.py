@@ -317,7 +317,10 @@ class Officers:
         kept = kept if draw.random() < 0.5 else frozenset()
         mark_sure(open_home(Path(home)))  # the bundles of a history are no sync, which a default cutoff needs
         self._type(
-            agency, ["revoke", officer, "--reason=left", "--yes", *["--all"] * (not kept)], at=home, has_id=False
+            agency,
+            ["revoke", officer, "--reason=left", "--yes", "--allow=void", *["--all"] * (not kept)],
+            at=home,
+            has_id=False,
         )
         self.known[home] |= {Event("", "revoke", agency, "", self.known[home], officer, kept)}
 

@@ -93,7 +93,7 @@ class Personnel:
 
     def _revoke(self, person):
         key = self.town.json(f"officer card {person.file}.card")["key"]
-        self._type(f"revoke {key} --reason left --yes", person.agency)
+        self._type(f"revoke {key} --reason left --yes --allow void", person.agency)
         self.people.remove(person)
 
     # -- work between the events ------------------------------------------------------------------

@@ -2,9 +2,11 @@
 
 import random
 from collections import Counter
+from unittest.mock import patch
 
 import pytest
 
+from protocol import list_limits
 from tests.histories.answers import copy_in_another_order, read_json, read_screens
 from tests.histories.machine import ACTIONS
 from tests.histories.model import HOME, NODES
@@ -71,7 +73,8 @@ def test_totals_and_checks_do_not_depend_on_limits_order_or_index(seed, tmp_path
     differences = []
 
     def read(at, *sizes):
-        with limits_of(*sizes):
+        # This one limit cuts no list: it says how long a teammate's alert is news, and so which cards there are.
+        with limits_of(*sizes), patch.object(list_limits, "PAGE_RECENT_ALERTS", _WHOLE):
             return read_json(town, at, officer), read_screens(town, at, officer, size=sizes[0], **words)
 
     def compare(what, reading, whole):

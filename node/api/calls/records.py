@@ -251,7 +251,8 @@ class RecordAnswer(Validity):
     ]  # of an exhibit: the steps that a `give` or a `result` names, by its type
     saw: NotRequired[dict[str, int]]  # for a step that replaces values: by key, the seq of its last step (SPEC.md 10.1)
     step: NotRequired[NamedStep]
-    # Only of an alert, and with a purpose:
+    history: NotRequired[list[HistoryRow]]  # if it was asked for, and steps have changed the record
+    # Only of an alert:
     chain: NotRequired[list[ChainMember]]
     review_ms: NotRequired[int | None]  # the day of its review, if one is stated
     tags: NotRequired[list[str]]
@@ -278,6 +279,7 @@ class TargetsRequest(NodeRequest[TargetsAnswer]):
     spec = RequestSpec("rows", answered_in="records.record", answers=False, no_join=WRITER_DECRYPTS)
     records: Sequence[bytes]
     merge_proposal: bool = False  # then the ids may also be those of open proposals
+    with_history: bool = False
 
 
 class AttachedRow(TypedDict):

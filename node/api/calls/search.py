@@ -122,6 +122,7 @@ class FindRequest(NodeRequest[FindAnswer]):
     wanting: Sequence[str] = ()  # if any are given: only the alerts that want one of these, each a packed `Sought`
     candidates: Sequence[bytes] | None = None  # only within the node: no other alert can want any of those
     only_marked: bool = False
+    only_sealed: bool = False  # with `is_wanted_list`
     # Compare only whole values with what the alerts want, and log nothing unless one matches (SPEC.md 12).
     is_recognition: bool = False
     is_private: bool = False  # only this node's people may learn of the reading

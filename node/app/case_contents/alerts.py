@@ -7,6 +7,7 @@ from ledger.search.wanted_list import list_all_sought
 from node.api.calls.search import FindRequest, SearchMatch
 from node.api.calls.states import StateRow
 from node.api.row_state import is_in_force
+from node.app.case_contents.contents import CaseContents
 from node.app.core.session import Session
 from node.app.reading.all_matches import find_all
 from node.app.reading.discreet_search import DiscreetSearch, open_discreet_search
@@ -24,8 +25,8 @@ class CaseAlerts(NamedTuple):
     gaps: list[str]  # a clause for each kind of records that was not searched
 
 
-def find_case_alerts(session: Session, node: Node, case_ids: Sequence[str], records: Sequence[StateRow]) -> CaseAlerts:
-    """`case_ids` has the case and those that it continues. `records` are its members that stand."""
+def find_case_alerts(session: Session, node: Node, contents: CaseContents) -> CaseAlerts:
+    records, case_ids = contents.standing, [row["id"] for row in (contents.case, *contents.members.earlier_cases)]
     alerts: list[CaseAlert] = [row for row in records if row["type"] == "alert"]
     alerts += find_sent_from(session, node, [*case_ids, *(row["id"] for row in records)])
     # An update need not repeat the link to the record from which the first alert was sent.

@@ -13,7 +13,6 @@ from node.api.case_rows import list_takeovers
 from node.api.incomplete import Claim
 from node.api.request import send
 from node.api.row_duties import holders, is_held_by
-from node.app.case_contents.alerts import CaseAlert, find_case_alerts
 from node.app.case_contents.drug_difference import DrugDifference, load_drug_differences
 from node.app.case_contents.exhibits import find_exhibits_of, load_exhibits
 from node.app.case_contents.members import CaseMembers, load_members
@@ -33,9 +32,6 @@ class CaseContents:
     exhibits: Sequence[ExhibitRow]
     drug_differences: Sequence[DrugDifference]
     questions: Sequence[RfiRow]
-    alerts: Sequence[CaseAlert]  # in force
-    tied_alerts: Sequence[CaseAlert]  # as in `CaseAlerts`
-    alert_gaps: Sequence[str]  # clauses on where no alerts were looked for
     full_views: Mapping[str, ShowAnswer]  # of the answered questions and the moved or examined exhibits, by id
 
     @property
@@ -65,7 +61,7 @@ class CaseContents:
 
 
 def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseContents:
-    """Return all that a readable case contains. Each answered question and each moved exhibit costs a request."""
+    """Return what a readable case contains. Each answered question and each moved exhibit costs a request."""
     members = load_members(session, node, case)
     records = load_linked(session, node, members.ids, with_lapsed=True)
     missing_count = len(members.ids) - node.coverage.unreviewed - len(records)
@@ -83,8 +79,6 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
     shown_ids = {exhibit["id"] for exhibit in exhibits}
     exhibit_ids = {seizure: [id_ for id_ in ids if id_ in shown_ids] for seizure, ids in exhibit_ids.items()}
     questions = _load_questions(session, node, _list_ids(standing, "rfi"))
-    case_ids = [row["id"] for row in (case, *members.earlier_cases)]
-    alerts, tied_alerts, alert_gaps = find_case_alerts(session, node, case_ids, standing)
     return CaseContents(
         case=case,
         members=members,
@@ -95,9 +89,6 @@ def load_case_contents(session: Session, node: Node, case: ShowAnswer) -> CaseCo
         exhibits=exhibits,
         drug_differences=load_drug_differences(session, node, exhibits),
         questions=questions,
-        alerts=alerts,
-        tied_alerts=tied_alerts,
-        alert_gaps=alert_gaps,
         full_views=_load_full_views(session, node, questions, exhibits),
     )
 

@@ -16,7 +16,7 @@ from node.api.calls.states import StateRow
 from node.api.case_rows import continued_case_id, list_transfers
 from node.api.row_duties import has_uncounted_take, holder, units_owing
 from node.api.row_state import cause_in, is_withdrawn
-from node.app.case_contents.alerts import CaseAlert
+from node.app.case_contents.alerts import CaseAlert, CaseAlerts, find_case_alerts
 from node.app.case_contents.contents import CaseContents, load_case_contents
 from node.app.case_contents.exhibit_condition import last_condition
 from node.app.case_contents.open_items import CaseTask, list_open_items
@@ -105,7 +105,8 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
     counted, by_name_ids = contents.count_seizures_once(), contents.members.by_name_ids
     certain_ids = {row.get("counted_as", row["id"]) for row in contents.seizures if row["id"] not in by_name_ids}
     transfer = _find_latest_transfer(contents)
-    pursuit = load_pursuit(session, node, contents)
+    alerts = find_case_alerts(session, node, contents)
+    pursuit = load_pursuit(session, node, contents, alerts)
     has_stop = any(row["fields"].get("outcome") == "stopped" for row in pursuit.sightings if "is_of_drill" not in row)
     has_answer = any(unit["answer"] for row in contents.questions for unit in row["units"])
     return CaseFile(
@@ -119,24 +120,24 @@ def load_case_file(session: Session, node: Node, case: ShowAnswer) -> CaseFile:
         seized_by_name=_describe_totals(
             [row for row in counted if row.get("counted_as", row["id"]) not in certain_ids]
         ),
-        associates=count_associates(_with_latest_alerts(contents)),
+        associates=count_associates(_with_latest_alerts(contents, alerts)),
         exhibits=contents.exhibits,
         open_questions=[*filter(units_owing, contents.questions)],
-        tasks=list_open_items(contents),
-        gaps=[*_describe_gaps(contents)],
-        alerts=contents.alerts,
+        tasks=list_open_items(contents, alerts),
+        gaps=[*_describe_gaps(contents), *(f"{_('Alerts in force')}: {clause}" for clause in alerts.gaps)],
+        alerts=alerts.in_force,
         earlier_cases=contents.members.earlier_cases,
         handover=[*_describe_case_handover(contents), *_describe_second_thoughts(session, node, contents)],
         staying_exhibits=contents.list_exhibits_not_with(transfer) if transfer else [],
     )
 
 
-def _with_latest_alerts(contents: CaseContents) -> list[EntryView]:
+def _with_latest_alerts(contents: CaseContents, alerts: CaseAlerts) -> list[EntryView]:
     """Return a case's standing records, with the latest update in the place of each alert that was replaced."""
     replaced_ids = {row["id"] for row in contents.standing if row["cause"] == "replaced"}
     updates = [
         row
-        for row in (contents.tied_alerts if replaced_ids else ())
+        for row in (alerts.tied if replaced_ids else ())
         if row["fields"].get("kind") == "update" and cause_in(row) not in ("replaced", "retracted")
     ]
     rows: list[EntryView] = [*contents.standing, *updates]
@@ -312,5 +313,3 @@ def _describe_gaps(contents: CaseContents) -> Iterator[str]:
             "The earlier case {id} is marked, sealed for others or not on this node. What was added to it is not shown."
         )
         yield text.format(id=earlier_id[:7])
-    for clause in contents.alert_gaps:
-        yield f"{_('Alerts in force')}: {clause}"

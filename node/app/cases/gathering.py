@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from node.app.cases.membership import load_member_ids
 from node.app.core.results import WriteResult
 from node.app.core.session import Session
-from node.app.writing.case_ties import read_ties
+from node.app.writing.case_ties import read_all_ties
 from node.app.writing.path import write_changes
 from node.app.writing.target import target_of
 from node.text.i18n import _
@@ -21,12 +21,8 @@ def add_all_to_case(
     """
     is_by_name = dict.fromkeys(by_name_ids, True) | dict.fromkeys(record_ids, False)
     present_ids = {case_id, *load_member_ids(session, case_id)}
-    new_ids = [record_id for record_id in is_by_name if record_id not in present_ids]
-    case = target_of(session, case_id, "case")
-    ties = [
-        tie for id_ in new_ids for tie in read_ties(session, case, target_of(session, id_), is_by_name=is_by_name[id_])
-    ]
-    written = write_changes(session, ties)
+    new_ids = {id_: by_name for id_, by_name in is_by_name.items() if id_ not in present_ids}
+    written = write_changes(session, read_all_ties(session, target_of(session, case_id, "case"), new_ids))
     present_count = len(is_by_name) - len(new_ids)
     text = _("Added to the case: {count}.")
     if present_count:

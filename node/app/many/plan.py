@@ -131,7 +131,6 @@ class _Plan:
     def read(self, targets: Sequence[Target]) -> None:
         """Work out what becomes of each record."""
         session, named = self._session, dict[str, str]()
-        self._batch.protector(session).finder.remember(targets)
         with progress(_("records")) as bar:
             for target in count_on(bar, targets, len(targets)):
                 if named.setdefault(target.record.hex(), target.named) != target.named:

@@ -5,8 +5,9 @@ from shlex import quote
 
 from node.api.calls.records import ShowRequest
 from node.api.request import send
+from node.app.case_contents.alerts import find_case_alerts
 from node.app.case_contents.contents import load_case_contents
-from node.app.case_contents.pursuit import load_pursuit
+from node.app.case_contents.pursuit import find_pursuing_alerts
 from node.app.core.interaction import QuestionKind, accepts, notify
 from node.app.core.session import Session
 from node.app.reading.reader import open_reading
@@ -42,7 +43,7 @@ def offer_case_records(
         case = send(node, ShowRequest(prefix=case_id.hex(), is_unshown=True, **reading.purpose()))
         assert case is not None, "the case has been found on the node"
         contents = load_case_contents(reading, node, case)
-        alerts = load_pursuit(reading, node, contents).alerts
+        alerts = find_pursuing_alerts(reading, node, contents, find_case_alerts(reading, node, contents)).rows
     rows = (*contents.members.earlier_cases, *contents.standing, *contents.exhibits, *alerts)
     marks = {EntryId(bytes.fromhex(row["id"])): row["marked"] for row in rows if row.get("sealed")}
     marks = {record: mark for record, mark in marks.items() if record not in but}

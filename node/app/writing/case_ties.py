@@ -6,14 +6,16 @@ A second link in the same direction, `name_only`, says that the record was added
 A link `left_out` keeps a record out of a case, although it is in an earlier case that this one continues.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from node.app.case_contents.members import NAME_ONLY
+from node.app.core.interaction import count_on, progress
 from node.app.core.session import Session
 from node.app.reading.case_links import INCLUDES, LEFT_OUT, PART_OF
 from node.app.writing.change import PendingTie, RecordChange
 from node.app.writing.read import read_step
-from node.app.writing.target import Target, target_of
+from node.app.writing.target import Target, load_plain_targets, target_of
+from node.text.i18n import _
 
 
 def is_tie_on_case(*, is_case_sealed: bool, is_case_marked: bool, is_record_sealed: bool) -> bool:
@@ -27,6 +29,14 @@ def read_ties(session: Session, case: Target, record: Target | str, *, is_by_nam
     relation = INCLUDES if source is case else PART_OF
     relations = [NAME_ONLY, relation] if is_by_name else [relation]  # so an interruption leaves no member unlabelled
     return [read_step(session, source, "link", {"to": other_id, "relation": name}) for name in relations]
+
+
+def read_all_ties(session: Session, case: Target, is_by_name: Mapping[str, bool]) -> list[RecordChange]:
+    """Do `read_ties` for many whole ids. `is_by_name` says of each whether it may be about a namesake."""
+    plain = load_plain_targets(session, [*is_by_name])
+    with progress(_("records")) as bar:
+        ids = count_on(bar, is_by_name, len(is_by_name))
+        return [tie for id_ in ids for tie in read_ties(session, case, plain.get(id_, id_), is_by_name=is_by_name[id_])]
 
 
 def read_pending_ties(session: Session, record_id: str, ties: tuple[PendingTie, ...]) -> Iterator[RecordChange]:

@@ -11,6 +11,7 @@ from node.api.request import as_value, send
 from node.api.source_ids import list_source_ids, list_source_ids_ever
 from node.app.core.session import Session
 from node.app.reading.purpose import send_signed, to_write
+from node.app.writing.change import RecordChange
 from node.app.writing.target import Target
 from protocol.codec import Value
 from protocol.entry import EntryId
@@ -49,9 +50,10 @@ class RecordFinder:
         self._answers: dict[str, RecordSource | EntryId | None] = {}
         self._views: dict[EntryId, DecryptedView | None] = {}
 
-    def remember(self, targets: Iterable[Target]) -> None:
-        """Take note of the plain ones among records that the command has loaded anyway."""
-        for target in (target for target in targets if target.mine is None):
+    def remember(self, changes: Iterable[RecordChange]) -> None:
+        """Take note of the plain records that these changes are written on, which the command has loaded anyway."""
+        loaded = (change.target for change in changes if change.target and change.target.type)  # an import may skip it
+        for target in (target for target in loaded if target.mine is None):
             source = RecordSource(target.record, target.agency, target.marked, tuple(target.to), type=target.type)
             self._answers |= dict.fromkeys((target.record.hex(), target.named), source)
 

@@ -16,17 +16,16 @@ from node.api.case_rows import continued_case_id
 from node.api.incomplete import Coverage
 from node.api.request import send
 from node.app.case_contents.members import list_tied_ids, load_members, member_ids
-from node.app.core.interaction import QuestionKind, progress
+from node.app.core.interaction import QuestionKind
 from node.app.core.session import Session
 from node.app.reading.linked import load_linked
 from node.app.reading.purpose import to_write
 from node.app.reading.reader import open_reading
-from node.app.writing.case_ties import read_ties
+from node.app.writing.case_ties import read_all_ties
 from node.app.writing.change import WriteChanges
 from node.app.writing.read import read_record
 from node.app.writing.target import Target, target_of
 from node.client import Node
-from node.text.i18n import _
 from protocol.codec import Value
 
 
@@ -92,13 +91,8 @@ def write_own_case(session: Session, first: Target, plan: TakeoverPlan, unit: st
         own_id, tied_ids = plan.begun_case["id"], {*member_ids(plan.begun_case), plan.begun_case["id"]}
     _share_like(agreeing, target_of(agreeing, own_id), first)
     own_case = target_of(agreeing, own_id)
-    new_ids = [id_ for id_ in plan.member_ids if id_ not in tied_ids]
-    with progress(_("records")) as bar:
-        ties = []
-        for done, id_ in enumerate(new_ids, 1):
-            ties += read_ties(agreeing, own_case, id_, is_by_name=id_ in plan.by_name_ids)
-            bar.count(done, len(new_ids))
-    write(agreeing, ties)
+    is_by_name = {id_: id_ in plan.by_name_ids for id_ in plan.member_ids if id_ not in tied_ids}
+    write(agreeing, read_all_ties(agreeing, own_case, is_by_name))
     return own_id
 
 

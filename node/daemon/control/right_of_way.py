@@ -7,15 +7,14 @@ that computes, a look-up would take ten times as long. So a request that has run
 import time
 from collections.abc import Callable
 from threading import get_ident
-from typing import Final
+from typing import Final, TypeVar
 
-from node.api.arguments import Request
 from node.system.clock import mono_ns
-from protocol.codec import Value
 
 _YOUNG_NS: Final = 150_000_000
 _PAUSE_NS: Final = 50_000_000  # at one place, so that a stream of quick requests starves no slow one
 _POLL_S: Final = 0.002
+_Answer = TypeVar("_Answer")
 
 
 class RightOfWay:
@@ -24,10 +23,10 @@ class RightOfWay:
     def __init__(self) -> None:
         self._started_ns: dict[int, int] = {}
 
-    def run(self, answer: Callable[[Request], Value], request: Request) -> Value:
+    def run(self, answer: Callable[[], _Answer]) -> _Answer:
         self._started_ns[get_ident()] = mono_ns()
         try:
-            return answer(request)
+            return answer()
         finally:
             del self._started_ns[get_ident()]
 

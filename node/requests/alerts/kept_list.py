@@ -4,7 +4,7 @@ It has marked alerts too, and is never shown as it is. It only spares work: a co
 selects, and `wanted` those that are marked.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from threading import Lock
 from typing import Final, NamedTuple
 
@@ -16,7 +16,7 @@ from node.api.calls.states import StateRow
 from node.api.row_state import is_lapsed
 from node.api.wanted_alerts import is_on_wanted_list, list_alert_targets, read_wanted_alert
 
-_UNINDEXED_MAX: Final = 200  # alerts that are compared apart, before the whole list gets a new index
+UNINDEXED_MAX: Final = 200  # alerts that are compared apart, before the whole list gets a new index
 
 
 class ListedAlert(NamedTuple):
@@ -53,11 +53,10 @@ class KeptWantedList:
         self.alerts |= {bytes.fromhex(row["id"]): ListedAlert.of(row) for row in rows}
         self.cursor = cursor
 
-    def compare(self, sought: Iterable[Sought]) -> list[tuple[Sought, WantedMatch]]:
+    def compare(self, sought: Sequence[Sought], give_way: Callable[[], None]) -> list[tuple[Sought, WantedMatch]]:
         """Return every match with an alert in force, and maybe some with what an alert has wanted earlier."""
-        return self._indexed.compare(
-            {alert.wanted.id: alert.wanted for alert in [*self.alerts.values()] if alert.wanted}, [*sought]
-        )
+        in_force = {alert.wanted.id: alert.wanted for alert in [*self.alerts.values()] if alert.wanted}
+        return [match for part in self._indexed.update(in_force, give_way) for match in part.list_matches(sought)]
 
 
 class _IndexedAlerts:
@@ -68,12 +67,14 @@ class _IndexedAlerts:
         self._alerts: dict[str, WantedAlert] = {}
         self._list = WantedList(())
 
-    def compare(self, alerts: dict[str, WantedAlert], sought: list[Sought]) -> list[tuple[Sought, WantedMatch]]:
+    def update(self, alerts: dict[str, WantedAlert], give_way: Callable[[], None]) -> tuple[WantedList, WantedList]:
+        """Return the list that has an index, and the alerts that it lacks."""
         with self._lock:
             unindexed = [alert for id_, alert in alerts.items() if self._alerts.get(id_) != alert]
-            if len(unindexed) > _UNINDEXED_MAX:
-                self._alerts, self._list, unindexed = alerts, WantedList(alerts.values()), []
-            return [*self._list.list_matches(sought), *WantedList(unindexed).list_matches(sought)]
+            if len(unindexed) > UNINDEXED_MAX:
+                self._alerts, self._list, unindexed = alerts, WantedList(alerts.values(), give_way), []
+                self._list.build_index()
+            return self._list, WantedList(unindexed)
 
 
 def list_targets(alert: StateRow) -> Iterator[WantedTarget]:

@@ -13,6 +13,7 @@ from node.api.calls.states import StateRow, StatesAnswer, StatesRequest
 from node.api.feed_cursor import parse_cursor
 from node.api.request import Purpose
 from node.api.table import spec_of
+from node.requests.alerts.kept_list import UNINDEXED_MAX
 from node.requests.backend import Backend, count_unopened, merge_sealed_records
 from node.requests.changed_ids import ChangedIds, ChangedIdsRequest
 
@@ -122,14 +123,22 @@ class FeedReader:
 
 async def follow_wanted_list(node: Backend) -> None:
     """Bring the node's list up to date. Raises IndexBehindError and BusyError as the feed does."""
-    reader = FeedReader(node, {"why": "the list is not shown"}, ("alert",), unexpired=True)
-    kept = node.desk.wanted_list
+    reader, kept = _make_list_reader(node), node.desk.wanted_list
     while True:
         page, rows = await reader.read_page(cursor := kept.cursor)
         if cursor == kept.cursor:  # or another request has been quicker
             kept.take(rows, page.cursor, is_reset=page.is_reset)
             if not page.is_full:
                 return
+
+
+async def is_wanted_list_far_behind(node: Backend) -> bool:
+    """Return whether so many alerts have changed that the node's list needs a new index."""
+    return (await _make_list_reader(node).list_ids(node.desk.wanted_list.cursor)).is_full
+
+
+def _make_list_reader(node: Backend) -> FeedReader:
+    return FeedReader(node, {"why": "the list is not shown"}, ("alert",), unexpired=True, limit=UNINDEXED_MAX)
 
 
 def _index_is_behind() -> IndexBehindError:

@@ -126,7 +126,7 @@ def record(sources: Sources, request: records.RecordRequest) -> records.RecordAn
     creation, document = stored
     type_name = parse_record(creation.body or b"").type
     states = CurrentStates(sources.ledger, sources.index, sources.clock())
-    answer = _describe_target(sources, states, type_name, document, has_purpose=bool(request.why))
+    answer = _describe_target(sources, states, type_name, document)
     answer["named"] = entry.id.hex()
     if request.merge_proposal:
         _add_proposal_merge(sources, answer, document, entry.id)
@@ -161,8 +161,10 @@ def targets(sources: Sources, request: records.TargetsRequest) -> records.Target
     for type_name, entry, document in sources.index.documents(sources.ledger, [*named]):
         for id_ in () if find_cause_of_absence(sources.ledger, entry) else named[entry.id]:
             if id_ == entry.id or id_ in document.proposals:
-                rows.append(_describe_target(sources, states, type_name, document, has_purpose=bool(request.why)))
+                rows.append(_describe_target(sources, states, type_name, document))
                 rows[-1]["named"] = id_.hex()
+                if request.with_history and any(rows[-1]["live"].values()):
+                    rows[-1]["history"] = _history_of(sources, entry)
                 if request.merge_proposal:
                     _add_proposal_merge(sources, rows[-1], document, EntryId(id_))
     return {"rows": rows}
@@ -174,7 +176,7 @@ def attached(sources: Sources, request: records.AttachedRequest) -> records.Atta
 
 
 def _describe_target(
-    sources: Sources, states: CurrentStates, type_name: str, document: Document, *, has_purpose: bool
+    sources: Sources, states: CurrentStates, type_name: str, document: Document
 ) -> records.RecordAnswer:
     record_id = document.record
     answer: records.RecordAnswer = {
@@ -200,7 +202,7 @@ def _describe_target(
     if type_name == "evidence":
         answer["to_name"] = _list_steps_to_name(sources, document)
     answer["saw"] = _list_last_steps(sources, document)
-    if type_name == "alert" and (has_purpose or sources.ledger.readers_of(record_id) is not None):
+    if type_name == "alert":
         state = document_state(sources.ledger, document)
         answer["tags"], answer["links"] = state["tags"], state["links"]
         answer["chain"] = chain_members(states.chains, document)

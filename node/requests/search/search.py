@@ -7,6 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from keys.errors import DamagedError
+from ledger.entries.in_memory import InMemory
 from ledger.records.causes import alert_is_in_force
 from ledger.records.imported import edition_of_step
 from ledger.records.view import short_id, summary
@@ -132,7 +133,9 @@ def _find_wanted(sources: Sources, request: FindRequest, query: Query) -> FindAn
     """Answer a comparison with the wanted list. Only the records that match are shown, and so logged as read."""
     cursor, marked_ids = sources.index.cursor(), {*sources.index.marked_alerts(sources.clock())}
     states = sources.current_states(marked=query.marked)
-    if request.among:
+    if request.only_sealed and not isinstance(sources.ledger, InMemory):
+        hits, marked_ids = [], set()
+    elif request.among:
         hits = select_wanted_records(states, request, has_purpose=query.marked)
     else:
         hits = list_candidate_alerts(sources, request, query, marked_ids)

@@ -11,14 +11,14 @@ def count_pauses(monkeypatch, own_age_ms, other_age_ms):
         pauses.append(seconds)
         clock[0] += int(seconds * 10**9)
 
-    def answer(_request):
+    def answer():
         clock[0] += own_age_ms * 10**6
         way._started_ns[0] = clock[0] - other_age_ms * 10**6
         way.give_way()
 
     monkeypatch.setattr(right_of_way, "mono_ns", lambda: clock[0])
     monkeypatch.setattr(right_of_way.time, "sleep", sleep)
-    way.run(answer, {})
+    way.run(answer)
     return len(pauses)
 
 

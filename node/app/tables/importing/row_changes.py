@@ -53,6 +53,7 @@ def draft_step(reader: RecordReader, step: Step) -> tuple[Target, Draft]:
 def write_steps(session: Session, reader: RecordReader, steps: Sequence[Step]) -> None:
     """Sign steps on records that the reader has loaded, and show the progress."""
     done = 0
+    reader.list_touched(record for record, _name, _fields in steps)  # all at once, and not one for each step
     with progress(_("rows")) as bar:
         for batch in batches(steps, _STEPS_AT_ONCE):
             drafts = [draft_step(reader, step) for step in batch]

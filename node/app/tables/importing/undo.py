@@ -45,13 +45,12 @@ class UndoPlan:
         self.kept_count = 0  # corrections and retractions that stay, because of what somebody has done since
         self._proposal_count = 0
         self._steps: list[Step] = [(record, "retract", {"reason": sentence}) for record in self.retracted]
-        with session.node():  # a stopped node is then opened once, and not for each record
-            for record, entry in entries:
-                facts = None if record == entry else reader.facts(record)
-                steps = [step for step in facts.history if entry.hex().startswith(step["short"])] if facts else []
-                if facts and steps:
-                    self._steps += self._take_back(facts, steps[0])
-                self._proposal_count += bool(facts and not steps and facts.target.agency != reader.agency)
+        changed = {facts.record: facts for facts in reader.list_facts(one for one, entry in entries if one != entry)}
+        for facts, entry in ((changed[one], entry) for one, entry in entries if one != entry and one in changed):
+            if steps := [step for step in facts.history if entry.hex().startswith(step["short"])]:
+                self._steps += self._take_back(facts, steps[0])
+            else:
+                self._proposal_count += facts.target.agency != reader.agency
         if edition:
             self._steps = [(record, name, {**fields, EDITION: edition}) for record, name, fields in self._steps]
 
@@ -140,7 +139,7 @@ class UndoPlan:
         for heading, rows in parts.items():
             for notice in list_rows(heading, rows):
                 notify(notice)
-        restored_facts = filter(None, map(reader.facts, self.restored))
+        restored_facts = reader.list_facts(self.restored)
         revived = warn_of_restored_alerts(sum(facts.target.type == "alert" for facts in restored_facts))
         for warning in (*self.describe_kept(), *warn_before_undo(session, reader, self.retracted), *revived):
             notify(warning)

@@ -1,10 +1,10 @@
 """The rules for writing cases: what is still open in one that is closed, and the steps by which one is handed over."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -33,6 +33,9 @@ from protocol.entry import EntryId
 if TYPE_CHECKING:  # reading a whole case takes much code, which few changes need
     from node.app.case_contents.contents import CaseContents
     from node.app.writing.takeover import TakeoverPlan
+    from node.client import Node
+
+_Item = TypeVar("_Item")
 
 
 class CaseRules(Rules):
@@ -59,11 +62,14 @@ class CaseRules(Rules):
             yield from self._check_closing(case)
 
     def _check_closing(self, case: Target) -> Iterator[RuleFinding]:
+        from node.app.case_contents.alerts import find_case_alerts
         from node.app.case_contents.open_items import list_open_items
 
-        contents, doubts = self._read_contents(case)
+        items, doubts = self._read_contents(
+            case, lambda reading, node, contents: list_open_items(contents, find_case_alerts(reading, node, contents))
+        )
         yield from map(RuleFinding, doubts)
-        if items := list_open_items(contents) if contents is not None else ():
+        if items:
             lines = (item.text for item in reversed(items))  # the most pressing stands next to the question
             question = _("These items are still open. Conclude the case anyway?")
             yield RuleFinding(
@@ -97,8 +103,10 @@ class CaseRules(Rules):
     def _list_staying_exhibits(self, case: Target, unit: str) -> Iterator[RuleFinding]:
         from node.app.case_contents.open_items import describe_staying_exhibits
 
-        contents, doubts = self._read_contents(case)
-        if contents is not None and (exhibits := contents.list_exhibits_not_at(unit)):
+        exhibits, doubts = self._read_contents(
+            case, lambda _reading, _node, contents: contents.list_exhibits_not_at(unit)
+        )
+        if exhibits:
             yield RuleFinding(describe_staying_exhibits(exhibits))
         yield from map(RuleFinding, doubts)
 
@@ -204,8 +212,10 @@ class CaseRules(Rules):
             self._cases[case.record] = row
         return self._cases[case.record]
 
-    def _read_contents(self, case: Target) -> "tuple[CaseContents | None, list[Notice]]":
-        """Return what a case contains, unless it is masked, and the reasons to doubt that this is all."""
+    def _read_contents(
+        self, case: Target, select: "Callable[[Session, Node, CaseContents], list[_Item]]"
+    ) -> tuple[list[_Item], list[Notice]]:
+        """Return what `select` finds in a case, unless that is masked, and the reasons to doubt that this is all."""
         from node.app.case_contents.contents import load_case_contents
         from node.app.case_contents.members import is_readable
 
@@ -213,8 +223,8 @@ class CaseRules(Rules):
         reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing
         with open_reading(reading) as node:
             row = send(node, ShowRequest(prefix=case.record.hex(), **reading.purpose()))
-            contents = load_case_contents(reading, node, row) if row is not None and is_readable(row) else None
-        return contents, [*explain_doubts(reading.coverage)]
+            items = select(reading, node, load_case_contents(reading, node, row)) if row and is_readable(row) else []
+        return items, [*explain_doubts(reading.coverage)]
 
     @cached_property
     def _existing_units(self) -> list[str]:

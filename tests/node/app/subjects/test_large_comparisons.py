@@ -1,6 +1,9 @@
-"""A comparison that needs several requests meets the marked alerts of each."""
+"""A comparison of many values meets the same marked and sealed alerts as one of a few."""
 
+import re
 from pathlib import Path
+
+import pytest
 
 from protocol import list_limits
 from tests.support.purposes import set_agreed_purpose
@@ -18,3 +21,16 @@ def test_marked_alerts_of_every_batch_are_found(town, monkeypatch):
     Path("t.csv").write_text("\n".join(("plate", *plates)))
     said = "".join(town.run("import t.csv --type vehicle --yes", "Karimov")[1:])
     assert [plate for plate in plates if f"{plate} is WANTED" in said] == [*plates]
+
+
+@pytest.mark.parametrize("mark", ["", "handling.tlp=AMBER"])
+def test_a_long_table_is_stopped_by_what_only_a_sealed_alert_has_named(town, monkeypatch, mark):
+    monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", 1)
+    fields = f"kind=alert status=actual to=mia-hq instruction=Quiet 'targets[0]=60C446CC' 'targets[1]=60C447CC' {mark}"
+    town.ok(f"add alert {fields} --to mia-hq --yes", "Karimov")
+    town.ok("alert send --to scc-hq --target 60C447CC Stop --yes", "Karimov")
+    set_agreed_purpose(monkeypatch, "case 7" if mark else "")
+    rows = "".join(f"15.03.2025,Buxoro,heroin,5 g,{plate}\n" for plate in ("60C446CC", "60C447CC", "75C938TZ"))
+    Path("t.csv").write_text(f"date,region,drug,amount,plate\n{rows}")
+    said = town.refused("import t.csv --yes", "Karimov")
+    assert re.findall(r"Only a sealed alert has named (\w+)", said) == ["60C446CC"], said

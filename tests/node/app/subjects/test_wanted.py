@@ -59,7 +59,7 @@ def send_random_alerts(client, draw):
     return alerts
 
 
-@pytest.mark.parametrize("seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 30))])
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 30))])
 def test_all_outputs_agree_with_the_list(net, seed, monkeypatch):
     client, draw = net.client("mia"), random.Random(seed)
     alerts = send_random_alerts(client, draw)

@@ -1,14 +1,17 @@
 """The node's kept list of the alerts in force gives what a fresh reading does, and a wanted list is one row."""
 
 import random
+from functools import partial
 
 import pytest
+import trio
 
 import hamkor.testing
 from ledger.search.reviews import MONTH_MS
 from ledger.search.wanted_list import Sought, WantedList
 from node.requests.alerts import kept_list
 from node.requests.alerts.kept_list import KeptWantedList
+from node.requests.feed import reader
 from protocol import list_limits
 from tests.support.feed_node import DAY_MS, FeedNode
 from tests.support.library_network import ALERT, run
@@ -45,9 +48,11 @@ def act_at_random(node, alerts, draw):
             node.now_ms += draw.choice([2 * DAY_MS, 8 * MONTH_MS])
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize(
+    "seed", [0, 1, *(pytest.param(seed, marks=[pytest.mark.slow, pytest.mark.ci]) for seed in range(2, 6))]
+)
 def test_the_kept_list_equals_a_fresh_reading(seed, monkeypatch):
-    monkeypatch.setattr(kept_list, "_UNINDEXED_MAX", 1)
+    monkeypatch.setattr(kept_list, "UNINDEXED_MAX", 1)
     node, draw, sought = FeedNode(), random.Random(seed), [Sought("plate", plate) for plate in PLATES]
     alerts = [node.alert(plate) for plate in PLATES]
     for _step in range(25):
@@ -57,7 +62,7 @@ def test_the_kept_list_equals_a_fresh_reading(seed, monkeypatch):
         assert answers == [node.request("wanted"), node.request("wanted", why="post")]
         node.wanted_list = kept
         in_force = WantedList(alert.wanted for alert in fresh.alerts.values() if alert.wanted)
-        assert {*in_force.list_matches(sought)} <= {*kept.compare(sought)}
+        assert {*in_force.list_matches(sought)} <= {*kept.compare(sought, lambda: None)}
 
 
 def test_an_unchanged_list_is_not_read_again(monkeypatch):
@@ -68,6 +73,31 @@ def test_an_unchanged_list_is_not_read_again(monkeypatch):
     read, list_targets = [], kept_list.list_targets
     monkeypatch.setattr(kept_list, "list_targets", lambda row: read.append(row["id"]) or list_targets(row))
     assert (node.plates(), len(read)) == (PLATES[:2], 1)
+
+
+def test_the_list_is_far_behind_only_when_many_alerts_have_changed(monkeypatch):
+    monkeypatch.setattr(reader, "UNINDEXED_MAX", 3)
+    node, behind = FeedNode(), []
+    for plates in (PLATES[:1], PLATES[1:], []):
+        for plate in plates:
+            node.alert(plate)
+        assert node.index.cursor() == node.ledger.arrival()
+        behind.append(trio.run(reader.is_wanted_list_far_behind, node))
+        trio.run(reader.follow_wanted_list, node)
+    assert (behind, len(node.wanted_list.alerts)) == ([False, True, False], len(PLATES))
+
+
+def test_indexing_a_long_list_gives_way_and_comparing_with_it_builds_nothing_more(monkeypatch):
+    monkeypatch.setattr(kept_list, "UNINDEXED_MAX", 1)
+    node, pauses = FeedNode(), []
+    alerts = [node.alert(plate) for plate in PLATES]
+    node.request("wanted")
+    give_way = partial(pauses.append, "pause")
+    node.wanted_list.compare([], give_way)
+    assert len(pauses) >= len(PLATES)
+    pauses.clear()
+    matches = node.wanted_list.compare([Sought("plate", PLATES[2])], give_way)
+    assert ([match.alert for _value, match in matches if not match.doubt], pauses) == ([alerts[2].hex()], [])
 
 
 def test_a_list_is_one_row_of_a_short_board_apart_from_marked_and_sighted_rows():
