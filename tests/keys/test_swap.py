@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from keys.swap import is_swapped
-from node.cli.commands.admin.status import failure_rows
+from node.requests.status.facts import lines
 
 HEAD = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n"
 
@@ -32,8 +32,8 @@ def test_swap_on_a_plain_disk_is_told(disk: Path, tmp_path: Path) -> None:
     assert not is_swapped(tmp_path / "none"), "a system without swap"
     (tmp_path / "proc/swaps").write_text(HEAD)
     assert not is_swapped(tmp_path)
-    assert [label for label, _text in failure_rows({"swapped": True})] == ["WARNING"]
-    assert failure_rows({"swapped": False}) == []
+    assert [label for label, _text in lines({"swapped": True}, "trouble")] == ["WARNING"]
+    assert list(lines({"swapped": False}, "trouble")) == []
 
 
 def test_encrypted_disks_tell_nothing(disk: Path, tmp_path: Path) -> None:

@@ -10,8 +10,8 @@ from keys.errors import AdmissionError, DamagedError, HamkorError, HomeError, Lo
 from keys.signing import PublicKey
 from keys.translatable import serialize_message, translatable
 from node.api.errors import error_from_value, error_value
-from node.cli.commands.admin.status import failure_rows
 from node.home.health import list_failed_parts
+from node.requests.status.facts import lines
 from node.text.formatting import entry_note
 from node.text.i18n import translate, use
 from protocol.acts import Certify
@@ -116,9 +116,9 @@ def test_why_a_node_is_not_well_is_told_in_the_readers_language() -> None:
     why = LocalError("{path} cannot be read: {strerror}", path="/srv/a", strerror="EIO").told
     rows = decode(encode(list_failed_parts("", why, ["nowhere"])), size_max=1000)
     use("ru")
-    russian = [text for _, text in failure_rows({"unwell": rows})]
+    russian = [text for _, text in lines({"unwell": rows}, "trouble", "unwell")]
     use("en")
-    assert [text for _, text in failure_rows({"unwell": rows})] == [
+    assert [text for _, text in lines({"unwell": rows}, "trouble", "unwell")] == [
         "signing: /srv/a cannot be read: EIO", "peers: nowhere in the settings is not a node address",
     ]  # fmt: skip
     assert russian[1].endswith("nowhere в настройках — не адрес узла")

@@ -20,6 +20,7 @@ def follow_corrected_values(before: Mapping[str, Value], changed: Mapping[str, V
     for value in old - new:
         heir = next(iter(added)) if len(added) == len(old - new) == 1 else ""
         words_of_value = re.compile(rf"(^|; |: ){re.escape(value)}(: [^;\n]*)", re.MULTILINE)
-        kept = rf"\g<1>{heir}\g<2>" if heir and f"{heir}: " not in text else ""
+        escaped_heir = heir.replace("\\", r"\\")
+        kept = rf"\g<1>{escaped_heir}\g<2>" if heir and f"{heir}: " not in text else ""
         text = words_of_value.sub(kept, text).removeprefix("; ")
     return {} if text == after["narrative"] else {"narrative": text or None}

@@ -32,14 +32,6 @@ def verdict_text(checkpoint: CheckpointRow | CheckpointAnswer) -> str:
     return _(_VERDICTS[checkpoint["verdict"]])
 
 
-def status_rows(answer: StatusAnswer) -> list[tuple[str, str]]:
-    """Return the label and text of a summary of the checkpoints, and of each node that disagrees or is late."""
-    if not answer.get("checkpoints"):
-        return []
-    notices = [*agreement(answer), *mismatches(answer), *disagreeing_nodes(answer), *late_nodes(answer)]
-    return [(label, notice.with_advice()) for label, notice in notices]
-
-
 def agreement(answer: StatusAnswer) -> _Lines:
     """Yield a line that says how many other nodes agree with this one."""
     others = _other_nodes(answer)

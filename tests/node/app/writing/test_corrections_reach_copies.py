@@ -18,6 +18,7 @@ OLD, NEW, OTHER = "75B913HA", "75B931HA", "01A777BC"
     ("text", "vehicles", "expected"),
     [
         (f"{OLD}: прицеп", [OTHER, NEW], {"narrative": f"{NEW}: прицеп"}),
+        (f"{OLD}: прицеп", [OTHER, r"75\B931"], {"narrative": r"75\B931: прицеп"}),
         (f"{OLD}: прицеп", [OTHER], {"narrative": None}),
         (f"{OLD}: прицеп; {OTHER}: тягач", [OTHER], {"narrative": f"{OTHER}: тягач"}),
         (f"{OLD}: прицеп; {NEW}: тягач", [OTHER, NEW], {"narrative": f"{NEW}: тягач"}),

@@ -17,7 +17,7 @@ from node.app.network.status import sentence
 from node.requests.core import checkpoints as checkpoint_views
 from node.requests.core.checkpoint_writer import draft_alarms, draft_checkpoint, is_due, last_ms
 from node.requests.core.checkpoints import CheckpointRequests
-from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS, status_rows
+from node.requests.status.checkpoint_lines import BEHIND_MS, HELD_BACK_MS
 from node.requests.status.facts import lines
 from node.system.clock import wall_ms
 from node.text.i18n import use
@@ -46,6 +46,10 @@ def seen(witness: Witness) -> dict[str, Any]:
     witness.compare()
     found: Any = CheckpointRequests(witness.ledger, witness.projection, witness.key.public).status()
     return {row["name"]: row for row in found["nodes"]}
+
+
+def status_rows(answer) -> list[tuple[str, str]]:
+    return [line for kind in ("detail", "trouble", "lag") for line in lines(answer, kind, "checkpoints")]
 
 
 def labels(witness: Witness) -> list[str]:
