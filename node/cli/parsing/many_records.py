@@ -15,6 +15,7 @@ from node.app.core.input_errors import parse_id_prefix
 from node.app.reading.record_ids import resolve_plate_or_phone
 from node.app.reading.typed_ids import typed_id
 from node.cli.terminal.session import TerminalSession
+from node.system.encodings import decoded
 from node.text.i18n import _
 
 if TYPE_CHECKING:
@@ -108,7 +109,9 @@ def _read_ids() -> list[str]:
     if sys.stderr.isatty():  # the person who has piped the ids in is still to confirm the plan
         with open(os.ttyname(sys.stderr.fileno()), "rb") as terminal:  # noqa: PTH123
             os.dup2(terminal.fileno(), sys.stdin.fileno())
-    ids = raw.decode("utf-8-sig", "replace").lower().split()
+    if (text := decoded(raw)) is None:
+        raise UsageError("{file} cannot be read as text or as a table; save it as UTF-8", file="-")
+    ids = text.lower().split()
     if other := next((word for word in ids if not ID_PREFIX.fullmatch(word)), None):
         hint = translatable("hamkor find QUERY --format ids prints only ids")
         raise UsageError("standard input has {word}, which is not an id", word=quoted_line(other), hint=hint)

@@ -47,14 +47,18 @@ def test_an_id_is_never_a_tag(town, seizures):
 
 
 def test_ids_come_from_standard_input(town, seizures, monkeypatch):
-    def feed(text):
-        monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(text.encode("utf-8-sig"))))
+    def feed(text, encoding="utf-8-sig"):
+        monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(text.encode(encoding))))
 
     feed("\r\n".join(seizures))
     assert town.json("tag - janub", *OURS)["changed"] == seizures
+    feed("\r\n".join(seizures), "utf-16")
+    assert town.json("tag - janub", *OURS)["held"] == seizures
+    feed("\0" * 99, "ascii")
+    assert "save it as UTF-8" in town.refused("tag - north", *OURS)
     feed(f"{seizures[0]} seizure")
     assert "which is not an id" in town.refused("tag - north", *OURS)
-    feed("")
+    feed("", "ascii")
     assert town.json("tag - north", *OURS)["ids"] == []
 
 
