@@ -127,6 +127,9 @@ class Personnel:
         self.town.carry("mia-hq", "scc-hq", "imt-4")
 
 
+ABOUT_TODAY = ("author", "custody.alarms")  # such as that an exhibit's holder has no officers left
+
+
 def read_past(town, node, units):
     """Return what a node says of who seized, wrote, answered, acknowledged and holds what, also for these units."""
 
@@ -162,7 +165,7 @@ def read_past(town, node, units):
             row["id"]: [(sides(move), move["doubt"], move.get("taker_holds")) for move in row.get("moves", ())]
             for row in ask("evidence list")["rows"]
         },
-        "export": [{name: cell for name, cell in row.items() if name != "author"} for row in table],
+        "export": [{name: cell for name, cell in row.items() if name not in ABOUT_TODAY} for row in table],
     }
 
 
