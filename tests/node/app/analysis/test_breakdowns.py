@@ -237,3 +237,17 @@ def test_a_table_for_paper_has_nothing_of_a_sealed_seizure(net):
 
 def test_the_name_of_a_group_as_words_is_not_taken_for_the_group(net):
     assert "very words" in run(net, "mia", "stats", "fuel", "tank", "--by", "route")[2]
+
+
+def test_figures_follow_the_tags_that_steps_add_and_remove(net):
+    def count_by_tag():
+        return {row["key"]: row["count"] for row in client.stats(by="tags")}
+
+    client = net.client("mia")
+    seizure = client.add("seizure", SEIZURE | {"tags": ["spring"]}).id
+    client.many([seizure]).tag("convoy")
+    assert count_by_tag() == {"spring": 1, "convoy": 1}
+    client.fix(seizure, {"place": "Boysun"})
+    assert count_by_tag() == {"spring": 1, "convoy": 1}
+    client.many([seizure]).tag(remove=["spring"])
+    assert count_by_tag() == {"convoy": 1}
