@@ -431,7 +431,9 @@ def test_nothing_that_is_said_depends_on_hidden_content(
     case, said = CASES[reason], list[dict[str, Counter[str]]]()
     with Patch.context() as patch:
         patch.setenv("HOME", str(tmp_path))
-        other_world = World(tmp_path, *WORLDS[case.world], disguise=DISGUISE)
+        # A marked alert is always compared, so an answer does say whether it wants the plate.
+        kept = {f"targets={DISGUISE[PLATE]}": f"targets={PLATE}"} if reason == "marked" else {}
+        other_world = World(tmp_path, *WORLDS[case.world], disguise=DISGUISE | kept)
     for world in (world_of(case.world), other_world):
         said.append({})
         for front_end, ask in FRONT_ENDS.items():

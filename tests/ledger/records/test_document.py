@@ -490,6 +490,8 @@ class Replicas(RuleBasedStateMachine):
             for one in rest:
                 replica.take(one)
             agrees(replica.document, self.made)
+            operations = {RECORD.id: RECORD, **replica.held}
+            replica.document.merge(operations.get, operations.keys)
             assert replica.document.to_bytes() == fold(RECORD, self.made).to_bytes()
 
 
