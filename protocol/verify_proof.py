@@ -1274,7 +1274,7 @@ def main(arguments: list[str]) -> int:
         return 2
     except Refused as refused:
         reason = str(refused)
-        verdict = {"verdict": "refused", "reason": reason}
+        verdict: dict[str, Any] = {"verdict": "refused", "reason": reason}
         status = 2 if reason in ("form", "charter") else 1
         text = f"REFUSED ({reason}): nothing in this file may be relied on"
     else:

@@ -17,12 +17,12 @@ import tempfile
 import time
 from collections.abc import Generator
 from contextlib import chdir
-from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, Phase, settings
 
+import node.transport.ecdsa  # noqa: F401  # before any test imports libp2p
 from keys import unlocked_key
 from node.cli.terminal.startup import use_terminal
 from node.system import clock
@@ -62,7 +62,6 @@ settings.register_profile("random", deadline=None, suppress_health_check=[Health
 settings.register_profile("seeded", settings.get_profile("random"), derandomize=True)
 settings.register_profile("unshrunk", settings.get_profile("seeded"), phases=[Phase.explicit, Phase.generate])
 settings.load_profile("seeded")
-collect_ignore_glob = [] if find_spec("fastecdsa") else ["node/transport/test_*.py"]  # they import all of libp2p
 
 
 def pytest_collection_finish() -> None:

@@ -140,7 +140,8 @@ class _Chain:
 
     def _describe_give(self, handover: ExhibitHandover) -> Row:
         give, state = handover.give, self._state
-        row = self._make_row(give) | {
+        row: Row = {
+            **self._make_row(give),
             "gap": self._signers.find_gap(give, give),
             "doubt": state.possession.doubts.get(give.id, ""),
             "is_order_open": give.id in state.open_ids,
@@ -180,7 +181,8 @@ class _Chain:
             self._state.possession.reclaimed.get(give.id),
             *handover.called_off,
         )
-        row = self._make_row(answer) | {
+        row: Row = {
+            **self._make_row(answer),
             "give": give.id.hex(),
             "gap": self._signers.find_gap(answer, give),
             "is_return": give.id in self._returns,

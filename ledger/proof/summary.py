@@ -271,9 +271,13 @@ def _describe_erasures(acts: ProofActs, verdict: Verdict) -> list[Value]:
     """Return a row for each erasure in order of time, with its author and reason; empty if nothing was erased."""
     erasures = [(proved, proved.erasure) for proved in verdict.entries if proved.erasure is not None]
     return [
-        _describe_entry(acts, proved.entry)
-        | {"ground": erasure.ground, "reason": erasure.reason, "agencies": list(proved.agencies)}
-        | {"is_attested": verdict.is_attested(proved)}
+        {
+            **_describe_entry(acts, proved.entry),
+            "ground": erasure.ground,
+            "reason": erasure.reason,
+            "agencies": list(proved.agencies),
+            "is_attested": verdict.is_attested(proved),
+        }
         for proved, erasure in sorted(erasures, key=lambda pair: (pair[0].entry.time_ms, pair[0].entry.id))
     ]
 
@@ -338,7 +342,8 @@ def _describe_step(
     `replaced` has a tuple (slot, new value, replaced values) for each change.
     """
     changed: list[Value] = [_describe_change(slot, value, old_values) for slot, value, old_values in replaced]
-    view = _describe_key(acts, op.author) | {
+    view: dict[str, Value] = {
+        **_describe_key(acts, op.author),
         "id": op.id.hex(),
         "time_ms": op.time_ms,
         "step": op.step,

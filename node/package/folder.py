@@ -15,7 +15,7 @@ from typing import Final
 from node.package.share import write_share
 from node.package.version import build_version
 
-PYTHONS: Final = ("3.11", "3.12", "3.13", "3.14")  # of Debian 12, Ubuntu 24.04, Debian 13 and Ubuntu 26.04
+PYTHONS: Final = ("3.11", "3.12", "3.13", "3.14", "3.15")  # from that of Debian 12 to the latest
 GLIBC_MINOR: Final = 28  # no wheel may need a newer glibc than 2.28
 RUN_LOCK: Final = "requirements-run.lock"
 _FLOORS: Final = ("keys", "protocol", "ledger", "node", "sim")

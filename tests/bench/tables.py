@@ -93,7 +93,7 @@ def export(bench: Bench) -> None:
 
 def _library_s(source: Path, target: Path) -> float:
     """Return the processor time in which XlsxWriter writes the cells of a workbook, which are in memory, again."""
-    rows = CalamineWorkbook.from_path(source).get_sheet_by_index(0).to_python()
+    rows = CalamineWorkbook.from_path(source).get_sheet_by_index(0, load_merged_cells=False).to_python()
     cells = [(line, column, cell) for line, row in enumerate(rows) for column, cell in enumerate(row) if cell != ""]
     start_s = time.process_time()
     with xlsxwriter.Workbook(target, {"constant_memory": True, "default_date_format": "yyyy-mm-dd hh:mm"}) as book:

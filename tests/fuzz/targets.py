@@ -9,6 +9,7 @@ mended: no fuzzer finds a SHA-256 by trying.
 """
 
 import atexit
+import ctypes
 import os
 import tempfile
 from collections.abc import Callable, Coroutine
@@ -453,7 +454,7 @@ def _awaited(waiting: Coroutine[Any, Any, Request | None]) -> Request | None:
 
 @cache
 def _descriptor() -> int:
-    descriptor = os.memfd_create("fuzz")
+    descriptor = ctypes.CDLL(None).memfd_create(b"fuzz", 1)
     os.fchmod(descriptor, 0o600)
     return descriptor
 

@@ -495,7 +495,7 @@ def contentless_requests(view):
 
 
 def _read_workbook(path):
-    return CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0).to_python()
+    return CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0, load_merged_cells=False).to_python()
 
 
 def check_jsonl(outputs, text):

@@ -289,7 +289,9 @@ def _read_file(path):
         return re.sub(r"<(script|style).*?</\1>", "", path.read_text("utf-8-sig"), flags=re.DOTALL)
     with path.open("rb") as stream:
         workbook = CalamineWorkbook.from_filelike(stream)
-        return str([workbook.get_sheet_by_name(name).to_python() for name in workbook.sheet_names])
+        return str(
+            [workbook.get_sheet_by_name(name, load_merged_cells=False).to_python() for name in workbook.sheet_names]
+        )
 
 
 def _normalise(value):

@@ -156,7 +156,9 @@ def read_csv(path):
 
 def read_workbook(path):
     with path.open("rb") as stream:
-        return read_cells(CalamineWorkbook.from_filelike(stream).get_sheet_by_index(0).to_python())
+        return read_cells(
+            CalamineWorkbook.from_filelike(stream).get_sheet_by_index(0, load_merged_cells=False).to_python()
+        )
 
 
 def read_jsonl(path):

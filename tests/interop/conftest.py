@@ -15,8 +15,8 @@ def nodejs() -> None:
     if which("node") is None or which("npm") is None:
         pytest.skip("node and npm are not installed")
     version = subprocess.run(["node", "--version"], capture_output=True, text=True, check=True).stdout.strip()
-    if int(version.removeprefix("v").split(".")[0]) < 20:
-        pytest.skip(f"node 20 or newer is needed, this is {version}")
+    if int(version.removeprefix("v").split(".")[0]) < 26:
+        pytest.skip(f"node 26 or newer is needed, this is {version}")
     if not (HERE / "node_modules" / "@noble").is_dir():
         words = ["npm", "ci", "--no-audit", "--no-fund"]
         done = subprocess.run(words, cwd=HERE, capture_output=True, text=True, check=False)

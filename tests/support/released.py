@@ -38,7 +38,6 @@ def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
 
     To run it: this Python, `-m node.cli`, with that folder as working directory or alone on PYTHONPATH.
     """
-    pytest.importorskip("fastecdsa", reason="released programs need fastecdsa, which is installed on x86-64 only")
     if folder.name.startswith("popen-gw"):  # xdist's workers share it, because compiling it takes seconds
         folder = folder.parent
     program = folder / f"released-{commit}"

@@ -1,7 +1,6 @@
 """Finds the units or agencies that a person means by "customs", «таможня» or "imt 5", without asking."""
 
 from collections.abc import Iterable, Mapping
-from os.path import commonprefix
 from typing import Final
 
 from ledger.authority.units import owner_of
@@ -64,5 +63,6 @@ def _is_among(word: str, candidates: Iterable[str]) -> bool:
 
 
 def _share_a_stem(word: str, other: str) -> bool:
-    stem_length = len(commonprefix([word, other]))  # noqa: RUF071
-    return stem_length >= max(_STEM_LETTERS, min(len(word), len(other)) - _ENDING_LETTERS)
+    shorter = min(len(word), len(other))
+    stem_length = max(_STEM_LETTERS, shorter - _ENDING_LETTERS)
+    return shorter >= stem_length and word[:stem_length] == other[:stem_length]

@@ -20,6 +20,8 @@ _FREE_BYTES_MIN: Final = 64 * 1024  # with less free disk space, SQLite fails in
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _LOG_BYTES_MAX: Final = 8 * 1024 * 1024  # that the write-ahead log keeps once it is copied into the file
 _File: TypeAlias = tuple[int, int] | None
+# Garbage collection must not close a connection before the unfinished query that has borrowed it.
+_BORROWED: Final[set[sqlite3.Connection]] = set()
 
 
 def check_sqlite_version() -> None:
@@ -44,7 +46,7 @@ class IndexFile:
         self._path = path
         self._idle: list[tuple[_File, sqlite3.Connection]] = []  # idle connections, each with the file that it has open
         self.before_query: Callable[[], None] = lambda: None  # a running node lets slow requests pause there
-        finalize(self, _close_all, self._idle)
+        self._closer = finalize(self, _close_all, self._idle)
 
     def close(self) -> None:
         """Close the idle connections."""
@@ -60,6 +62,7 @@ class IndexFile:
         try:
             file = self._identify_file()
             db = self._take_connection(file)
+            _BORROWED.add(db)
             try:
                 yield db
             except GeneratorExit:  # the caller of a query that yields has read enough; nothing has failed
@@ -68,6 +71,8 @@ class IndexFile:
             except BaseException:
                 db.close()
                 raise
+            finally:
+                _BORROWED.discard(db)
             self._give_back(file, db)
         except sqlite3.Error as error:
             raise problem(self._path, error) from None
@@ -94,6 +99,7 @@ class IndexFile:
             db.in_transaction
             or file != self._identify_file()
             or len(self._idle) >= _IDLE_MAX
+            or not self._closer.alive
             or isinstance(db, _ReadOnlyConnection)
         ):
             db.close()

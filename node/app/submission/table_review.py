@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from keys.errors import UsageError
+from keys.files import file_in_memory
 from node.app.core.session import Session
 from node.app.forms.parse_values import UNITS
 from node.app.submission.table_questions import QuestionCollector, TableQuestion
@@ -21,7 +22,6 @@ from node.app.tables.importing.preview import FieldPreview, ImportPreview
 from node.app.tables.importing.preview_text import guess_notice, list_table_risks, warning_notices
 from node.app.tables.importing.wanted_import import complete_address, read_address, without_address
 from node.app.tables.propose_map import Guess
-from node.app.tables.sheet import in_memory
 from node.text.notices import Notice
 from node.text.prompter import prompting
 from protocol import list_limits
@@ -110,7 +110,7 @@ def _preview_with_answers(
     session: Session, table: DroppedTable, *, compares: bool
 ) -> tuple[ImportPreview, list[TableQuestion]]:
     """Return the preview, and its questions: all that are answered, and the first of the others."""
-    with in_memory(table.content) as path:
+    with file_in_memory(table.content) as path:
         with prompting(collector := QuestionCollector(table.answers)):
             preview = preview_import(session, path, table.name, table.options, compares=compares, asks=True)
         session.memory.choices.clear()  # some of them nobody has made
@@ -193,7 +193,7 @@ def sign_table(
         raise UsageError("Answer the questions in the table first.")
     preview = review.preview
     session.accepted_warnings.update(_list_risks(preview))
-    with in_memory(table.content) as path:
+    with file_in_memory(table.content) as path:
         result = import_records(
             session, path, table.name, replace(_settled_options(table, review), shown_plan=shown_plan)
         )
@@ -206,7 +206,7 @@ def sign_table(
 def save_refused(session: Session, table: DroppedTable, review: TableReview, target: Path) -> None:
     """Write the refused rows with their reasons to a table that can be fixed and imported. Nothing is signed."""
     options = replace(_settled_options(table, review), dry_run=True, refused=target)
-    with in_memory(table.content) as path:
+    with file_in_memory(table.content) as path:
         import_records(session, path, table.name, options)
 
 

@@ -154,7 +154,7 @@ class _Workbook:
     def _load_sheet(self, name: str) -> "CalamineSheet":
         if self.scan.shared_text_bytes * self.layout(name).value_count > _MEMORY_BYTES // 2:
             self._try_loading(self.sheet_indexes[name])
-        return self._whole_book().get_sheet_by_index(self.sheet_indexes[name])
+        return self._whole_book().get_sheet_by_index(self.sheet_indexes[name], load_merged_cells=False)
 
     def _whole_book(self) -> "CalamineWorkbook":
         from python_calamine import CalamineWorkbook

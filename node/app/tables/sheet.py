@@ -10,7 +10,6 @@ import os
 import re
 from collections import Counter, deque
 from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import islice, starmap
 from pathlib import Path
@@ -124,15 +123,6 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
             why = translatable("line {line} has a zero byte, so this is not a text file", line=line)
         raise UsageError("{file} cannot be read as CSV: {why}", file=name, why=why)
     return Sheet(path, name, detected, separator or _detect_separator(path, detected))
-
-
-@contextmanager
-def in_memory(content: bytes) -> Iterator[Path]:
-    """Yield the path of a file with this content, which is on no disk."""
-    with os.fdopen(os.memfd_create("table"), "wb") as file:
-        file.write(content)
-        file.flush()
-        yield Path(f"/proc/self/fd/{file.fileno()}")
 
 
 def _html_sheet(path: Path, name: str, encoding: str, start: bytes) -> Sheet:

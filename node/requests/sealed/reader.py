@@ -508,11 +508,8 @@ class SealedReader:
     def status(self) -> dict[str, Value]:
         """Return the sealed part of a node's status: readable records by type ("types"), and who lacks keys."""
         counts: dict[str, Value] = dict(self._index.counts()) if self._index is not None else {}
-        return (
-            self.answer(None)
-            | {"types": counts, "lacking": self.lacking(), "review_due": self.count_due()}
-            | self.key_warnings(self._me)
-        )
+        figures: dict[str, Value] = {"types": counts, "lacking": self.lacking(), "review_due": self.count_due()}
+        return self.answer(None) | figures | self.key_warnings(self._me)
 
     def count_due(self) -> int:
         """Return how many decrypted records of the key's own agency are due for review."""

@@ -113,9 +113,10 @@ def analysis(call: PageCall) -> Response:
     rows = cut_list(table.rows, list_limits.REPORT_ROWS if is_whole else list_limits.PAGE_GROUPS)
     named_rows = [row for row in table.rows if row.key not in (NO_VALUE, CLOSED)]
     risen = [row for row in named_rows if table.before is not None and table.change(row.key) > 0]
+    chosen["groupings"] = dict.fromkeys([*GROUPINGS, *stats.answer["own_fields"]])
     return call.screen(
         "analysis",
-        **chosen | {"groupings": dict.fromkeys([*GROUPINGS, *stats.answer["own_fields"]])},
+        **chosen,
         table=table,
         rows=rows,
         columns=cut_list(table.columns, list_limits.PAGE_GROUP_COLUMNS),

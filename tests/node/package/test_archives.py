@@ -58,7 +58,7 @@ def test_same_folder_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.Mo
         built.append({file.name: file.read_bytes() for file in files})
     assert built[0] == built[1]
     depends = subprocess.check_output(["dpkg-deb", "-f", tmp_path / "one/hamkor_1.2.3_amd64.deb", "Depends"], text=True)
-    assert "python3 (>= 3.11), python3 (<< 3.15)" in depends
+    assert "python3 (>= 3.11), python3 (<< 3.16)" in depends
 
 
 @pytest.mark.slow

@@ -100,7 +100,9 @@ def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> 
     assert rows["Total"] == rows["oct"] == ["2", "1111.25", "40", "1", "500", "0", "122"]
     assert rows["opium"] == ["0", "0", "0", "1", "500", "0", "-100"]
     window.send(f"/picture/export?{MARCH}", {"format": "xlsx"})
-    sheet = CalamineWorkbook.from_path(path.with_suffix(".xlsx")).get_sheet_by_index(0).to_python()
+    sheet = (
+        CalamineWorkbook.from_path(path.with_suffix(".xlsx")).get_sheet_by_index(0, load_merged_cells=False).to_python()
+    )
     assert ["Total", 2, 1111.25, 40, 1, 500, 0, 122] in sheet
     paper = text_of(window.get(f"/picture/report?{MARCH}"))
     assert "for comparison: from 1 February 2024 to 29 February 2024" in paper

@@ -20,7 +20,7 @@ def main(descriptor: int, sheet_index: int, memory_bytes: int) -> None:
     resource.setrlimit(resource.RLIMIT_AS, (limit, limit))
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     with os.fdopen(descriptor, "rb") as file, suppress(CalamineError):  # the import reports such an error itself
-        CalamineWorkbook.from_filelike(file).get_sheet_by_index(sheet_index)
+        CalamineWorkbook.from_filelike(file).get_sheet_by_index(sheet_index, load_merged_cells=False)
 
 
 if __name__ == "__main__":

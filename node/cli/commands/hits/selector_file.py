@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from keys.errors import UsageError
+from keys.files import file_in_memory
 from ledger.hits.forms import find_numbers, forms_of, read_selectors
 from node.app.core.file_input import read_file
 from node.app.forms.normalize import fit
@@ -20,7 +21,7 @@ from node.app.tables.importing.json_rows import as_sheet, is_json
 from node.app.tables.rows.header_finder import matching_columns
 from node.app.tables.rows.row_fields import cell_at, split_codes
 from node.app.tables.rows.row_words import has_digit
-from node.app.tables.sheet import Row, Sheet, in_memory, is_workbook
+from node.app.tables.sheet import Row, Sheet, is_workbook
 from node.app.tables.table_rows import Table, unclear_header_problem
 from node.cli.terminal.output import note
 from node.system.clock import wall_ms
@@ -43,7 +44,7 @@ _Targets = list[list[int]]  # for each target in a row: the columns whose cells 
 def read_selector_file(path: Path, column: str | None, sheet_name: str | None = None) -> list[Selector]:
     """Return the selectors in the rows of data. Raises UsageError naming the first row that has none."""
     raw = read_file(path, _BYTES_MAX, "a list") if path != Path("-") else sys.stdin.buffer.read(_BYTES_MAX + 1)
-    with in_memory(raw) as copy:
+    with file_in_memory(raw) as copy:
         if len(raw) <= _BYTES_MAX and not is_workbook(copy) and encoding_of([raw]) is None:
             raise UsageError("{file} cannot be read as text or as a table; save it as UTF-8", file=path)
         sheet = as_sheet(copy, str(path)) if is_json(copy) else open_sheet(copy, str(path), None, sheet_name)

@@ -1,11 +1,13 @@
 """The search index refuses an SQLite that lacks what its tables need, and reuses its connections."""
 
+import gc
 import sqlite3
 from pathlib import Path
 
 import pytest
 
 from keys.errors import LocalError
+from ledger.search.sqlite.connections import IndexFile
 from ledger.search.sqlite.projection import Projection
 from tests.support.indexed_ledger import Book, follow, ledger_with
 
@@ -31,3 +33,19 @@ def test_a_query_that_is_not_read_to_its_end_gives_its_connection_back(tmp_path:
     assert next(index.documents(ledger, records))[0] == "intel"
     with index.connection() as second:
         assert second is first
+
+
+def test_unfinished_query_in_a_cycle_of_garbage_ends_without_an_error(tmp_path, monkeypatch):
+    def query(index):
+        with index.connection():
+            yield
+
+    index, errors = IndexFile(tmp_path / "search.db"), []
+    monkeypatch.setattr("sys.unraisablehook", lambda failure: errors.append(str(failure.exc_value)))
+    list(query(index))  # so that the connection is older than the query, and is finalized first
+    cycle = [query(index)]
+    next(cycle[0])
+    cycle.append(cycle)
+    del cycle, index
+    gc.collect()
+    assert errors == []

@@ -241,16 +241,21 @@ def test_index_is_rebuilt_before_it_has_been_merged_too_often(archive, monkeypat
         assert archive.index.rebuilds == rebuilds
 
 
+def list_open_files():
+    return {path.readlink() for path in Path("/proc/self/fd").iterdir() if path.exists()}
+
+
 @pytest.mark.parametrize("is_own_process", [True, False])
 def test_temporary_files_stay_in_the_folder_of_the_index_or_in_memory(archive, monkeypatch, is_own_process):
     monkeypatch.setattr("ledger.search.sqlite.process._is_own", is_own_process)
     archive.index.close()
     with archive.index.connection() as db:
+        before = list_open_files()
         db.execute("CREATE TEMP TABLE large AS SELECT zeroblob(5e6)")
-        opened = [path.readlink() for path in Path("/proc/self/fd").iterdir() if path.exists()]
+        opened = list_open_files() - before
         db.execute("DROP TABLE large")
         db.execute("PRAGMA temp_store_directory = ''")
-    folders = {path.parent for path in opened if path.name.startswith("etilqs")}
+    folders = {path.parent for path in opened if path.name.startswith(("etilqs", "#"))}  # "#": it never had a name
     assert folders == ({archive.folder} if is_own_process else set())
 
 

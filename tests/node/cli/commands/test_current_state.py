@@ -63,7 +63,9 @@ def export(office: Office, path: Path, format_: str, *words: str, by: int | None
     """Export records, and return the rows of the file."""
     office.ok(0, "export", path, *words, "--format", format_, "--allow=without-marked", by=by)
     if path.suffix == ".xlsx":
-        header, *lines = CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0).to_python()
+        header, *lines = (
+            CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0, load_merged_cells=False).to_python()
+        )
         return [dict(zip(map(str, header), line, strict=True)) for line in lines]
     text = path.read_text("utf-8-sig")
     if format_ == "geojson":

@@ -184,4 +184,9 @@ def test_rows_for_i2_have_ids_that_are_no_numbers_and_come_as_a_workbook(tmp_pat
     rows = list(csv.reader(text.getvalue().decode("utf-8-sig").splitlines()))
     assert (rows[1][1], rows[1][8]) == ("+998901234567", "2101406e90a")
     write_i2(iter([row]), book, tmp_path, is_workbook=True)
-    assert CalamineWorkbook.from_filelike(io.BytesIO(book.getvalue())).get_sheet_by_index(0).to_python() == rows
+    assert (
+        CalamineWorkbook.from_filelike(io.BytesIO(book.getvalue()))
+        .get_sheet_by_index(0, load_merged_cells=False)
+        .to_python()
+        == rows
+    )

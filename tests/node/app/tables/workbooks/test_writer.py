@@ -36,7 +36,7 @@ def test_text_that_looks_like_markup_or_an_escape_is_read_back_unchanged(tmp_pat
     write(out, tmp_path, [texts])
     fromstring(parts_of(out)["xl/worksheets/sheet1.xml"])  # it must be well-formed
     out.seek(0)
-    assert CalamineWorkbook.from_filelike(out).get_sheet_by_index(0).to_python() == [texts]
+    assert CalamineWorkbook.from_filelike(out).get_sheet_by_index(0, load_merged_cells=False).to_python() == [texts]
 
 
 @pytest.mark.parametrize("row", [["a" * 32_768], ["😀" * 16_384], ["a"] * 16_385], ids=["long", "astral", "wide"])
