@@ -38,13 +38,25 @@ class Words(argparse.Action):
         setattr(namespace, self.dest, " ".join(words))
 
 
+class _Formatter(argparse.HelpFormatter):
+    """Takes an option's help as plain text. A label such as "Purity, %" is no format string."""
+
+    def _get_help_string(self, action: argparse.Action) -> str:
+        return (action.help or "").replace("%", "%%")
+
+
+class UnwrappedFormatter(_Formatter, argparse.RawDescriptionHelpFormatter):
+    """Also leaves the lines of the description and the example as they are."""
+
+
 class Parser(argparse.ArgumentParser):
     """A parser whose errors are one sentence that points to the help, and which accepts no abbreviated options."""
 
     unknown_subcommand_message = ""  # if set, it replaces argparse's "invalid choice"
 
     def __init__(self, **settings: Any) -> None:
-        super().__init__(**{"allow_abbrev": False, **settings})
+        super().__init__(**{"allow_abbrev": False, "formatter_class": _Formatter, **settings})
+        self.color = self.suggest_on_error = False  # newer Pythons would colour the help, and guess at commands
 
     def print_help(self, file: Any = None) -> None:
         """Print the help, wrapped to the terminal: argparse's formatter leaves descriptions unwrapped."""
@@ -109,7 +121,7 @@ def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = Tr
 
     example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
     parser.epilog = _("example: {command}").format(command=example)
-    parser.formatter_class = argparse.RawDescriptionHelpFormatter
+    parser.formatter_class = UnwrappedFormatter
     parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--lang", choices=LANGUAGES, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--explain", action="store_true", default=argparse.SUPPRESS, help=argparse.SUPPRESS)

@@ -14,7 +14,7 @@ from node.cli.parsing import table
 from node.cli.parsing.table import EXTRAS
 from node.cli.toplevel.errors import near
 from node.cli.toplevel.parser import build_parser, command_in, names_of, parse
-from node.text.i18n import LANGUAGES
+from node.text.i18n import LANGUAGES, use
 from tests.support.command_table import leaves
 from tests.support.paths import ROOT
 
@@ -44,6 +44,15 @@ def test_issue_commands_are_all_there() -> None:
     wanted += "|alert cancel|hit|hits|desk"
     wanted += "|backup|restore|metrics|version|changes|wanted|officer passphrase|agency passphrase"
     assert {f"hamkor {name.strip()}" for name in wanted.split("|")} == set(COMMANDS)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_help_is_plain_text_in_every_language(language: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("FORCE_COLOR", "1")
+    use(language)
+    text = "".join(parser.format_help() for _name, parser in leaves(build_parser()))
+    use("en")
+    assert ("\x1b" in text, "%%" in text) == (False, False)
 
 
 @pytest.mark.parametrize("name", COMMANDS)
