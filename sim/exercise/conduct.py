@@ -154,7 +154,7 @@ class Conductor:
                 written = self._write(move.officer, fields, "add", move.type)
             case "amend":
                 words = [f"{name}:={json.dumps(value, ensure_ascii=False)}" for name, value in fields.items()]
-                written = self.network.write(move.officer, "amend", on, *words)
+                written = self.network.write(move.officer, "fix", on, *words, "--why", "exercise", "--yes")
             case "same":
                 written = self.network.write(move.officer, "same", on, self.ids[move.other])
             case "revoke":
