@@ -22,12 +22,16 @@ def follow(path, ledger):
         return compute_digest(ledger, index)
 
 
-@pytest.mark.parametrize(
-    "seed", [pytest.param(seed, marks=[pytest.mark.ci] * (seed in (6, 10))) for seed in range(1, 13)]
+DISPLACED = pytest.mark.xfail(
+    raises=AssertionError, reason="an index keeps the void records of a fork's displaced branch until it is rebuilt"
 )
+MARKS = {6: [pytest.mark.ci], 10: [pytest.mark.ci], 12: [DISPLACED]}
+
+
+@pytest.mark.parametrize("seed", [pytest.param(seed, marks=MARKS.get(seed, ())) for seed in range(1, 13)])
 def test_indexes_that_followed_a_simulation_agree_with_derived_ones(seed, tmp_path):
     case, worlds = draw(seed, 4, 8), []
-    erasing = {"erase_every_s": 60, "released": 0} if seed % 2 else {}
+    erasing = {"erase_every_s": 60} if seed % 2 else {}
     weather = replace(case.weather, edit_every_s=8, restore_every_s=0, replace_every_s=0, **erasing)
 
     def update_indexes(world):

@@ -37,5 +37,5 @@ def expect_failure(play: Callable[[int], None], seed: int, seeds: Iterable[int])
 def _list_functions(code: CodeType) -> Iterator[CodeType]:
     """Yield the functions and methods that a module defines."""
     for inner in code.co_consts:
-        if isinstance(inner, CodeType):
+        if isinstance(inner, CodeType) and inner.co_name != "__annotate__":
             yield from [inner] if inner.co_flags & CO_OPTIMIZED else _list_functions(inner)

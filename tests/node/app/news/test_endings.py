@@ -466,8 +466,8 @@ def test_change_that_an_end_has_crossed_is_listed_until_somebody_decides(
 ):
     if protection.startswith("--to"):  # or a retraction hides the alert at the other agency's node
         ours, theirs = (line + " --keep-text" * line.startswith("retract") for line in (ours, theirs))
-    elif protection and decision == CANCEL:  # only with a purpose is it seen that the update wants nothing else
-        decision += " --why check"
+    elif protection and decision == CANCEL:  # without a purpose, it is not seen what a marked update wants
+        decision += " --allow not-wanted"
     alert = act_on_one_alert(town, ours, theirs, protection=protection)
     assert list_kinds(town) == list_kinds(town, "Yusupov", "imt-4") == [kind]
     town.ok(decision.format(alert), "Karimov")

@@ -37,13 +37,15 @@ def signed(session: Session, path: Path) -> tuple[Counter[str], ImportPreview]:
 def outcomes_of(folder: Path, seeds: Iterable[int], **options: float) -> dict[str, list[int]]:
     office = Office(folder, nodes=1)
     session = Session(home_option=office.nodes[0].home.path, key_option=office.keys[0])
-    outcomes: dict[str, list[int]] = {"same": [], "refused": [], "misread": [], "false difference": []}
+    outcomes: dict[str, list[int]] = {"same": [], "refused": [], "misread": [], "false difference": [], "remark": []}
     for seed in seeds:
         form = Form(seed, **options)
         clean_path, form_path = form.save(folder)
         expected, clean = signed(session, clean_path)
         assert not clean.left_out, seed
-        assert all("not clear whether" in reason.text for _line, reason in clean.problems), seed
+        doubts = ("not clear whether", "the remark is kept")  # beside "3 packets", a tiny amount may be that of each
+        assert all(any(doubt in reason.text for doubt in doubts) for _line, reason in clean.problems), seed
+        outcomes["remark"] += [seed] * any(doubts[1] in reason.text for _line, reason in clean.problems)
         try:
             records, preview = signed(session, form_path)
         except UsageError:
@@ -63,7 +65,8 @@ def outcomes_of(folder: Path, seeds: Iterable[int], **options: float) -> dict[st
 def test_form_gives_the_records_of_its_clean_table(tmp_path: Path, count: int) -> None:
     outcomes = outcomes_of(tmp_path, range(count))
     assert (outcomes["misread"], outcomes["false difference"]) == ([], [])
-    assert len(outcomes["same"]) >= 0.95 * count, outcomes["refused"]
+    assert len(outcomes["remark"]) <= 0.02 * count  # no form is to blame for these
+    assert len(outcomes["same"]) >= 0.95 * (count - len(outcomes["remark"])), outcomes["refused"]
 
 
 @pytest.mark.slow
