@@ -3,13 +3,16 @@
 import json
 import random
 from collections import defaultdict
+from datetime import date
 from decimal import Decimal
 
 import pytest
 
 import hamkor
 from ledger.search.language.text_groups import find_meaning
+from node.app.analysis.analysis_tables import list_tables
 from node.app.analysis.breakdown import load_counted_items
+from node.app.analysis.periods import Period
 from node.app.reading.reader import open_reading
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 
@@ -251,3 +254,37 @@ def test_figures_follow_the_tags_that_steps_add_and_remove(net):
     assert count_by_tag() == {"spring": 1, "convoy": 1}
     client.many([seizure]).tag(remove=["spring"])
     assert count_by_tag() == {"convoy": 1}
+
+
+def test_each_item_is_grouped_by_its_own_form(net):
+    items = [*SEIZURE["items"], {"substance": "opium", "form": "liquid", "amount": "40", "unit": "g"}]
+    (client := net.client("mia")).add("seizure", SEIZURE | {"items": items})
+    assert {row["key"]: row["mass_g"] for row in client.stats(by="form")} == {"powder": 3200, "liquid": 40}
+
+
+@pytest.mark.parametrize(
+    ("period", "before", "after"),
+    [
+        ("2026-04-01 2026-06-30", "2026-01-01 2026-03-31", "2026-07-01 2026-09-30"),
+        ("2026-02-01 2026-07-31", "2025-08-01 2026-01-31", "2026-08-01 2027-01-31"),
+        ("2026-03-01 2026-03-10", "2026-02-19 2026-02-28", "2026-03-11 2026-03-20"),
+    ],
+)
+def test_neighbouring_periods_have_as_many_months_or_days(period, before, after):
+    period, before, after = (Period.between(*map(date.fromisoformat, days.split())) for days in (period, before, after))
+    assert (period.before(), period.after()) == (before, after)
+
+
+def test_saved_comparison_has_the_period_before_and_the_change(net):
+    client = net.client("mia")
+    for day in ("2026-02-10", "2026-03-14", "2026-03-20"):
+        client.add("seizure", SEIZURE | {"seized_at": f"{day} 10:00", "vehicles": None, "route": "Denov"})
+    with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
+        table = load_counted_items(session, node, "2026-03", ("route",), compares=True).tabulate(for_paper=True)
+    [[_titles, *lines]] = list_tables(table, int, "g")
+    assert lines == [["Denov", 2, 6400, 1, 3200, 1], ["Total", 2, 6400, 1, 3200, 1]]
+
+
+def test_only_plates_phones_and_persons_are_ranked(net):
+    with pytest.raises(hamkor.Error, match="route: not known"):
+        net.client("mia").connections("route")

@@ -378,3 +378,14 @@ def test_a_similar_spelling_is_not_changed(town):
     assert found(town, "Abdurahmonov") == {exact, alike}
     _status, out, plan = town.run("tag --where Abdurahmonov north --expect 2 --json", *OURS)
     assert (json.loads(out)["changed"], "only a similar spelling matches: 1" in plan) == ([exact], True)
+
+
+def test_a_program_declines_many_proposals(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"fix {' '.join(seizures)} place=Boysun --yes", *THEIRS)
+    town.carry("scc-hq", "mia-hq")
+    client = hamkor.Client("mia-hq", key="Karimov.key", passphrase=PASSPHRASE)
+    assert all(show(town, id_)["proposals"] for id_ in seizures)
+    assert client.many(seizures).decline("it was Denov").refused == {}
+    records = [show(town, id_) for id_ in seizures]
+    assert [(record["fields"]["place"], record["proposals"]) for record in records] == [("Denov", [])] * 3
