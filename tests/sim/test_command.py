@@ -92,11 +92,12 @@ def test_process_that_hangs_is_ended_and_the_others_go_on() -> None:
 @pytest.mark.slow
 @pytest.mark.ci
 def test_leaving_early_ends_the_processes() -> None:
+    of_other_tests = set(active_children())
     running = many([draw(seed, 2, 1) for seed in range(3, 40)], 2, 100, hangs_at_2)
     assert next(running).violations == []
-    assert len(active_children()) == 2
+    assert len(set(active_children()) - of_other_tests) == 2
     running.close()
-    assert active_children() == []
+    assert set(active_children()) <= of_other_tests
 
 
 def test_interrupt_tells_what_there_is_so_far(
