@@ -98,3 +98,8 @@ def test_service_is_not_restarted_after_errors_that_need_a_person() -> None:
     codes = " ".join(str(error.exit_code) for error in (UsageError, KeyFileError, HomeError))
     codes += " 243"  # systemd's own status for a credential that it cannot decrypt
     assert f"\nRestartPreventExitStatus={codes}\n" in (ROOT / "node/package/debian/hamkor.service").read_text()
+
+
+def test_what_is_shipped_does_not_depend_on_the_python_that_builds_it() -> None:
+    """pip judges a marker by the Python that runs it, not by the one that it installs for."""
+    assert "python_full_version" not in (ROOT / "requirements-run.lock").read_text()
