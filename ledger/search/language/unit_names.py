@@ -63,6 +63,5 @@ def _is_among(word: str, candidates: Iterable[str]) -> bool:
 
 
 def _share_a_stem(word: str, other: str) -> bool:
-    shorter = min(len(word), len(other))
-    stem_length = max(_STEM_LETTERS, shorter - _ENDING_LETTERS)
-    return shorter >= stem_length and word[:stem_length] == other[:stem_length]
+    stem_length = max(_STEM_LETTERS, min(len(word), len(other)) - _ENDING_LETTERS)
+    return word[:stem_length] == other[:stem_length]

@@ -45,7 +45,7 @@ class _Formatter(argparse.HelpFormatter):
         return (action.help or "").replace("%", "%%")
 
 
-class UnwrappedFormatter(_Formatter, argparse.RawDescriptionHelpFormatter):
+class _UnwrappedFormatter(_Formatter, argparse.RawDescriptionHelpFormatter):
     """Also leaves the lines of the description and the example as they are."""
 
 
@@ -121,7 +121,7 @@ def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = Tr
 
     example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
     parser.epilog = _("example: {command}").format(command=example)
-    parser.formatter_class = UnwrappedFormatter
+    parser.formatter_class = _UnwrappedFormatter
     parser.add_argument("--home", metavar="DIR", type=Path, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--lang", choices=LANGUAGES, default=argparse.SUPPRESS, help=argparse.SUPPRESS)
     parser.add_argument("--explain", action="store_true", default=argparse.SUPPRESS, help=argparse.SUPPRESS)
