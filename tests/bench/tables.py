@@ -11,7 +11,6 @@ from pathlib import Path
 from random import Random
 
 import xlsxwriter
-from python_calamine import CalamineWorkbook
 
 from keys.keyfile import KeyOwner, create_key_file
 from tests.bench.local import Bench
@@ -20,6 +19,7 @@ from tests.bench.table import Row, rounds
 from tests.bench.wire import processor_s
 from tests.bench.work import plate
 from tests.support.cluster import CHEAP, Cluster, Node, until
+from tests.support.workbooks import read_first_sheet
 
 _ROWS_MAX = 20_000
 MAP = """[fields]
@@ -93,7 +93,7 @@ def export(bench: Bench) -> None:
 
 def _library_s(source: Path, target: Path) -> float:
     """Return the processor time in which XlsxWriter writes the cells of a workbook, which are in memory, again."""
-    rows = CalamineWorkbook.from_path(source).get_sheet_by_index(0, load_merged_cells=False).to_python()
+    rows = read_first_sheet(source)
     cells = [(line, column, cell) for line, row in enumerate(rows) for column, cell in enumerate(row) if cell != ""]
     start_s = time.process_time()
     with xlsxwriter.Workbook(target, {"constant_memory": True, "default_date_format": "yyyy-mm-dd hh:mm"}) as book:

@@ -14,14 +14,13 @@ from itertools import combinations, permutations
 from pathlib import Path
 from unittest.mock import patch
 
-from python_calamine import CalamineWorkbook
-
 import hamkor
 from node.client import changes, open_node, wanted
 from node.home import open_home
 from tests.histories.model import HOME, words_in
 from tests.histories.officers import LIST_FIELD, PURPOSE, TEXT_FIELD
 from tests.support.watcher import Watcher
+from tests.support.workbooks import read_first_sheet
 
 _WORD = re.compile(r"zu(?:[bdlmnrst][aiu]){2}r|01z\d{3}zz")
 TYPES = ",".join(TEXT_FIELD)
@@ -58,7 +57,9 @@ class Outputs:
             path.unlink(missing_ok=True)
             self.run(f"export {path} --format {format_name} --sealed")
             text = (
-                json.dumps(_read_workbook(path), default=str) if format_name == "xlsx" else path.read_text("utf-8-sig")
+                json.dumps(read_first_sheet(path), default=str)
+                if format_name == "xlsx"
+                else path.read_text("utf-8-sig")
             )
             self.expect_current(text, format_name)
             check(self, text)
@@ -492,10 +493,6 @@ def contentless_requests(view):
 
 
 # -- exports ------------------------------------------------------------------------------------------
-
-
-def _read_workbook(path):
-    return CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0, load_merged_cells=False).to_python()
 
 
 def check_jsonl(outputs, text):

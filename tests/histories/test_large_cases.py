@@ -125,6 +125,8 @@ def test_a_plate_in_3000_records_is_counted_and_sorted_whole(town):
     first = [("alert", ALERT | {"targets": [PLATE]}), seizure(0, 77_000, vehicles=[PLATE])]
     _alert, heaviest, *_rest = add_records([*first, *(seizure(number, vehicles=[PLATE]) for number in range(2998))])
 
+    assert "shown: 20 of 3000; more: --limit 3000" in town.ok(f"find {PLATE} --limit 20")
+    assert "shown:" not in town.ok(f"find {PLATE} --limit 3000")
     assert town.json(f"find {PLATE} --limit 20")["cut"] == {"shown": 20, "total": 3000, "more": "--limit 3000"}
     assert town.ok(f"find {PLATE}").count(PLATE) >= 3000  # a pipe gets all
     with open_page() as served:

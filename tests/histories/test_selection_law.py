@@ -18,7 +18,6 @@ from pathlib import Path
 from unittest.mock import patch
 
 import pytest
-from python_calamine import CalamineWorkbook
 
 import hamkor
 from ledger.search.reviews import day_of
@@ -30,6 +29,7 @@ from tests.histories.shifts import running, unlocked
 from tests.support.past import DAY_MS
 from tests.support.purposes import agreed_purpose
 from tests.support.sealed_town import Town
+from tests.support.workbooks import read_first_sheet
 
 DRUGS = ("heroin", "opium", "cocaine")
 PLACES = ("Boysun", "Termiz", "Denov", "Xiva", "Urganch")
@@ -156,9 +156,7 @@ def read_csv(path):
 
 def read_workbook(path):
     with path.open("rb") as stream:
-        return read_cells(
-            CalamineWorkbook.from_filelike(stream).get_sheet_by_index(0, load_merged_cells=False).to_python()
-        )
+        return read_cells(read_first_sheet(stream))
 
 
 def read_jsonl(path):

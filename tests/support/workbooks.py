@@ -8,10 +8,11 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from struct import pack
-from typing import Any
+from typing import IO, Any
 from xml.sax.saxutils import escape
 
 import xlsxwriter
+from python_calamine import CalamineWorkbook
 
 from node.app.tables.workbooks.layout import Merge
 
@@ -200,3 +201,8 @@ def write_xlsb(path: Path, rows: Rows, **layout: Any) -> None:
             )
         archive.writestr("xl/workbook.bin", b"".join([*book, record(157, bytes(26)), record(132)]))
         archive.writestr("xl/worksheets/sheet1.bin", b"".join([*sheet, record(130)]))
+
+
+def read_first_sheet(source: Path | IO[bytes]) -> list[list[Any]]:
+    """Return the rows of a workbook's first sheet."""
+    return CalamineWorkbook.from_object(source).get_sheet_by_index(0, load_merged_cells=False).to_python()

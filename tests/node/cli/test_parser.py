@@ -55,6 +55,12 @@ def test_help_is_plain_text_in_every_language(language: str, monkeypatch: pytest
     assert ("\x1b" in text, "%%" in text) == (False, False)
 
 
+def test_misspelt_subcommand_is_not_guessed_to_be_one_that_erases(capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit):
+        parse(["review", "erse"])
+    assert capsys.readouterr().err.count("erase") == 1  # in the list of all
+
+
 @pytest.mark.parametrize("name", COMMANDS)
 def test_help_of_each_command_shows_an_example_of_it(name: str) -> None:
     text = COMMANDS[name].format_help()

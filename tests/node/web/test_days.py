@@ -7,12 +7,12 @@ from decimal import Decimal
 from html import unescape
 
 import pytest
-from python_calamine import CalamineWorkbook
 
 from node.app.analysis.periods import words_for_period_before
 from node.text.mass_column import mass_column
 from protocol import list_limits
 from tests.support.page_world import Units, Window, buttons, entered_window, running_units
+from tests.support.workbooks import read_first_sheet
 
 MARCH = "kind=month&first=20240301"
 
@@ -100,9 +100,7 @@ def test_file_paper_and_map_follow_the_figures(units: Units, window: Window) -> 
     assert rows["Total"] == rows["oct"] == ["2", "1111.25", "40", "1", "500", "0", "122"]
     assert rows["opium"] == ["0", "0", "0", "1", "500", "0", "-100"]
     window.send(f"/picture/export?{MARCH}", {"format": "xlsx"})
-    sheet = (
-        CalamineWorkbook.from_path(path.with_suffix(".xlsx")).get_sheet_by_index(0, load_merged_cells=False).to_python()
-    )
+    sheet = read_first_sheet(path.with_suffix(".xlsx"))
     assert ["Total", 2, 1111.25, 40, 1, 500, 0, 122] in sheet
     paper = text_of(window.get(f"/picture/report?{MARCH}"))
     assert "for comparison: from 1 February 2024 to 29 February 2024" in paper

@@ -11,7 +11,6 @@ from threading import Thread
 from typing import Any
 
 import pytest
-from python_calamine import CalamineWorkbook
 
 from keys.errors import HomeError
 from node.api.calls.search import WatchRequest
@@ -24,6 +23,7 @@ from tests.support.cluster import until
 from tests.support.erasures import certify_chiefs
 from tests.support.office import SECRET, Office
 from tests.support.small_disk import small  # noqa: F401  the fixture
+from tests.support.workbooks import read_first_sheet
 
 pytestmark = pytest.mark.live
 MIA, SCC, COLLEAGUE = 0, 1, 2  # officers; the first and the last serve at the node
@@ -63,9 +63,7 @@ def export(office: Office, path: Path, format_: str, *words: str, by: int | None
     """Export records, and return the rows of the file."""
     office.ok(0, "export", path, *words, "--format", format_, "--allow=without-marked", by=by)
     if path.suffix == ".xlsx":
-        header, *lines = (
-            CalamineWorkbook.from_path(str(path)).get_sheet_by_index(0, load_merged_cells=False).to_python()
-        )
+        header, *lines = read_first_sheet(path)
         return [dict(zip(map(str, header), line, strict=True)) for line in lines]
     text = path.read_text("utf-8-sig")
     if format_ == "geojson":

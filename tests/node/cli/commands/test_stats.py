@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from python_calamine import CalamineWorkbook
 
 from node.app.tables.export_i2 import write_i2
 from node.app.tables.own_exports import exported_rows
@@ -15,6 +14,7 @@ from node.app.tables.write_workbook import write_excel, write_xlsx
 from node.text.prompter import prompting
 from tests.support.office import Office
 from tests.support.sealed_town import Person
+from tests.support.workbooks import read_first_sheet
 
 pytestmark = pytest.mark.live
 
@@ -184,9 +184,4 @@ def test_rows_for_i2_have_ids_that_are_no_numbers_and_come_as_a_workbook(tmp_pat
     rows = list(csv.reader(text.getvalue().decode("utf-8-sig").splitlines()))
     assert (rows[1][1], rows[1][8]) == ("+998901234567", "2101406e90a")
     write_i2(iter([row]), book, tmp_path, is_workbook=True)
-    assert (
-        CalamineWorkbook.from_filelike(io.BytesIO(book.getvalue()))
-        .get_sheet_by_index(0, load_merged_cells=False)
-        .to_python()
-        == rows
-    )
+    assert read_first_sheet(io.BytesIO(book.getvalue())) == rows

@@ -11,11 +11,11 @@ from xml.etree.ElementTree import fromstring
 from zipfile import ZipFile
 
 import pytest
-from python_calamine import CalamineWorkbook
 
 from keys.errors import UsageError
 from node.app.tables.cells import Cell
 from node.app.tables.workbooks.writer import open_workbook_writer
+from tests.support.workbooks import read_first_sheet
 
 
 def write(out: IO[bytes], folder: Path, rows: Iterable[Sequence[Cell]]) -> None:
@@ -36,7 +36,7 @@ def test_text_that_looks_like_markup_or_an_escape_is_read_back_unchanged(tmp_pat
     write(out, tmp_path, [texts])
     fromstring(parts_of(out)["xl/worksheets/sheet1.xml"])  # it must be well-formed
     out.seek(0)
-    assert CalamineWorkbook.from_filelike(out).get_sheet_by_index(0, load_merged_cells=False).to_python() == [texts]
+    assert read_first_sheet(out) == [texts]
 
 
 @pytest.mark.parametrize("row", [["a" * 32_768], ["😀" * 16_384], ["a"] * 16_385], ids=["long", "astral", "wide"])
