@@ -163,11 +163,14 @@ def _log_backup() -> None:
 
 
 def _let_nodes_meet(town: Town) -> None:
-    """Run the nodes until each has published its address and its readings, and all have attested the same entries."""
+    """Run the nodes until they have signed their addresses, readings and receipts, and attested the same entries."""
 
     def is_settled() -> bool:
         statuses = [town.json("status", at=home) for home in HOMES]
         return len({status["root"] for status in statuses}) == 1 and not town.json("consultations")["pending"]
+
+    def are_requests_delivered() -> bool:  # their deadlines begin with that
+        return "undelivered" not in town.ok("rfi list --json")
 
     def list_attesting_agencies() -> set[str]:
         return {row["agency"] for row in town.json("checkpoint show") if row["checkpoint"]}
@@ -180,6 +183,7 @@ def _let_nodes_meet(town: Town) -> None:
         changed = {"listen": (addresses[0].partition("/p2p")[0],)} if is_first else {"peers": tuple(addresses)}
         home.settings_path.write_text(format_settings(replace(home.settings, **changed)))
     with running(*HOMES):
+        until(are_requests_delivered, 120, "the requests have their receipts", poll_s=0.5)
         until(is_settled, 120, "the nodes agree", poll_s=0.5)
         for home in HOMES:
             request(Home(Path(home)).socket_path, {"op": "attest"})
