@@ -182,7 +182,7 @@ class ChangeFinder:
             index.schema_version(),
             (sorted(selection.types), selection.marked, selection.unexpired),
             [_identify_beginning(ledger, stop) for stop in (position.records, position.steps)],
-            ledger.emptied(),
+            ledger.emptied() + ledger.displaced(),  # both only grow
             *self._describe_writers(position.steps),
             sorted(index.terms().said.items()),
         ]
@@ -194,7 +194,7 @@ class ChangeFinder:
         if self._selection.is_wanted_list and index.cursor() < stop:  # the index is still learning who has written
             return [sorted(ledger.cuts.items()), len(ledger.all_acts), ledger.postings.fingerprint]
         writers = [(agency, author_view(ledger.authority, key)) for key, agency in index.writers_before(stop)]
-        return [index.cuts_before(ledger, stop), writers, index.units_before(stop)]
+        return [index.cuts_before(stop), writers, index.units_before(stop)]
 
 
 def _must_wait(position: Position, progress: IndexProgress) -> bool:

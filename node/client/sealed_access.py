@@ -473,7 +473,6 @@ def _to_catalogue_row(arrived: Arrived) -> StoredEntry:
         entry.space,
         entry.body,
         arrived.disputed,
-        forked=False,
     )
 
 

@@ -72,9 +72,7 @@ def _fetch_bodies(node: Node, spaces: Collection[bytes], finder: ThreadFinder) -
         while cursor is not None:
             page = send(node, SealedRequest(cursor=cursor, bodies_of=part))
             for arrival, entry_id, author, space, body in page["rows"]:
-                yield StoredEntry(
-                    arrival, entry_id, author, 0, "sealed", 0, (), space, body, disputed=False, forked=False
-                )
+                yield StoredEntry(arrival, entry_id, author, 0, "sealed", 0, (), space, body, disputed=False)
             if page["rows"]:
                 finder.searched_to |= dict.fromkeys(part, page["rows"][-1][0] + 1)
             cursor = page["cursor"]

@@ -322,7 +322,6 @@ class Judge:
                     draft.space,
                     draft.body,
                     disputed=False,
-                    forked=False,
                 )
             )
         return rows
@@ -340,5 +339,4 @@ class Judge:
             entry.space,
             entry.body,
             disputed=not counts,
-            forked=False,
         )

@@ -22,10 +22,7 @@ def follow(path, ledger):
         return compute_digest(ledger, index)
 
 
-DISPLACED = pytest.mark.xfail(
-    raises=AssertionError, reason="an index keeps the void records of a fork's displaced branch until it is rebuilt"
-)
-MARKS = {6: [pytest.mark.ci], 10: [pytest.mark.ci], 12: [DISPLACED]}
+MARKS = {seed: [pytest.mark.ci] for seed in (6, 10, 12)}  # in 12, a fork's branch is displaced
 
 
 @pytest.mark.parametrize("seed", [pytest.param(seed, marks=MARKS.get(seed, ())) for seed in range(1, 13)])

@@ -70,7 +70,7 @@ class World:
     ) -> StoredEntry:  # fmt: skip
         log = self.logs[who]
         known = EntryId(sha256(who + (log[-1].id if log else b"") + body).digest())
-        row = StoredEntry(0, known, who, len(log), kind, 0, refs, space, body, disputed=False, forked=False)
+        row = StoredEntry(0, known, who, len(log), kind, 0, refs, space, body, disputed=False)
         log.append(row)
         self.has[who][who] = len(log)
         return row

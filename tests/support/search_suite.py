@@ -328,7 +328,7 @@ class SearchSuite:
         office.revoke(office.key("scc"), office.scc.public, None)
         assert not index.progress(ledger).is_settled
         office.follow(index)
-        assert [len(index.cuts_before(ledger, arrival)) for arrival in (older[1].arrival, stop)] == [0, 1]
+        assert [len(index.cuts_before(arrival)) for arrival in (older[1].arrival, stop)] == [0, 1]
         index.start_again()
         assert index.progress(ledger).file != progress.file
 

@@ -108,7 +108,7 @@ class ChangeTables(CheckpointTables):
         with self.connection() as db:
             return db.execute(sql, {"stop": stop}).fetchall()
 
-    def cuts_before(self, ledger: Ledger, stop: int) -> list[tuple[bytes, int, str]]:
+    def cuts_before(self, stop: int) -> list[tuple[bytes, int, str]]:
         """Return (key, size, reason) for each cutoff or fork that affects a record or step from before `stop`."""
         sql = f"SELECT 1 FROM authors a WHERE key = :key AND ({_has_entry_before(':seq')})"  # noqa: S608
         with self.connection() as db:
@@ -116,14 +116,8 @@ class ChangeTables(CheckpointTables):
             return [
                 (key, size, why)
                 for key, size, why in cuts
-                if db.execute(sql, {"key": key, "seq": _first_affected_seq(ledger, key, size), "stop": stop}).fetchone()
+                if db.execute(sql, {"key": key, "seq": size, "stop": stop}).fetchone()
             ]
-
-
-def _first_affected_seq(ledger: Ledger, key: bytes, size: int) -> int:
-    """Return from where a log's entries may have stopped counting. Past a fork, another branch may count instead."""
-    log = ledger.log(key)  # type: ignore[arg-type]  # the index stores keys as bytes
-    return size if log is None or log.forked_at is None else min(size, log.forked_at)
 
 
 def _has_entry_before(seq: str) -> str:

@@ -62,7 +62,7 @@ def docs_of_entries(db: sqlite3.Connection, entries: Collection[Entry]) -> list[
         Doc._make((by_id[record], *row, db))
         for key, seqs in seqs_by_key.items()
         for record, *row in db.execute(f"{_SELECT} AND seq IN ({', '.join('?' * len(seqs))})", (key, *seqs))
-        if record in by_id  # another branch of a forked log may be at the same position
+        if record in by_id  # a displaced branch is at the same position until the index is emptied
     ]
 
 

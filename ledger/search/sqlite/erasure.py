@@ -74,8 +74,8 @@ def find_affected(db: sqlite3.Connection, ledger: Ledger) -> list[StoredEntry]:
     if len(ids) > _AFFECTED_MAX or max(ids, default=-1) >= cursor:
         raise MustRebuildError("too many entries are affected, or one whose turn has not come")
     rows = ledger.kept_at(sorted(ids))
-    if ids != {row.arrival: row.id for row in rows if not row.forked}:
-        raise MustRebuildError("an entry is damaged, or lies in a fork")
+    if ids != {row.arrival: row.id for row in rows}:
+        raise MustRebuildError("an entry is damaged")
     return rows
 
 

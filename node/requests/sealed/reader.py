@@ -451,7 +451,7 @@ class SealedReader:
             return None
         list_hashes = set[bytes]()
         for key, space, body in texts:
-            row = StoredEntry(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False, forked=False)
+            row = StoredEntry(0, EntryId(b""), key, 0, "sealed", 0, (), space, body, disputed=False)
             content = read_sealed(self._catalogue, self._ring, row)
             if not isinstance(content, Unread) and content.kind == "step":
                 list_hash = file_of(content.body)

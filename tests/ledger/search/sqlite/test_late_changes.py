@@ -103,7 +103,7 @@ def test_step_that_comes_before_its_record_waits_and_before_what_it_names_does_n
         assert found[1].to_bytes() == known[1].to_bytes()
 
 
-def test_branch_of_a_fork_that_counts_again_is_indexed_once(tmp_path: Path) -> None:
+def test_index_forgets_the_displaced_branch_of_a_fork(tmp_path: Path) -> None:
     """Two cutoffs that endorse one branch and then, with a smaller id, the other that was held before."""
     book = Book()
     record = book.record(0, "case", {"title": "sound"})
@@ -133,6 +133,7 @@ def test_branch_of_a_fork_that_counts_again_is_indexed_once(tmp_path: Path) -> N
         assert found is not None
         assert found[1].live(["f:title"]) == [end]
         assert projection.counts() == {"": 0, "case": 2}
+        assert dump(projection) == dump(follow(tmp_path / f"{made.hex()}.db", ledger))
         title = str(found[1].fields()["title"])
         hits = projection.find(parse_query(title, 0), 9, now_ms=0, after=projection.cursor() - 3)
         assert {hit.id for hit in hits} == {made, record}

@@ -91,6 +91,13 @@ def test_a_change_of_the_past_resets_the_feed(node, event):
     assert node.mirror[kept.hex()]["status"] == "stands"
 
 
+def test_a_displaced_branch_resets_the_feed(node, monkeypatch):
+    node.add(node.mia, "case", title="lorry")
+    node.follow()
+    monkeypatch.setattr(node.ledger, "displaced", lambda: 1)
+    assert [page["reset"] for page in (*node.follow(), *node.follow())] == [True, False]
+
+
 def test_a_revocation_that_voids_nothing_and_a_new_index_cause_no_reset(node):
     record = node.add(node.mia, "case", title="lorry")
     node.follow()
