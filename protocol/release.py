@@ -5,4 +5,4 @@ This module imports nothing, so that a build can read it before any dependency i
 
 RELEASE = "0.10.0"
 # Raised whenever the same entries can give a record another state (SPEC.md, Part II). The formats have their own.
-RECORD_RULES_VERSION = 7
+RECORD_RULES_VERSION = 8

@@ -27,6 +27,7 @@ from tests.bench.indexing import indexing
 from tests.bench.library import library
 from tests.bench.lived import lived, slow_link
 from tests.bench.local import Bench, admission, append, audit, commands, memory
+from tests.bench.many_records import many_records
 from tests.bench.network import gossip, idle, many, sync
 from tests.bench.sealed import elsewhere, sealed
 from tests.bench.startup import startup
@@ -42,7 +43,8 @@ ROWS: dict[str, Callable[[Bench], None]] = {
     "sealed": sealed, "elsewhere": elsewhere, "tables": tables, "export": export, "hits": hits,
     "thin": thin, "breaking": breaking, "fleet": fleet, "alerts": alerts, "station": station,
     "daily": daily, "lived": lived, "slow-link": slow_link, "library": library, "aged": aged,
-    "updates": updates, "breadth": breadth, "startup": startup, "indexing": indexing,
+    "updates": updates, "breadth": breadth, "many-records": many_records, "startup": startup,
+    "indexing": indexing,
 }  # fmt: skip
 
 

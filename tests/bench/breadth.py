@@ -69,7 +69,7 @@ def breadth(bench: Bench) -> None:
     for name, use in (USES | _BESIDE_LIST).items():
         if f"hamkor {name}" not in costs:
             with in_copy_of(folder), prepared(use, names) as line:
-                costs[f"hamkor {name}, node stopped"] = _cost_of(partial(_type, use, line))
+                costs[f"hamkor {name}, node stopped"] = cost_of(partial(type_command, use, line))
     unit_s = costs["hamkor find"]
     bench.table.add(Row("breadth", f"a look-up, the unit of {len(costs)} figures", unit_s, "s"))
     for work, cost_s in sorted(costs.items(), key=lambda pair: -pair[1])[:_DEAREST]:
@@ -81,12 +81,12 @@ def _make_ledger(folder: Path, size: int) -> dict[str, str]:
     """Make a town with so many records, a case of 300, and a wanted list with a fifteenth as many rows."""
     names, town, source = make_town(folder, is_aged=False), Town(), RecordSource(1)
     with chdir(folder):
-        common = [("vehicle", {"plate": _COMMON_PLATE, "owner": _invent_name(Random(n))}) for n in range(size // 6)]
+        common = [("vehicle", {"plate": _COMMON_PLATE, "owner": invent_name(Random(n))}) for n in range(size // 6)]
         add_records(town, [*invent(source, size - len(common)), *common])
         add_records(town, invent(source, _CASE_RECORDS, links=links_to(names["case"])))
         draw = Random(1)
         rows = (
-            f"{_invent_name(draw)},{draw.randrange(1960, 2005)},"
+            f"{invent_name(draw)},{draw.randrange(1960, 2005)},"
             if row % 2
             else f",,90W{100 + row // 2 % 900}A{chr(65 + row // 1800)}"
             for row in range(size // 15)
@@ -97,7 +97,7 @@ def _make_ledger(folder: Path, size: int) -> dict[str, str]:
         return names | {"listed": town.json("find 90W100AA")["hits"][0]["id"]}
 
 
-def _invent_name(draw: Random) -> str:
+def invent_name(draw: Random) -> str:
     return f"{''.join(draw.choices(_SYLLABLES, k=3)).title()}ov {draw.choice(_GIVEN_NAMES)}"
 
 
@@ -105,13 +105,13 @@ def _measure_at_running_node(folder: Path, names: Mapping[str, str], round_count
     """Measure all that leaves the ledger fit for the rest. A first round loads code, templates and the wanted list."""
 
     def measure(work: Callable[[], object]) -> float:
-        return median([_cost_of(work) for _round in range(round_count + 1)][1:])
+        return median([cost_of(work) for _round in range(round_count + 1)][1:])
 
     with in_copy_of(folder), running("mia-hq"):
         for name, use in (USES | _BESIDE_LIST).items():
             if name.partition(",")[0] in COMMANDS and not use.by:
                 with prepared(use, names) as line:
-                    yield f"hamkor {name}", measure(partial(_type, use, line))
+                    yield f"hamkor {name}", measure(partial(type_command, use, line))
         with open_page(names) as (window, paths):
             for name, path in paths.items():
                 yield f"page {name}", measure(partial(window.request, "GET", path))
@@ -121,10 +121,10 @@ def _measure_at_running_node(folder: Path, names: Mapping[str, str], round_count
         for name, use in _BESIDE_LIST.items():
             if use.by:
                 with prepared(use, names) as line:
-                    yield f"hamkor {name}", _cost_of(partial(_type, use, line))
+                    yield f"hamkor {name}", cost_of(partial(type_command, use, line))
 
 
-def _type(use: Use, line: str) -> None:
+def type_command(use: Use, line: str) -> None:
     """Run a command at a terminal, where long lists are cut."""
     words = [sys.executable, "-m", "node.cli", "--home", use.at, *shlex.split(line)]
     words += ["--key", f"{use.by}.key"] if use.by else []
@@ -139,7 +139,7 @@ def _type(use: Use, line: str) -> None:
     os.close(screen)
 
 
-def _cost_of(work: Callable[[], object]) -> float:
+def cost_of(work: Callable[[], object]) -> float:
     """Return the seconds of this process and all that it has started, until the node rests again."""
 
     def total_s() -> float:

@@ -96,8 +96,10 @@ export class Document {
     this.originator = creation.author.agency;
     const isOwn = (op) => op.author.agency === this.originator;
     const answers = (op) => isOwn(op) && op.saw.includes(op.fields.proposal);
-    const answered = steps.filter((op) => ["accept", "decline"].includes(op.step) && answers(op)).map((op) => op.fields.proposal);
     const proposals = steps.filter((op) => ["amend", "retract"].includes(op.step) && !isOwn(op));
+    const withdraws = (op) => op.step === "decline" &&
+      proposals.some(({ id, author }) => id === op.fields.proposal && op.saw.includes(id) && author.agency === op.author.agency);
+    const answered = steps.filter((op) => (["accept", "decline"].includes(op.step) && answers(op)) || withdraws(op)).map((op) => op.fields.proposal);
     this.proposals = proposals.map(({ id }) => id).filter((id) => !answered.includes(id));
     const said = [creation, ...steps].filter((op) => op.step !== "accept" || answers(op))
       .flatMap((op) => changesOf(op).slice(0, 500).map(([kind, name, value]) => ({ kind, name, value, op })))

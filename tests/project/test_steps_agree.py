@@ -253,9 +253,9 @@ CASES = {
     "review another agency's record": Case(
         "review", OTHERS_CASE, {"reason": "x", "review_at": "2096-01-01"}, "review keep {id} --reason x",
         refusal="only that agency can review it", page=("/r/{id}/step/review", {"reason": "x", "erase": "0"})),
-    "decline in the owner's place": Case(
+    "withdraw a proposal": Case(
         "decline", proposed, {"proposal": "{proposal}"}, "accept {proposal} --decline", "Tosheva",
-        refusal="which owns the record", page=("/r/{proposal}/step/accept", {"no": "1"})),
+        page=("/r/{proposal}/step/accept", {"no": "1"})),
     "decline what is no proposal on a marked record": Case(
         "decline", then(partial(proposed, handling=MARKED), TOSHEVA, "comment", text="Seen"), {"proposal": "{comment}"},
         "accept {comment} --decline", refusal="is not an open proposal",

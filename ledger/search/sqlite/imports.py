@@ -103,13 +103,18 @@ def list_edition_parts(db: sqlite3.Connection, agency: str) -> list[EditionPart]
 
 
 def list_edition_entries(db: sqlite3.Connection, agency: str, edition: str) -> list[tuple[EntryId, EntryId]]:
-    """Return (record, entry) for all that an edition has signed. A change of tags comes right before a correction."""
+    """Return (record, entry) for all that an edition has signed, except on records where it was taken back.
+
+    An import's change of tags comes right before its correction.
+    """
+    undone = f"SELECT d.arrival {_ENTRIES} AND i.edition = ? AND i.action = 'undone'"
     tags = "SELECT id FROM steps WHERE author = s.author AND seq = s.seq - 1 AND type = 'tag' AND record = s.record"
     sql = (
         f"SELECT d.record, coalesce(s.id, d.record), ({tags} AND s.type = 'amend' AND i.action != 'changed')"
-        f" {_ENTRIES} AND i.edition = ? AND i.action != 'undone' ORDER BY i.arrival"
+        f" {_ENTRIES} AND i.edition = ? AND d.arrival NOT IN ({undone}) ORDER BY i.arrival"
     )
-    return [(record, entry) for record, *entries in db.execute(sql, (agency, edition)) for entry in entries if entry]
+    rows = db.execute(sql, (agency, edition) * 2)
+    return [(record, entry) for record, *entries in rows for entry in entries if entry]
 
 
 def list_corrections(db: sqlite3.Connection, record: bytes) -> list[EntryId]:

@@ -237,10 +237,10 @@ class _Plan:
         if not self._action.answers_proposals:
             edition = self.outcome.edition = system_entropy(_EDITION_DIGITS).hex()[:_EDITION_DIGITS]
             changes = [in_edition(change, edition) for change in changes]
-            if self.outcome.changed and current_prompter().can_type_commands:
+            if current_prompter().can_type_commands:
                 advice = _("to take it back: hamkor import --undo {id}").format(id=edition)
                 notices = [Notice(notices[0].text.removesuffix("."), advice)]
-            elif self.outcome.changed and current_prompter().is_person():
+            elif current_prompter().is_person():
                 notices.append(Notice(_("You can take it back on the screen for imports.")))
         written = write_changes(self._session, changes, self._batch)
         later = cut_list([*dict.fromkeys(written.notices)], list_limits.DETAIL_ROWS)

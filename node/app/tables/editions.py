@@ -57,6 +57,7 @@ class UndoneEdition:
     retracted: int
     reverted: int
     restored: int
+    withdrawn: int = 0  # proposals
 
     def describe(self, *, is_dry_run: bool = False) -> str:
         text = _("{count} records from {file} were retracted")
@@ -65,7 +66,11 @@ class UndoneEdition:
         if not self.file:
             text = _("nothing was signed") if is_dry_run else _("taken back")
             text += "; " + _("retracted: {count}") if self.retracted else ""
-        others = {_("corrections taken back: {count}"): self.reverted, _("restored: {count}"): self.restored}
+        others = {
+            _("corrections taken back: {count}"): self.reverted,
+            _("restored: {count}"): self.restored,
+            _("proposals withdrawn: {count}"): self.withdrawn,
+        }
         counts = (words.format(count=count) for words, count in others.items() if count)
         return "; ".join([text.format(count=self.retracted, file=self.file), *counts])
 
@@ -104,7 +109,7 @@ def _to_editions(rows: list[EditionRow]) -> list[Edition]:
 def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> UndoneEdition | None:
     """Show what taking back the latest edition with this file name or id does, and sign that. None if declined.
 
-    Raises UsageError if its register has a later edition.
+    If that was interrupted, the rest is taken back. Raises UsageError if its register has a later edition.
     """
     if not name:  # which some editions have as their file
         raise UsageError("{field}: this field is required", field="--undo")
@@ -113,12 +118,10 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     if not any(name in (edition.id, edition.file) for edition in editions):  # its records may be marked
         editions = _to_editions(reader.list_editions(reader.purpose))
     by_id = {edition.id: edition for edition in editions}
-    plans = ((one, _plan(session, reader, one)) for one in editions if name in (one.id, one.file) and not one.is_undone)
+    plans = ((one, _plan(session, reader, one)) for one in editions if name in (one.id, one.file))
     edition, plan = next(((edition, plan) for edition, plan in plans if plan), (None, None))
     if edition is None or plan is None:
-        for notice in (
-            _plan(session, reader, by_id[name]).describe_kept() if name in by_id and not by_id[name].is_undone else ()
-        ):
+        for notice in _plan(session, reader, by_id[name]).describe_kept() if name in by_id else ():
             notify(notice)
         notify(Notice(_("there is nothing to take back from {file}").format(file=name), command="hamkor import --list"))
         return None
@@ -134,7 +137,7 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
             return None
         with import_turn(session):
             plan.sign()
-    return UndoneEdition(file, len(plan.retracted), len(plan.reverted), len(plan.restored))
+    return UndoneEdition(file, len(plan.retracted), len(plan.reverted), len(plan.restored), len(plan.withdrawn))
 
 
 def _plan(session: Session, reader: RecordReader, edition: Edition) -> UndoPlan:

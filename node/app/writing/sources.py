@@ -55,7 +55,7 @@ class RecordFinder:
         loaded = (change.target for change in changes if change.target and change.target.type)  # an import may skip it
         for target in (target for target in loaded if target.mine is None):
             source = RecordSource(target.record, target.agency, target.marked, tuple(target.to), type=target.type)
-            self._answers |= dict.fromkeys((target.record.hex(), target.named), source)
+            self._answers |= dict.fromkeys((target.record.hex(), target.named, *target.proposals), source)
 
     def find_sealed(self, prefix: str) -> EntryId | None:
         """Return the id of the sealed entry that begins with `prefix`, or None if there is none."""

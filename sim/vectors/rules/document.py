@@ -64,6 +64,18 @@ def _make_proposal_cases() -> Iterator[Case]:
     yield story.state_case("the originator declines")
 
     story = DocumentStory({"place": "Denov"})
+    story.certify("sss", "officer four", "officer", "sss")
+    proposal = story.amend("three", "Termiz")
+    story.step("four", "decline", {"proposal": proposal.id.hex()}, [proposal])
+    yield story.state_case("a third agency cannot decline", [proposal])
+    story.step("three", "decline", {"proposal": proposal.id.hex()})
+    yield story.state_case("a withdrawal names the proposal in refs too", [proposal])
+    story.step("three", "decline", {"proposal": proposal.id.hex()}, [proposal])
+    yield story.state_case("whoever proposed withdraws")
+    story.step("one", "accept", {"proposal": proposal.id.hex(), "set": {"place": "Termiz"}}, [proposal])
+    yield story.state_case("an acceptance of a withdrawn proposal holds", fields={"place": ["Termiz"]})
+
+    story = DocumentStory({"place": "Denov"})
     proposal = story.step("three", "retract", {"reason": "doubtful"})
     yield story.state_case("another agency cannot retract", [proposal])
     retraction = story.step("one", "retract", {"reason": "counted twice"})

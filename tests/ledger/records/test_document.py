@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from hashlib import sha256
+from itertools import permutations
 from random import Random
 
 import pytest
@@ -60,10 +61,11 @@ def model(creation: Operation, operations: Iterable[Operation]) -> tuple[Slots, 
     counting = list({one.id: one for one in operations}.values())
 
     def answers(one: Operation) -> EntryId | None:
-        if one.step in ("accept", "decline") and one.agency == creation.agency:
-            named = bytes.fromhex(str(one.fields["proposal"]))
-            return EntryId(named) if named in one.refs else None
-        return None
+        if one.step not in ("accept", "decline"):
+            return None
+        named = EntryId(bytes.fromhex(str(one.fields["proposal"])))
+        withdraws = one.step == "decline" and any((its.id, its.agency) == (named, one.agency) for its in counting)
+        return named if named in one.refs and (one.agency == creation.agency or withdraws) else None
 
     answered = {answers(one) for one in counting}
     proposals = {one.id for one in counting if one.step in ("amend", "retract") and one.agency != creation.agency}
@@ -335,10 +337,10 @@ def test_proposal_stands_beside_until_accepted_or_declined() -> None:
     document = fold(RECORD, [proposed, accepted, declined])
     assert document == fold(RECORD, [declined, accepted, proposed])
     assert (document.fields()["place"], document.proposals) == ("Termiz", {})
-    for stranger in ("scc", "sss"):
-        document = fold(RECORD, [proposed, replace(accepted, agency=stranger), replace(declined, agency=stranger)])
-        assert list(document.proposals) == [proposed.id]
-        assert document.fields()["place"] == "Denov"
+    for other, open_ids in (("scc", []), ("sss", [proposed.id])):  # the proposer withdraws it
+        for steps in permutations([proposed, replace(accepted, agency=other), replace(declined, agency=other)]):
+            document = fold(RECORD, steps)
+            assert (document.fields()["place"], [*document.proposals]) == ("Denov", open_ids)
     unseen = op(4, "accept", answer | {"set": {"place": "Termiz"}})  # does not name what it accepts
     assert fold(RECORD, [proposed, unseen]).fields()["place"] == "Denov"
 

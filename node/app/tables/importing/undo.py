@@ -38,19 +38,23 @@ class UndoPlan:
         edition: str = "",
     ) -> None:
         self._session, self._reader, self._sentence, self._edition = session, reader, sentence, edition
-        reader.load([record for record, _entry in entries])
+        reader.load([record for record, _entry in entries], with_fields=True)
         self.retracted = [record for record, entry in entries if record == entry and reader.stands(record)]
         self.restored: list[bytes] = []
         self.reverted: dict[bytes, PlannedRow] = {}
         self.kept_count = 0  # corrections and retractions that stay, because of what somebody has done since
-        self._proposal_count = 0
+        self.withdrawn: list[bytes] = []  # the records whose open proposals are withdrawn
+        self._answered_count = 0  # proposals
         self._steps: list[Step] = [(record, "retract", {"reason": sentence}) for record in self.retracted]
         changed = {facts.record: facts for facts in reader.list_facts(one for one, entry in entries if one != entry)}
         for facts, entry in ((changed[one], entry) for one, entry in entries if one != entry and one in changed):
             if steps := [step for step in facts.history if entry.hex().startswith(step["short"])]:
                 self._steps += self._take_back(facts, steps[0])
+            elif entry.hex() in facts.target.proposals:
+                self.withdrawn.append(facts.record)
+                self._steps.append((facts.record, "decline", {"proposal": entry.hex(), "reason": sentence}))
             else:
-                self._proposal_count += facts.target.agency != reader.agency
+                self._answered_count += facts.target.agency != reader.agency
         if edition:
             self._steps = [(record, name, {**fields, EDITION: edition}) for record, name, fields in self._steps]
 
@@ -125,7 +129,7 @@ class UndoPlan:
     def describe_kept(self) -> list[Notice]:
         counts = {
             _("changed by somebody since, and left as they are: {count}"): self.kept_count,
-            _("proposals, which only the other agency can decline or correct: {count}"): self._proposal_count,
+            _("proposals that are no longer open: {count}"): self._answered_count,
         }
         return [Notice(text.format(count=count)) for text, count in counts.items() if count]
 
@@ -135,6 +139,7 @@ class UndoPlan:
             _("records to retract: {count}"): describe_gone(session, reader, self.retracted),
             _("corrections to take back: {count}"): [*self.reverted.values()],
             _("records to restore: {count}"): describe_gone(session, reader, self.restored),
+            _("proposals to withdraw: {count}"): describe_gone(session, reader, self.withdrawn),
         }
         for heading, rows in parts.items():
             for notice in list_rows(heading, rows):

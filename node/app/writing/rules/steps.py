@@ -48,14 +48,17 @@ def check_review(review: RecordChange, target: Target, agency: str, now_ms: int)
 
 
 def check_proposal_answer(session: Session, answer: RecordChange, target: Target) -> Iterator[UsageError]:
-    """Only the record's agency accepts or declines, and only what is still proposed."""
-    if session.key[1].agency != target.agency:
-        yield UsageError("only officers of {agency}, which owns the record, can answer proposals", agency=target.agency)
-    elif answer.step == "decline":
+    """Only the record's agency accepts. It may decline an open proposal, and so may the proposer, to withdraw it."""
+    agencies = [target.agency]
+    if answer.step == "decline":
         if target.is_masked:  # its proposals are part of its content
             target = target_of(session, target.record.hex(), content=True)
-        if answer.fields["proposal"] not in target.proposals:
+        if (proposal := target.proposals.get(str(answer.fields["proposal"]))) is None:
             yield UsageError("{id} is not an open proposal", id=str(answer.fields["proposal"])[:10])
+            return
+        agencies.append(proposal["agency"])
+    if session.key[1].agency not in agencies:
+        yield UsageError("only officers of {agency}, which owns the record, can answer proposals", agency=target.agency)
 
 
 def check_withdrawal(target: Target, agency: str) -> Iterator[UsageError]:

@@ -13,6 +13,8 @@ import pytest
 
 import hamkor
 from node.app.many import selection
+from node.app.tables.importing import undo
+from node.app.tables.importing.row_changes import write_steps
 from tests.support.sealed_town import PASSPHRASE, REPORT, answering, first_screen
 from tests.support.sealed_town import town as town
 
@@ -215,7 +217,6 @@ def test_the_other_agency_answers_proposals_at_once(town, seizures):
     proposing = town.json(f"fix {' '.join(seizures)} region=Buxoro", *THEIRS)
     assert (proposing["proposed"], proposing["changed"]) == (seizures, [])
     assert town.json(f"fix {' '.join(seizures)} region=Buxoro", *THEIRS)["held"] == seizures
-    assert "only the other agency" in town.run(f"import --undo {proposing['edition']}", *THEIRS)[2]
     town.carry("scc-hq", "mia-hq")
     listing = town.ok("conflicts", *OURS)
     assert f"accept --edition {proposing['edition']}" in listing
@@ -225,6 +226,45 @@ def test_the_other_agency_answers_proposals_at_once(town, seizures):
     assert ({*accepting["changed"]}, accepting["edition"]) == ({*seizures[1:]}, "")
     assert town.json(f"accept {' '.join(proposing['ids'])}", *OURS)["held"] == seizures
     assert found(town, "region:UZ-BU") == {*seizures[1:]}
+
+
+@pytest.mark.parametrize("change", ["fix {} region=Buxoro", "retract {} twice"])
+def test_undoing_withdraws_the_proposals_that_are_still_open(town, seizures, change):
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(change.format(" ".join(seizures)), *THEIRS)["edition"]
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"accept {seizures[0]} --decline no", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    status, out, err = town.run(f"import --undo {edition} --json", *THEIRS)
+    assert (status, json.loads(out)["withdrawn"]) == (0, 2)
+    assert "proposals to withdraw: 2" in err
+    assert "no longer open: 1" in err
+    assert town.run(f"import --undo {edition}", *THEIRS)[0] == 1
+    town.carry("scc-hq", "mia-hq")
+    assert [show(town, id_)["proposals"] for id_ in seizures] == [[]] * 3
+    assert town.json(change.format(" ".join(seizures)), *THEIRS)["proposed"] == seizures
+
+
+@pytest.mark.parametrize("protection", ["--to mia,scc", "handling.tlp=AMBER"])
+def test_proposals_for_protected_records_are_withdrawn_too(town, protection):
+    ids = " ".join(seize(town, day, protection) for day in (1, 2))
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(f"fix {ids} place=Boysun --why 'case 7'", *THEIRS)["edition"]
+    status, out, err = town.run(f"import --undo {edition}", *THEIRS)
+    assert (status, out) == (0, "taken back; proposals withdrawn: 2\n")
+    assert ("Denov" in err) == ("AMBER" not in protection)
+    town.carry("scc-hq", "mia-hq")
+    assert [show(town, f"{id_} --why 'case 7'")["proposals"] for id_ in ids.split()] == [[], []]
+
+
+def test_an_undo_that_was_interrupted_is_finished_by_repeating_it(town, seizures, monkeypatch):
+    edition = town.json(f"tag {' '.join(seizures)} janub", *OURS)["edition"]
+    with monkeypatch.context() as patched:
+        patched.setattr(undo, "write_steps", lambda session, reader, steps: write_steps(session, reader, steps[:1]))
+        town.ok(f"import --undo {edition}", *OURS)
+    town.ok(f"tag {seizures[0]} janub", *OURS)
+    assert town.json(f"import --undo {edition}", *OURS)["reverted"] == 2
+    assert [show(town, id_)["tags"] for id_ in seizures] == [["janub"], [], []]
 
 
 def test_two_proposals_for_one_record_are_not_accepted_together(town, seizures):

@@ -99,7 +99,8 @@ def test_only_the_owner_reviews_a_record_and_answers_its_open_proposals():
         ("review", {"reason": "needed", "review_at": "2096-01-01"}, not_reviewer),
     ]:
         assert SAIDOV.check_step(target, step, **fields) == []
-        assert TOSHEVA.check_step(target, step, **fields) == [refusal]
+        assert UMAROV.check_step(target, step, **fields) == [refusal]
+    assert TOSHEVA.check_step(target, "decline", proposal=proposal) == [], "she withdraws her own"
     assert KARIMOV.check_step(target, "decline", proposal=case, reason="wrong") == [
         f"refusal: {case[:10]} is not an open proposal"
     ]
