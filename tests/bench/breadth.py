@@ -148,10 +148,13 @@ def cost_of(work: Callable[[], object]) -> float:
         running_s = sum(processor_s(int(pid)) for pid in children)
         return own.ru_utime + own.ru_stime + ended.ru_utime + ended.ru_stime + running_s
 
-    before_s = total_s()
+    def total_at_rest_s() -> float:
+        last_s = 0.0
+        while (now_s := total_s()) - last_s > 0.015:
+            last_s = now_s
+            time.sleep(0.05)
+        return now_s
+
+    before_s = total_at_rest_s()  # a node that has just started is still busy
     work()
-    last_s = 0.0
-    while (now_s := total_s()) - last_s > 0.015:
-        last_s = now_s
-        time.sleep(0.05)
-    return now_s - before_s
+    return total_at_rest_s() - before_s

@@ -13,7 +13,7 @@ from node.app.reading.discreet_search import DiscreetSearch
 from node.app.subjects.identity import Likeness, Mention, Subject, describe_likeness, judge_match, mentions_in
 from node.app.subjects.person_groups import OtherName
 from node.app.subjects.person_ties import PersonTie
-from node.app.subjects.wanted import grade_match, load_wanted, to_sought
+from node.app.subjects.wanted import WantedReader, grade_match, to_sought
 from node.text.i18n import _
 from node.text.notices import Notice, NoticeKind
 from node.text.record_state import is_current_match, sender_name
@@ -158,11 +158,12 @@ def find_linked_records(
     An alert stands while it is in force. `filters` are those of a query.
     """
     records: list[LinkedRecord[SearchMatch]] = []
+    wanted = WantedReader()
     for is_secret in (False, True):
         part = [lead for lead in leads if lead.is_secret == is_secret and lead.target.safe_query.strip()]
         for start in range(0, len(part), _BATCH_TARGETS):
             batch = part[start : start + _BATCH_TARGETS]
-            records += _find_alerts(search, batch, filters, is_secret=is_secret)
+            records += _find_alerts(search, wanted, batch, filters, is_secret=is_secret)
             for row in () if only_alerts else filter(_is_linkable, _find_candidates(search, batch, filters)):
                 records += _match_leads(row, batch)
     return keep_best(records)
@@ -183,10 +184,10 @@ def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Ro
 
 
 def _find_alerts(
-    search: DiscreetSearch, leads: Sequence[SubjectLead], filters: str, *, is_secret: bool
+    search: DiscreetSearch, wanted: WantedReader, leads: Sequence[SubjectLead], filters: str, *, is_secret: bool
 ) -> list[LinkedRecord[SearchMatch]]:
     """Return the alerts that want the target of a lead. A similar number, or a part of a name, leads too far."""
-    alerts = load_wanted(search, [to_sought(lead.target) for lead in leads], is_secret=is_secret)
+    alerts = wanted.load(search, [to_sought(lead.target) for lead in leads], is_secret=is_secret)
     linked = [
         LinkedRecord(row, lead, grade_match(match))
         for lead in leads
