@@ -21,6 +21,7 @@ from node.text.labels import (
     value_text,
 )
 from node.text.prompter import shows_codes
+from protocol.body import is_proposal
 from protocol.codec import Value
 from protocol.own_fields import OWN
 
@@ -182,10 +183,9 @@ def describe_step(step: "EntryView", record: "RecordRow") -> str:
 
     Another agency's correction or retraction is marked as proposed (SPEC.md 10.1).
     """
-    agencies = {entry["author"]["agency"] for entry in (step, record)}
     if "replaces" in step and isinstance(proposed := step["fields"].get("set"), dict) and not shows_codes():
         return f"[{_('proposed')}] {'; '.join(_own_change_lines(step['replaces'], proposed))}"
-    if step["type"] in ("amend", "retract") and len(agencies) > 1:
+    if is_proposal(step["type"], step["author"]["agency"], record["author"]["agency"]):
         return f"[{_('proposed')}] {describe_set_fields(step['fields']) or step_sentence(step['type'], step['fields'])}"
     return with_caveat(step, step_sentence(step["type"], step["fields"]))
 

@@ -27,6 +27,7 @@ from node.text.notices import Notice, notice_of
 from node.text.prompter import Unattended, current_prompter, id_and_name, prompting
 from node.text.record_state import warn_of_restored_alerts
 from protocol import list_limits
+from protocol.body import is_proposal
 
 _EDITION_DIGITS: Final = 7
 _SUMMARY_CHARS_MAX: Final = 60
@@ -149,8 +150,10 @@ class _Plan:
             for finding in findings if id_ in self._planned else ():
                 self._risks.setdefault(finding, []).append(id_)
         for id_, (target, changes) in self._planned.items():
-            is_proposal = changes[0].step in ("amend", "retract") and target.agency != session.key[1].agency
-            (self.outcome.proposed if is_proposal else self.outcome.changed).append(id_)
+            if is_proposal(changes[0].step, session.key[1].agency, target.agency):
+                self.outcome.proposed.append(id_)
+            else:
+                self.outcome.changed.append(id_)
 
     def _read_one(self, target: Target) -> None:
         id_, reader = target.record.hex(), _Reader()

@@ -56,6 +56,7 @@ from node.text.formatting import obstacle_text
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender_name
 from node.text.tasks import describe_deadline, describe_outstanding
+from protocol.body import is_proposal
 from protocol.limits import NEVER_MS, SEQ_MAX
 
 _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
@@ -460,7 +461,7 @@ def split_off_editions(rows: Sequence[InboxRow]) -> tuple[list[list[InboxRow]], 
 
 def is_proposed(row: InboxRow) -> bool:
     step = row["steps"][0]
-    return step["type"] in ("amend", "retract") and step["author"]["agency"] != row["author"]["agency"]
+    return is_proposal(step["type"], step["author"]["agency"], row["author"]["agency"])
 
 
 def _is_alert_news_for(alert: InboxRow, unit: str) -> bool:

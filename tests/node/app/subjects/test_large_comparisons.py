@@ -2,9 +2,12 @@
 
 import re
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from node.app.subjects import linked_records
+from node.app.subjects.wanted import WantedReader
 from protocol import list_limits
 from tests.support.purposes import set_agreed_purpose
 from tests.support.sealed_town import town as town
@@ -34,3 +37,14 @@ def test_a_long_table_is_stopped_by_what_only_a_sealed_alert_has_named(town, mon
     Path("t.csv").write_text(f"date,region,drug,amount,plate\n{rows}")
     said = town.refused("import t.csv --yes", "Karimov")
     assert re.findall(r"Only a sealed alert has named (\w+)", said) == ["60C446CC"], said
+
+
+def test_a_plate_with_many_owners_fetches_the_wanted_list_once(town, monkeypatch):
+    for owner in ("Aliev Olim", "Boboev Jasur", "Nazarov Rustam"):
+        town.ok(f"add vehicle plate=85X777XX 'owner={owner}' --yes", "Karimov")
+    alert = town.json("alert send --to mia-hq --target 'Boboev Jasur' Detain --yes", "Tosheva")["ids"][0]
+    monkeypatch.setattr(list_limits, "SOUGHT_BY_WORDS", 0)
+    monkeypatch.setattr(linked_records, "_BATCH_TARGETS", 1)
+    with patch.object(WantedReader, "_ask", autospec=True, side_effect=WantedReader._ask) as ask:
+        assert [row["id"] for row in town.json("find 85X777XX")["linked_alerts"]] == [alert]
+    assert ask.call_count == 2, "once for the plate, and once for all its owners"
