@@ -353,6 +353,8 @@ def is_bookkeeping(field: str) -> bool:
 
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     """Return the translated name of a step, followed by all its fields."""
+    if step == "decline" and "edition" in fields:  # its proposer has undone a change to many records
+        return _("proposal {id} is withdrawn").format(id=str(fields.get("proposal"))[:7])
     fields = {name: value for name, value in fields.items() if name != "edition"}
     if isinstance(fields.get("set"), dict):
         return _("corrected: {fields}").format(fields=describe_set_fields(fields))

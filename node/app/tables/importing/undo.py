@@ -52,7 +52,7 @@ class UndoPlan:
                 self._steps += self._take_back(facts, steps[0])
             elif entry.hex() in facts.target.proposals:
                 self.withdrawn.append(facts.record)
-                self._steps.append((facts.record, "decline", {"proposal": entry.hex(), "reason": sentence}))
+                self._steps.append((facts.record, "decline", {"proposal": entry.hex()}))
             else:
                 self._answered_count += facts.target.agency != reader.agency
         if edition:

@@ -242,6 +242,7 @@ def test_undoing_withdraws_the_proposals_that_are_still_open(town, seizures, cha
     assert town.run(f"import --undo {edition}", *THEIRS)[0] == 1
     town.carry("scc-hq", "mia-hq")
     assert [show(town, id_)["proposals"] for id_ in seizures] == [[]] * 3
+    assert ["is withdrawn" in town.ok(f"history {id_}", *OURS) for id_ in seizures] == [False, True, True]
     assert town.json(change.format(" ".join(seizures)), *THEIRS)["proposed"] == seizures
 
 
