@@ -131,44 +131,54 @@ class _Plan:
 
     def read(self, targets: Sequence[Target]) -> None:
         """Work out what becomes of each record."""
-        session, named = self._session, dict[str, str]()
+        named, wanted = dict[str, str](), dict[str, tuple[Target, list[RecordChange]]]()
         with progress(_("records")) as bar:
             for target in count_on(bar, targets, len(targets)):
-                if named.setdefault(target.record.hex(), target.named) != target.named:
+                id_ = target.record.hex()
+                if named.setdefault(id_, target.named) != target.named:
                     if self._action.answers_proposals:  # the second would be merged without the first
                         self.outcome.refused[target.named] = _("its record has another proposal, which comes first")
-                elif target.record.hex() not in self._planned:
-                    self._read_one(target)
-        owners = [id_ for id_, (_target, changes) in self._planned.items() for _change in changes]
+                elif id_ not in wanted and (changes := self._read_changes(target)) is not None:
+                    wanted[id_] = target, changes
+        all_changes = [change for _target, changes in wanted.values() for change in changes]
         with prompting(_Reader()):
-            obstacles = [*zip(owners, list_obstacles(session, self.changes, self._batch), strict=True)]
-        for id_, findings in obstacles:
-            if refusal := next((finding for finding in findings if finding.error), None):
-                self.outcome.refused[id_] = refusal.notice.text
-                self._planned.pop(id_, None)
-        for id_, findings in obstacles:
-            for finding in findings if id_ in self._planned else ():
-                self._risks.setdefault(finding, []).append(id_)
-        for id_, (target, changes) in self._planned.items():
-            if is_proposal(changes[0].step, session.key[1].agency, target.agency):
-                self.outcome.proposed.append(id_)
-            else:
-                self.outcome.changed.append(id_)
+            obstacles = iter(list_obstacles(self._session, all_changes, self._batch))
+            for target, changes in wanted.values():
+                self._decide(target, [(change, next(obstacles)) for change in changes])
 
-    def _read_one(self, target: Target) -> None:
-        id_, reader = target.record.hex(), _Reader()
+    def _read_changes(self, target: Target) -> list[RecordChange] | None:
+        """Return the steps that the action wants on a record, or None if it refuses that."""
+        reader = _Reader()
         try:
             with prompting(reader):
                 changes = [replace(change, position=target.short) for change in self._action.read(target)]
-                needed = [one for one in changes if not self._batch.rules(self._session, one.type).is_held(one)]
         except UsageError as error:
-            self.outcome.refused[id_] = "; ".join(notice.text for notice in reader.notices or [notice_of(error)])
-            return
+            reasons = reader.notices or [notice_of(error)]
+            self.outcome.refused[target.record.hex()] = "; ".join(notice.text for notice in reasons)
+            return None
         self._remarks |= dict.fromkeys(reader.notices)
-        if needed:
-            self._planned[id_] = target, needed
-        elif id_ not in self.outcome.held[-1:]:
+        return changes
+
+    def _decide(self, target: Target, checked: Sequence[tuple[RecordChange, list[RuleFinding]]]) -> None:
+        """Note a record's fate. As in `write_changes`, a step that is refused is never said to hold already."""
+        session, id_ = self._session, target.record.hex()
+        if refusal := next((finding for _change, findings in checked for finding in findings if finding.error), None):
+            self.outcome.refused[id_] = refusal.notice.text
+            return
+        needed = []
+        for change, risks in checked:
+            if not self._batch.rules(session, change.type).is_held(change):
+                needed.append(change)
+                for risk in risks:
+                    self._risks.setdefault(risk, []).append(id_)
+        if not needed:
             self.outcome.held.append(id_)
+            return
+        self._planned[id_] = target, needed
+        if is_proposal(needed[0].step, session.key[1].agency, target.agency):
+            self.outcome.proposed.append(id_)
+        else:
+            self.outcome.changed.append(id_)
 
     def show(self) -> None:
         outcome = self.outcome

@@ -430,3 +430,52 @@ def test_a_program_declines_many_proposals(town, seizures):
     assert client.many(seizures).decline("it was Denov").refused == {}
     records = [show(town, id_) for id_ in seizures]
     assert [(record["fields"]["place"], record["proposals"]) for record in records] == [("Denov", [])] * 3
+
+
+def test_a_record_whose_rules_refuse_is_left_out_and_the_others_are_signed(town, seizures):
+    first, second, _third = seizures
+    town.ok(f"tag {first} janub", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"tag {second} janub", *THEIRS)
+    status, out, _err = town.run(f"tag {first} {second} --remove janub --json", *THEIRS)
+    outcome = json.loads(out)
+    assert (status, outcome["changed"], [*outcome["refused"]]) == (1, [second], [first])
+    assert "only mia can remove" in outcome["refused"][first]
+
+
+def test_a_record_that_is_named_twice_is_changed_once(town, seizures):
+    first, second, _third = seizures
+    step = town.json(f"tag {second} janub", *OURS)["ids"][0]
+    outcome = town.json(f"tag {first} {first[:8]} {second} {second[:8]} {step} janub", *OURS)
+    assert (outcome["changed"], outcome["held"], outcome["refused"], len(outcome["ids"])) == ([first], [second], {}, 1)
+
+
+def test_undoing_leaves_a_link_that_was_removed_since(town, seizures):
+    first, second, other = seizures
+    edition = town.json(f"link {first} {second} {other}", *OURS)["edition"]
+    town.ok(f"link {first} {other} --remove", *OURS)
+    assert town.json(f"import --undo {edition}", *OURS)["reverted"] == 1
+    assert [show(town, id_)["links"] for id_ in (first, second)] == [[], []]
+    assert "required" in town.refused("import --undo ''", *OURS)
+
+
+def test_a_wrong_passphrase_stops_the_command_and_refuses_no_record(town, monkeypatch):
+    sealed = [town.report(f"Secret{number} --to mia") for number in (1, 2)]
+    plain = town.report("Open")
+    monkeypatch.setattr("tests.support.sealed_town.PASSPHRASE", "another pass phrase")
+    said = town.refused(f"tag {plain} {' '.join(sealed)} hidden", *OURS)
+    assert "passphrase" in said
+    assert "refused:" not in said
+
+
+def test_members_that_a_case_has_inherited_are_taken_out_of_it(town, seizures):
+    case = town.json("case open Lochin", *OURS)["ids"][0]
+    town.ok(f"link {' '.join(seizures)} {case} --relation part_of", *OURS)
+    town.ok(f"step {case} transfer to=scc-hq reason=theirs --yes", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    town.ok(f"case take {case} --yes", *THEIRS)
+    [taken] = {row["id"] for row in town.json("find type:case", *THEIRS)["hits"]} - {case}
+    removal = town.json(f"link {seizures[0]} {seizures[1]} {taken} --relation part_of --remove --yes", *THEIRS)
+    assert removal["changed"] == seizures[:2]
+    screen = town.ok(f"show {taken}", *THEIRS)
+    assert [f"heroin {day} g" in screen for day in (1, 2, 3)] == [False, False, True]
