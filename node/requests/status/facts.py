@@ -167,11 +167,6 @@ def _explain_last_backup(answer: StatusAnswer) -> _Lines:
     yield _("last backup"), _("{time} ago").format(time=span(machine_ms() - (answer["last_backup_ms"] or 0)))
 
 
-def _explain_missing_backup(answer: StatusAnswer) -> _Lines:
-    if answer.get("last_backup_ms", 0) is None:
-        yield _("last backup"), Notice(_("none is known"), command="hamkor backup FOLDER")
-
-
 def _explain_files_only_here(answer: StatusAnswer) -> _Lines:
     text = _("attached files that no other node is known to have: {count}; back up files/ in the node folder")
     yield _("one copy"), text.format(count=answer["files_only_here"])
@@ -372,7 +367,7 @@ FACTS: Final = (
     StatusFact("conflicts", note=_value_line(noted("unresolved"), "{conflicts}", "hamkor conflicts")),
     StatusFact("review_due", note=_value_line(noted("to review"), "{review_due}", "hamkor review")),
     StatusFact("files_only_here", note=_explain_files_only_here),
-    StatusFact("last_backup_ms", note=_explain_last_backup, detail=_explain_missing_backup),
+    StatusFact("last_backup_ms", note=_explain_last_backup),
     StatusFact("not_heard", note=_explain_silent_nodes),
     StatusFact("long_logs", detail=long_logs),
     StatusFact("teams", detail=team_rows),

@@ -13,7 +13,11 @@ from ledger.search.language.text_groups import find_meaning
 from node.app.analysis.analysis_tables import list_tables
 from node.app.analysis.breakdown import load_counted_items
 from node.app.analysis.periods import Period
+from node.app.analysis.rankings import rank_subjects
 from node.app.reading.reader import open_reading
+from node.requests.readings.marked_search import Searched
+from tests.age.towns import days_from_now
+from tests.support.changing_ledger import ChangingLedger
 from tests.support.library_network import ALERT, SEIZURE, carry, net, run, run_json
 
 __all__ = ["net"]
@@ -288,3 +292,60 @@ def test_saved_comparison_has_the_period_before_and_the_change(net):
 def test_only_plates_phones_and_persons_are_ranked(net):
     with pytest.raises(hamkor.Error, match="route: not known"):
         net.client("mia").connections("route")
+
+
+def test_a_ranking_for_paper_names_nothing_of_a_sealed_record_or_alert(net):
+    client = net.client("mia")
+    client.add("seizure", SEIZURE)
+    client.add("vehicle", {"plate": "01A555AA"}, to=["mia-hq"])
+    client.add("alert", ALERT | {"to": ["mia-hq"], "targets": SEIZURE["vehicles"]}, to=["mia-hq"])
+    with client._call("stats", (), only_reads=True) as (session, _notices), open_reading(session) as node:
+        screen, paper = (
+            rank_subjects(session, node, "plate", "", shared=False, limit=None, for_paper=for_paper)
+            for for_paper in (False, True)
+        )
+    assert [(row.subject.key, row.wanted) for row in screen.listed.rows] == [("75K482MA", "wanted"), ("01A555AA", "")]
+    assert [(row.subject.key, row.wanted) for row in paper.listed.rows] == [("75K482MA", "")]
+    assert paper.has_protected
+
+
+def test_one_spelling_of_a_name_with_one_birth_is_one_person(net):
+    client = net.client("mia")
+    for day in (1, 2):
+        client.add("seizure", SEIZURE | {"seized_at": f"2026-03-0{day} 10:00", "suspects": ["Karimov Olim 1980"]})
+    assert [(row["key"], row["seizures"]) for row in client.connections("person")] == [("Karimov Olim 1980", 2)]
+
+
+def test_a_closed_seizure_is_counted_but_names_no_row(net):
+    client = net.client("mia")
+    client.add("seizure", SEIZURE | {"route": "Termiz – Toshkent"})
+    client.add("retention", {"record_type": "seizure", "review_months": 1})
+    with days_from_now(200):
+        by_route, by_plate = (run_json(net, "mia", "stats", "--by", by)["rows"] for by in ("route", "plate"))
+    assert ([(row["key"], row["count"]) for row in by_route], by_plate) == ([("(closed)", 1)], [])
+
+
+def test_a_handover_that_was_taken_is_not_overdue(net):
+    giver, taker = (hamkor.Client(net.home("mia"), key=net.key(agency)) for agency in ("mia", "scc"))
+    seal = {"seal_no": "A1", "net_mass_g": "40"}
+    exhibit = giver.add("evidence", {"exhibit_no": "1", "object": "packet"} | seal).id
+    taker.step(exhibit, "take", seal | {"give": giver.step(exhibit, "give", seal | {"to": "scc-hq"}).id})
+    taker.step(exhibit, "give", seal | {"to": "mia-hq"})
+    case = giver.add("case", {"title": "Shimol"}).id
+    assert run(net, "mia", "step", case, "transfer", "to=scc-hq", "reason=theirs", "--yes")[0] == 0
+    carry(net, "mia", "scc")
+    assert run(net, "scc", "case", "decline", case, "busy", "--yes")[0] == 0
+    rows = run_json(net, "scc", "due")["rows"]
+    assert [(row["id"], row["overdue"]["owed_by"]) for row in rows] == [(exhibit, ["mia-hq"])]
+
+
+def test_a_ranking_of_the_past_hides_what_is_marked_today():
+    world = ChangingLedger()
+    plain, marked = (world.add(world.mia, "vehicle", plate=plate) for plate in ("01A555AA", "01A556AA"))
+    past = Searched(world.ledger, world.index, lambda: world.now_ms, lambda _records: {marked: "AMBER"})
+
+    def list_mentions(*, has_purpose):
+        return {(row.record, row.is_marked) for row in past.mentions("plate", {plain, marked}, marked=has_purpose)}
+
+    assert list_mentions(has_purpose=False) == {(plain, False)}
+    assert list_mentions(has_purpose=True) == {(plain, False), (marked, True)}

@@ -48,3 +48,12 @@ def test_a_plate_with_many_owners_fetches_the_wanted_list_once(town, monkeypatch
     with patch.object(WantedReader, "_ask", autospec=True, side_effect=WantedReader._ask) as ask:
         assert [row["id"] for row in town.json("find 85X777XX")["linked_alerts"]] == [alert]
     assert ask.call_count == 2, "once for the plate, and once for all its owners"
+
+
+def test_a_full_list_of_matches_hides_no_alert(town):
+    alert = town.json("alert send --to mia-hq --target 60C446CC 'Stop in Denov' --yes", "Tosheva")["ids"][0]
+    cancelled = town.json("alert send --to mia-hq --target 60C447CC 'Stop in Denov' --yes", "Tosheva")["ids"][0]
+    town.ok(f"alert cancel {cancelled} found --yes", "Tosheva")
+    reports = [town.report(f"'Denov {number}'") for number in (1, 2)]
+    answer = town.json("find Denov --limit 2")
+    assert [[row["id"] for row in answer[key]] for key in ("hits", "older_alerts")] == [reports[::-1], [alert]]
