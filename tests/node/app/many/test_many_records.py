@@ -479,3 +479,21 @@ def test_members_that_a_case_has_inherited_are_taken_out_of_it(town, seizures):
     assert removal["changed"] == seizures[:2]
     screen = town.ok(f"show {taken}", *THEIRS)
     assert [f"heroin {day} g" in screen for day in (1, 2, 3)] == [False, False, True]
+
+
+def test_accepted_proposals_are_counted_and_stay(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(f"fix {' '.join(seizures)} place=Boysun", *THEIRS)["edition"]
+    town.carry("scc-hq", "mia-hq")
+    town.ok(f"accept --edition {edition}", *OURS)
+    town.ok(f"fix {seizures[0]} place=Uzun", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    assert "no longer open: 3" in town.refused(f"import --undo {edition}", *THEIRS)
+    assert town.page(seizures[0], *THEIRS).count("[proposed]") == 1, "the owner's own correction is no proposal"
+
+
+def test_one_question_names_all_the_records_that_have_its_risk(town, seizures):
+    town.ok(f"fix {' '.join(seizures)} 'items[0].amount=4' --yes", *OURS)
+    refusal = town.refused(f"fix {' '.join(seizures)} 'items[0].amount=4000' --yes", *OURS)
+    assert "--allow amount" in refusal
+    assert ", ".join(id_[:7] for id_ in seizures) in refusal
