@@ -64,7 +64,7 @@ def _make_proposal_cases() -> Iterator[Case]:
     yield story.state_case("the originator declines")
 
     story = DocumentStory({"place": "Denov"})
-    story.certify("sss", "officer four", "officer", "sss")
+    story.certify("ncdc", "officer four", "officer", "ncdc")
     proposal = story.amend("three", "Termiz")
     story.step("four", "decline", {"proposal": proposal.id.hex()}, [proposal])
     yield story.state_case("a third agency cannot decline", [proposal])
