@@ -1,5 +1,6 @@
 """What a change to a thousand seizures costs, beside importing them. Costs are counted as in `breadth.py`."""
 
+import shutil
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
@@ -11,6 +12,7 @@ from tests.age.uses import Use, in_copy_of
 from tests.bench.breadth import cost_of, invent_name, type_command
 from tests.bench.local import Bench
 from tests.bench.table import Row
+from tests.support.copied_keys import copy_with_keys
 from tests.support.sealed_town import Town
 
 _RECORDS = 1000
@@ -20,7 +22,7 @@ _OWNER, _OTHER = "Karimov", "Tosheva"
 
 
 def many_records(bench: Bench) -> None:
-    """Add a row for each command, with the median of the rounds."""
+    """Add a row for each command, with the median of the rounds. Each begins with the newly imported records."""
     folder = bench.folder / "many"
     case_id = make_town(folder, is_aged=False)["case"]
     rounds = [dict(_measure_round(folder, case_id)) for _round in range(bench.rounds)]
@@ -45,23 +47,31 @@ def _measure_round(folder: Path, case_id: str) -> Iterator[tuple[str, float]]:
         assert edition[counted] == _RECORDS, edition
         return str(edition["id"])
 
-    with in_copy_of(folder), running("mia-hq"):
+    imported = folder.with_name("many, imported")
+    with in_copy_of(folder):
         _write_journal(Path("journal.csv"))
-        yield _IMPORT, measure("import journal.csv --type seizure")
-        last_edition(_OWNER, "new")
-        for work, words in {
-            "fix": "region=Buxoro",
-            "tag": "autumn",
-            "link": f"{case_id} --relation part_of",
-            "retract": "twice",
-        }.items():
-            yield work, measure(f"{work} {chosen} {words}")
-            yield f"undoing {work}", measure(f"import --undo {last_edition(_OWNER, 'changed')}")
-        yield "proposing", measure(f"fix {chosen} region=Buxoro", _OTHER)
-        yield "withdrawing", measure(f"import --undo {last_edition(_OTHER, 'changed')}", _OTHER)
-        measure(f"fix {chosen} region=Navoiy", _OTHER)
+        with running("mia-hq"):
+            yield _IMPORT, measure("import journal.csv --type seizure")
+            last_edition(_OWNER, "new")
+        for path in map(Path, ("disk", imported)):
+            shutil.rmtree(path, ignore_errors=True)
+        copy_with_keys(Path.cwd(), imported)
+    works = {
+        "fix": (f"fix {chosen} region=Buxoro", _OWNER),
+        "tag": (f"tag {chosen} autumn", _OWNER),
+        "link": (f"link {chosen} {case_id} --relation part_of", _OWNER),
+        "retract": (f"retract {chosen} twice", _OWNER),
+        "proposals": (f"fix {chosen} region=Buxoro", _OTHER),
+    }
+    for work, (line, by) in works.items():
+        with in_copy_of(imported), running("mia-hq"):
+            yield work, measure(line, by)
+            yield f"undoing {work}", measure(f"import --undo {last_edition(by, 'changed')}", by)
+            assert town.json("import --list", by)["editions"][0]["is_undone"]
+    with in_copy_of(imported), running("mia-hq"):
+        measure(*works["proposals"])
         yield "accept", measure(f"accept --edition {last_edition(_OTHER, 'changed')}")
-        assert town.json("find Boysun region:Navoiy")["total"] == _RECORDS
+        assert town.json("find Boysun region:Buxoro")["total"] == _RECORDS
 
 
 def _write_journal(path: Path) -> None:
