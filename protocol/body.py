@@ -142,11 +142,6 @@ def _fitting(body: bytes) -> bytes:
     return body
 
 
-def is_proposal(step: str, agency: str, originator: str) -> bool:
-    """Return whether such a step by `agency` only proposes a change to a record of `originator` (SPEC.md 10.1)."""
-    return step in ("amend", "retract") and agency != originator
-
-
 def last_seen(author: bytes, seq: int, saw: Mapping[bytes, int] | None, key: bytes) -> int:
     """Return up to which seq a step saw a key's log, or -1. Without `saw`, it saw the earlier part of its own log."""
     if saw is None:

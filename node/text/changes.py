@@ -21,9 +21,9 @@ from node.text.labels import (
     value_text,
 )
 from node.text.prompter import shows_codes
-from protocol.body import is_proposal
 from protocol.codec import Value
 from protocol.own_fields import OWN
+from protocol.schema import is_proposal
 
 if TYPE_CHECKING:
     from node.api.calls.exhibits import CustodyStep

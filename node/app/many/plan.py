@@ -27,7 +27,7 @@ from node.text.notices import Notice, notice_of
 from node.text.prompter import Unattended, current_prompter, id_and_name, prompting
 from node.text.record_state import warn_of_restored_alerts
 from protocol import list_limits
-from protocol.body import is_proposal
+from protocol.schema import is_proposal
 
 _EDITION_DIGITS: Final = 7
 _SUMMARY_CHARS_MAX: Final = 60

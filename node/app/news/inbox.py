@@ -56,8 +56,8 @@ from node.text.formatting import obstacle_text
 from node.text.i18n import _
 from node.text.record_state import clock_time, has_ended, sender_name
 from node.text.tasks import describe_deadline, describe_outstanding
-from protocol.body import is_proposal
 from protocol.limits import NEVER_MS, SEQ_MAX
+from protocol.schema import is_proposal
 
 _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
 _QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text

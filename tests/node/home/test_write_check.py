@@ -321,12 +321,15 @@ def test_a_copy_of_a_running_home_accuses_nobody(
         return status, out + err
 
     shutil.copytree(home, torn, ignore=shutil.ignore_patterns("control.sock", "data.mdb"))
-    with (home / "store" / "data.mdb").open("rb") as file, (torn / "store" / "data.mdb").open("wb") as copy:
-        copy.write(file.read(node.home.store_path.joinpath("data.mdb").stat().st_size // 2))
-        for start in range(0, 3000, 300):
-            cluster.write(node, cluster.officers[0], [seizure(number) for number in range(start, start + 300)])
-        copy.write(file.read())
-    status, told = run("audit", torn, "--charter", home / "charter")
+    for _attempt in range(10):  # the copy is sound if a reader has kept its pages from being used again
+        with (home / "store" / "data.mdb").open("rb") as file, (torn / "store" / "data.mdb").open("wb") as copy:
+            copy.write(file.read(node.home.store_path.joinpath("data.mdb").stat().st_size // 2))
+            for start in range(0, 3000, 300):
+                cluster.write(node, cluster.officers[0], [seizure(number) for number in range(start, start + 300)])
+            copy.write(file.read())
+        status, told = run("audit", torn, "--charter", home / "charter")
+        if status != 0:
+            break
     assert status in (1, 2)
     assert "copied while the node was writing to it" in told
     assert "FAULTY" not in told
