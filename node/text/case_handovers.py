@@ -76,6 +76,10 @@ def describe_wait(transfer: "TransferRow") -> str:
     return f"{text} ({obstacle})" if obstacle else text
 
 
+def describe_waits(case: "Validity") -> list[str]:
+    return [describe_wait(transfer) for transfer in list_transfers(case, "waiting")]
+
+
 def describe_offer(transfer: "TransferRow", reasons: Mapping[str, str]) -> str:
     text = _("{who} handed the case over to {unit}").format(who=who_of(transfer), unit=transfer["to"])
     return _with_reason(text, reasons.get(transfer["id"], ""))

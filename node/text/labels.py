@@ -353,9 +353,10 @@ def is_bookkeeping(field: str) -> bool:
 
 def step_sentence(step: str, fields: Mapping[str, Value]) -> str:
     """Return the translated name of a step, followed by all its fields."""
-    if step == "decline" and "edition" in fields:  # its proposer has undone a change to many records
-        return _("proposal {id} is withdrawn").format(id=str(fields.get("proposal"))[:7])
     fields = {name: value for name, value in fields.items() if name != "edition"}
+    if step == "decline" and fields.keys() - {"reason"} == {"proposal"}:  # by the owner or by the proposer
+        dropped = _("proposal {id} is dropped").format(id=str(fields["proposal"])[:_ID_DIGITS])
+        return f"{dropped}: {value_text(fields['reason'])}" if "reason" in fields else dropped
     if isinstance(fields.get("set"), dict):
         return _("corrected: {fields}").format(fields=describe_set_fields(fields))
     if step in ("end", "withdraw") or (step == "attach" and fields.get("detach") is True):

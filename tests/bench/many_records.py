@@ -67,7 +67,7 @@ def _measure_round(folder: Path, case_id: str) -> Iterator[tuple[str, float]]:
         with in_copy_of(imported), running("mia-hq"):
             yield work, measure(line, by)
             yield f"undoing {work}", measure(f"import --undo {last_edition(by, 'changed')}", by)
-            assert town.json("import --list", by)["editions"][0]["is_undone"]
+            assert town.json("import --list", by)["editions"][0]["undone"]
     with in_copy_of(imported), running("mia-hq"):
         measure(*works["proposals"])
         yield "accept", measure(f"accept --edition {last_edition(_OTHER, 'changed')}")

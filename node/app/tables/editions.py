@@ -1,5 +1,6 @@
 """Lists the editions that an agency has imported, and takes one back."""
 
+from collections import Counter
 from dataclasses import dataclass
 
 from keys.errors import UsageError
@@ -31,7 +32,7 @@ class Edition:
     corrected: int
     retracted: int
     restored: int
-    is_undone: bool
+    undone: int  # its steps that were taken back; fewer than all if that was interrupted, or somebody built on them
     later: tuple[str, ...]  # the editions of its register that must be undone first, the latest last
     changed: int = 0  # the steps of a change to many records
     step: str = ""  # their type
@@ -40,13 +41,20 @@ class Edition:
     def title(self) -> str:
         return self.file or (f"{_('many records at once')}: {step_label(self.step)}" if self.changed else _("marked"))
 
+    @property
+    def is_undone(self) -> bool:
+        return self.undone >= max(1, self.new + self.corrected + self.retracted + self.restored + self.changed)
+
     def describe_counts(self) -> str:
+        if self.is_undone:
+            return _("taken back")
         counts = {
             _("new: {count}"): self.new,
             _("corrected: {count}"): self.corrected,
             _("retracted: {count}"): self.retracted,
             _("restored: {count}"): self.restored,
             _("changed: {count}"): self.changed,
+            _("taken back: {count}"): self.undone,
         }
         return ", ".join(text.format(count=count) for text, count in counts.items() if count)
 
@@ -83,25 +91,12 @@ def list_editions(session: Session) -> list[Edition]:
 def _to_editions(rows: list[EditionRow]) -> list[Edition]:
     editions, later_by_register = [], dict[int, list[str]]()
     for row in reversed(rows):
-        counts, is_undone = row["counts"], "undone" in row["counts"]
+        counts = Counter(row["counts"])
         later = dict.fromkeys(id_ for key in row["registers"] for id_ in later_by_register.get(key, ())[:3])
-        numbers = (counts.get(action, 0) for action in ("new", "corrected", "gone", "restored"))
-        new, corrected, gone, restored = numbers
         head = row["edition"], row["time_ms"], row["author"], row["file"]
-        editions.append(
-            Edition(
-                *head,
-                new,
-                corrected,
-                gone,
-                restored,
-                is_undone,
-                tuple(later)[::-1],
-                counts.get("changed", 0),
-                row["step"],
-            )
-        )
-        for key in row["registers"] * (not is_undone):
+        numbers = counts["new"], counts["corrected"], counts["gone"], counts["restored"], counts["undone"]
+        editions.append(Edition(*head, *numbers, tuple(later)[::-1], counts["changed"], row["step"]))
+        for key in row["registers"] * (not counts["undone"]):
             later_by_register.setdefault(key, []).append(row["edition"])
     return editions
 
@@ -118,10 +113,13 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     if not any(name in (edition.id, edition.file) for edition in editions):  # its records may be marked
         editions = _to_editions(reader.list_editions(reader.purpose))
     by_id = {edition.id: edition for edition in editions}
-    plans = ((one, _plan(session, reader, one)) for one in editions if name in (one.id, one.file))
-    edition, plan = next(((edition, plan) for edition, plan in plans if plan), (None, None))
-    if edition is None or plan is None:
-        for notice in _plan(session, reader, by_id[name]).describe_kept() if name in by_id else ():
+    kept: list[Notice] = []
+    for edition in (one for one in editions if name in (one.id, one.file)):
+        if plan := _plan(session, reader, edition):
+            break
+        kept = kept or plan.describe_kept()
+    else:
+        for notice in kept:
             notify(notice)
         notify(Notice(_("there is nothing to take back from {file}").format(file=name), command="hamkor import --list"))
         return None

@@ -37,6 +37,7 @@ from node.cli.terminal.output import note, print_json, say_lines
 from node.cli.terminal.row_lines import row_lines
 from node.cli.terminal.session import TerminalSession
 from node.system.clock import wall_ms
+from node.text.case_handovers import describe_waits
 from node.text.cut_list import cut_list
 from node.text.i18n import _
 from node.text.labels import code_label
@@ -116,7 +117,7 @@ def list_(session: TerminalSession, *, all_: bool) -> int:
     listed = cut_list(cases, rows_max, "hamkor case list --all")
     for case in listed.rows:
         head = f"{sender_name(case)}  [{code_label('status', case_status(case))}]  " * (not case.get("masked"))
-        say_lines(row_lines(case, case_title(case), wall_ms(), head=head))
+        say_lines(row_lines(case, " · ".join([case_title(case), *describe_waits(case)]), wall_ms(), head=head))
     say_lines(listed.lines())
     if not cases:
         note(_("no case was found"))

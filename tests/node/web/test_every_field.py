@@ -176,3 +176,24 @@ def test_proposals_of_one_command_are_one_card(units: Units, window: Window) -> 
     assert 'id="proposal-' not in screen
     window.send("/proposals", {"record": proposals[:2], "no": "0"}, ["Sign it as shown"])
     assert [units.run("tosheva", "show", id_)["fields"].get("place") for id_ in own] == ["Uzun", "Uzun", None]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_undo_withdraws_proposals(units: Units, window: Window) -> None:
+    words = ("add", "seizure", "region=UZ-SU", "items=opiy 6 g kukun", "--yes")
+    theirs = [units.write("karimov", *words, f"seized_at=0{day}.06.2024 10:00") for day in (1, 5)]
+    edition = units.run("tosheva", "fix", *theirs, "place=Uzun")["edition"]
+    assert f'value="{edition}"' in window.get("/import")
+    screen = window.get(window.send("/import/undo", {"edition": edition}, press=[AGREE]))
+    assert "proposals withdrawn: 2" in screen
+    assert f'value="{edition}"' not in screen
+    assert [units.run("karimov", "show", id_)["proposals"] for id_ in theirs] == [[], []]
+
+
+@pytest.mark.slow
+@pytest.mark.ci
+def test_list_of_cases_shows_a_handover_that_waits(units: Units, window: Window) -> None:
+    case = units.write("karimov", "case", "open", "Qirgʻiy")
+    units.run("karimov", "case", "give", case, "imt-4", "theirs")
+    assert "has not been taken over by imt-4 yet" in window.get("/cases")

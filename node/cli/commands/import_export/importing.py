@@ -80,19 +80,17 @@ def print_editions(session: TerminalSession) -> int:
         print_json({"editions": [asdict(edition) for edition in editions]})
         return 0 if editions else 1
     for edition in editions:
-        counts = _("taken back") if edition.is_undone else edition.describe_counts()
-        say(f"{edition.id}  {when(edition.time_ms)}  {edition.author}  {edition.title}  {counts}")
+        say(f"{edition.id}  {when(edition.time_ms)}  {edition.author}  {edition.title}  {edition.describe_counts()}")
     return 0 if editions else 1
 
 
 def undo_import(session: TerminalSession, name: str, *, options: ImportOptions) -> int:
     """Take back an edition. Exits with 1 if there is none, or the person declines."""
     undone = undo_edition(session, name, is_dry_run=options.dry_run)
-    counts = undone or UndoneEdition(name, 0, 0, 0)
     if session.json:
-        print_outcome_json(asdict(counts))
-    else:
-        say(counts.describe(is_dry_run=options.dry_run))
+        print_outcome_json(asdict(undone or UndoneEdition(name, 0, 0, 0)))
+    elif undone:
+        say(undone.describe(is_dry_run=options.dry_run))
     return 0 if undone else 1
 
 

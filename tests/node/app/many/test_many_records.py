@@ -239,10 +239,14 @@ def test_undoing_withdraws_the_proposals_that_are_still_open(town, seizures, cha
     assert (status, json.loads(out)["withdrawn"]) == (0, 2)
     assert "proposals to withdraw: 2" in err
     assert "no longer open: 1" in err
-    assert town.run(f"import --undo {edition}", *THEIRS)[0] == 1
+    assert town.run(f"import --undo {edition}", *THEIRS)[:2] == (1, "")
     town.carry("scc-hq", "mia-hq")
     assert [show(town, id_)["proposals"] for id_ in seizures] == [[]] * 3
-    assert ["is withdrawn" in town.ok(f"history {id_}", *OURS) for id_ in seizures] == [False, True, True]
+    last_lines = [town.ok(f"history {id_}", *OURS).splitlines()[-1] for id_ in seizures]
+    assert [("Tosheva" in line, line.partition(" is ")[2]) for line in last_lines] == [
+        (False, "dropped: no"),
+        *[(True, "dropped")] * 2,
+    ]
     assert town.json(change.format(" ".join(seizures)), *THEIRS)["proposed"] == seizures
 
 
@@ -258,13 +262,24 @@ def test_proposals_for_protected_records_are_withdrawn_too(town, protection):
     assert [show(town, f"{id_} --why 'case 7'")["proposals"] for id_ in ids.split()] == [[], []]
 
 
+def test_a_proposal_that_is_closed_with_its_record_is_not_withdrawn(town, seizures):
+    town.carry("mia-hq", "scc-hq")
+    edition = town.json(f"fix {' '.join(seizures)} place=Boysun", *THEIRS)["edition"]
+    town.ok(f"erase {seizures[0]} --reason old --yes", *OURS)
+    town.carry("mia-hq", "scc-hq")
+    assert town.json(f"import --undo {edition}", *THEIRS)["withdrawn"] == 2
+    assert town.ok("import --list", *THEIRS).endswith("  taken back\n")
+
+
 def test_an_undo_that_was_interrupted_is_finished_by_repeating_it(town, seizures, monkeypatch):
     edition = town.json(f"tag {' '.join(seizures)} janub", *OURS)["edition"]
     with monkeypatch.context() as patched:
         patched.setattr(undo, "write_steps", lambda session, reader, steps: write_steps(session, reader, steps[:1]))
         town.ok(f"import --undo {edition}", *OURS)
     town.ok(f"tag {seizures[0]} janub", *OURS)
+    assert town.ok("import --list", *OURS).endswith("  changed: 3, taken back: 1\n")
     assert town.json(f"import --undo {edition}", *OURS)["reverted"] == 2
+    assert town.ok("import --list", *OURS).endswith("  taken back\n")
     assert [show(town, id_)["tags"] for id_ in seizures] == [["janub"], [], []]
 
 
@@ -291,7 +306,9 @@ def test_a_case_from_its_opening_to_its_conclusion(town):
     town.ok(f"case withdraw {case} by mistake", *OURS)
     town.ok(f"case give {case} scc-hq theirs", *OURS)
     town.carry("mia-hq", "scc-hq")
+    assert "Qora yol · The case has not been taken over by scc-hq yet" in town.ok("case list", *THEIRS)
     town.ok(f"case decline {case} busy", *THEIRS)
+    assert "taken over" not in town.ok("case list", *THEIRS)
     town.carry("scc-hq", "mia-hq")
     town.ok(f"case give {case} scc-hq really theirs", *OURS)
     town.carry("mia-hq", "scc-hq")
