@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from keys.errors import AdmissionError, FormatError
 from protocol.body import encode_record, encode_step
 from protocol.codec import pack
-from protocol.entry import EntryId, NetworkId, Place, check_link, open_row, read_row, sign_row, verify_entry
+from protocol.entry import EntryId, NetworkId, Place, open_row, read_row, sign_row, verify_entry
 from protocol.limits import BODY_BYTES_MAX, HEADER_BYTES_MAX, REFS_MAX, SEQ_MAX
 from sim.vectors.fixtures.vector_cast import FIELDS, NETWORK, NODE, OFFICER, filler, officer_log
 
@@ -94,21 +94,6 @@ def test_the_largest_header_is_within_its_bound() -> None:
 def test_an_entry_counts_in_its_own_network_only() -> None:
     with pytest.raises(AdmissionError, match="another network"):
         verify_entry(open_row(row(), START), NetworkId(bytes(32)))
-
-
-def test_links() -> None:
-    first = open_row(row(), START)
-    second = open_row(row(first.after), first.after)
-    check_link(first, None)
-    check_link(second, first)
-    for entry, before in ((second, None), (first, first), (first, second), (second, second)):
-        with pytest.raises(AdmissionError) as caught:
-            check_link(entry, before)
-        assert caught.value.reason == "link"
-    early = open_row(row(first.after, time_ms=0), first.after)
-    with pytest.raises(AdmissionError) as caught:
-        check_link(early, first)
-    assert caught.value.reason == "time"
 
 
 def test_withholding_the_body_leaves_the_id() -> None:

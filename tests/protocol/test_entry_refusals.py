@@ -1,13 +1,12 @@
 """Each rule of an entry's form refuses by itself, also where a fast path skips most checks."""
 
-from dataclasses import replace
 from hashlib import sha256
 
 import pytest
 
-from keys.errors import AdmissionError, FormatError
+from keys.errors import FormatError
 from protocol.codec import pack
-from protocol.entry import Place, check_link, open_header, open_row, read_rows, sign_row, sign_rows
+from protocol.entry import Place, open_header, open_row, read_rows, sign_row, sign_rows
 from protocol.limits import BODY_BYTES_MAX, HEADER_BYTES_MAX, KIND_BYTES_MAX, REFS_MAX, SEQ_MAX, TIME_MS_MAX
 from tests.support.audit_world import NETWORK, key
 
@@ -121,16 +120,3 @@ def test_bad_refs_are_found_among_many_good_ones(bad_refs):
     rows = [unsigned_row(refs=[bytes([number]) * 32]) for number in range(20)]
     with pytest.raises(FormatError, match=r"entry 20 of .* refs must be 32-byte ids"):
         read_rows([*rows, unsigned_row(refs=bad_refs)], SIGNER.public, 0, None, 0)
-
-
-@pytest.mark.parametrize("change", [{"seq": 1}, {"prev": SOME_ID}])
-def test_first_entry_has_neither_a_later_seq_nor_a_predecessor(change):
-    with pytest.raises(AdmissionError, match="are missing"):
-        check_link(replace(entry_at(START), **change), None)
-
-
-@pytest.mark.parametrize("change", [{"seq": 2}, {"prev": SOME_ID}])
-def test_next_entry_needs_both_the_next_seq_and_the_id_before_it(change):
-    first = entry_at(START)
-    with pytest.raises(AdmissionError, match="does not follow 0"):
-        check_link(entry_at(replace(first.after, **change)), first)

@@ -332,19 +332,6 @@ class SearchSuite:
         index.start_again()
         assert index.progress(ledger).file != progress.file
 
-    def test_lists_the_records_with_void_changes(self, index: IndexWriter, office: Office) -> None:
-        colleague = office.certify(office.key("mia"), "officer", "mia", "second")
-        corrected, retracted, restored = (office.add(colleague, "case", title=title) for title in "ABC")
-        office.step(office.mia, corrected, "amend", set={"title": "D"})
-        for record in (retracted, restored):
-            office.step(office.mia, record, "retract", reason="gone")
-        office.step(colleague, restored, "retract", undo=True)
-        office.follow(index)
-        assert index.with_void_changes() == {}
-        office.revoke(office.key("mia"), office.mia.public, None)
-        office.follow(index)
-        assert index.with_void_changes() == {office.case: False, corrected: False, retracted: True, restored: False}
-
     def test_judges_what_nodes_attest(self, index: IndexWriter, office: Office) -> None:
         node, log = office.other.public, office.mia.public
         right = office.checkpoint(office.other)

@@ -338,9 +338,3 @@ def substance_name(code: str, lang: str) -> str:
 def country_name(code: str, lang: str) -> str:
     """Return a country's name in `lang` (en, uz or ru), or the code itself if it is not listed."""
     return str(_load_tables()["countries"].get(code, {}).get(lang, code))
-
-
-def centroid(code: str) -> tuple[str, str] | None:
-    """Return the approximate centre of a region as (latitude, longitude) in decimal text, or None if it is unknown."""
-    region = _load_tables()["regions"].get(code)
-    return None if region is None else (region["centroid"][0], region["centroid"][1])

@@ -60,7 +60,7 @@ from node.requests.readings.journal_lines import (
 )
 from node.requests.readings.journal_walk import JournalWalk
 from node.system.clock import mono_ns, wall_ms
-from protocol.body import SALT_BYTES, Consultation
+from protocol.body import SALT_BYTES
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
@@ -223,12 +223,6 @@ class ReadingJournal:
             file.append(zip(map(self._fields_of, stamped), tallies, strict=True))
         if self._copies:
             self.keep()
-
-    def add_steps(self, record: EntryId, steps: Sequence[str]) -> None:
-        """Queue this node's steps on a sealed record, as versions up to 0.5 did. Raises as `add` does."""
-        waiting = {note.step for note in self._list_notes() if note.step and note.read.records[0] == record}
-        read = Consultation((record,), "", None, "", "")
-        self.add([JournalLine(wall_ms(), read, step=step) for step in steps if step not in waiting])
 
     def keep(self) -> None:
         """Copy the lines that the store lacks, or empty the copy if no line is pending. Raises LocalError."""

@@ -180,21 +180,6 @@ class ThreadFinder:
             self._records.add([Arrived(row.arrival, entry, disputed=False)])
 
 
-def find_void_changes(entries: Collection[Arrived]) -> dict[bytes, bool]:
-    """Return what `Index.with_void_changes` does, for decrypted entries."""
-    if not any(arrived.disputed for arrived in entries):  # as usual, so no step need be parsed
-        return {}
-    changed, is_retraction_void = set[bytes](), dict[bytes, bool]()
-    for arrived in sorted(entries, key=lambda arrived: arrived.arrival):
-        if (step := _parse_step_entry(arrived)) is None:
-            continue
-        if step.step == "retract":
-            is_retraction_void[step.record] = arrived.disputed
-        if arrived.disputed and step.step in ("amend", "retract"):
-            changed.add(step.record)
-    return {record: is_retraction_void.get(record, False) for record in changed}
-
-
 def _parse_step_entry(arrived: Arrived) -> Step | None:
     try:
         return parse_step(arrived.entry.body or b"") if arrived.entry.kind == "step" else None

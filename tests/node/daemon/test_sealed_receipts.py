@@ -66,7 +66,8 @@ def test_receipts_go_before_a_backlog_whose_readings_keep_their_times(town):
         journal = ReadingJournal(home.journal_path, ledger, key.public)
         journal.add([JournalLine(read_ms, Consultation(records, "stats", None, "post", "patrol"))] * BACKLOG)
         journal.add([JournalLine(read_ms, Consultation((sealed_ids[0],), "show", None, "post", "sealed"))] * 2)
-        journal.add_steps(sealed_ids[0], ["read"])
+        as_up_to_0_5 = JournalLine(read_ms, Consultation((sealed_ids[0],), "", None, "", ""), step="read")
+        journal.add([as_up_to_0_5])
     with running("scc-hq") as addresses, running("mia-hq", peers=addresses):
         until(lambda: not home.journal_path.exists() and count_own_kinds(home, key)["sealed"], 90, "all", poll_s=0.5)
         rows = town.json("consultations")["rows"]

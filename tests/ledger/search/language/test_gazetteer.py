@@ -5,7 +5,6 @@ import pytest
 from ledger.search.language import gazetteer
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import (
-    centroid,
     concept_token,
     concepts,
     region_codes,
@@ -57,16 +56,12 @@ def test_text_means(text: str, expected: list[str]) -> None:
 
 
 @pytest.mark.parametrize("code", region_codes())
-def test_each_region_is_found_by_each_of_its_names_and_has_a_place(code: str) -> None:
+def test_each_region_is_found_by_each_of_its_names(code: str) -> None:
     for lang in ("uz", "ru", "en"):
         name = region_name(code, lang)
         assert region_of(name) == code, name
         assert code in meant(name)
     assert region_of(code.lower()) == code
-    place = centroid(code)
-    assert place is not None
-    assert 37 < float(place[0]) < 46
-    assert 55 < float(place[1]) < 74
 
 
 def test_fourteen_regions_and_their_tokens_do_not_collide() -> None:

@@ -18,7 +18,6 @@ from ledger.search.operations import operation, step_operations
 from ledger.search.query import Query
 from ledger.search.sqlite.projection import Projection
 from ledger.storage.lmdb_store import open_lmdb
-from node.requests.sealed.open_records import find_void_changes
 from protocol.acts import Revoke, encode_act
 from protocol.codec import Value, encode
 from protocol.entry import EntryId
@@ -221,25 +220,6 @@ def test_node_that_held_void_steps_shows_what_one_that_never_did_shows(tmp_path:
             shown = [projection.document(ledger, known) for ledger, projection in seen]
             assert len({found_ and found_[1].to_bytes() for found_ in shown}) == 1, (seed, known.hex())
     assert named > 20
-
-
-def test_sealed_and_plain_indexes_find_the_same_void_changes(tmp_path: Path) -> None:
-    verdicts = set()
-    for seed in range(12):
-        rng = Random(seed)
-        book = random_book(rng)
-        revoke(rng, book)
-        ledger, projection = create(MemoryStorage(), CHARTER), Projection(tmp_path / f"{seed}.db")
-        roots = {key: len(log) for key, log in book.entries.items() if key in ROOT_KEYS}
-        runs = [book.part(key, seq, seq + 1) for key, log in book.entries.items() for seq in range(len(log))]
-        for run in sorted(runs, key=lambda run: 1 if run.key not in roots else 2 * (run.seq == roots[run.key] - 1)):
-            ledger.apply(ledger.commit([(run,)]))
-        while projection.catch_up(ledger):
-            continue
-        void_changes = projection.with_void_changes()
-        assert find_void_changes(ledger.arrived(0, len(runs))[0]) == void_changes, seed
-        verdicts.update(void_changes.values())
-    assert verdicts == {True, False}
 
 
 def test_on_disk_too(tmp_path: Path) -> None:

@@ -81,16 +81,6 @@ def test_every_part_of_a_commands_reading_is_logged(home):
     assert list_times(journal.pending()) == [0, 1, 2]
 
 
-def test_step_is_queued_once_for_each_record(home):
-    journal = home.open()
-    first, second = (noted(number).read.records[0] for number in (1, 2))
-    journal.add([JournalLine(0, Consultation((), "find", None, "account", "case 7"))])
-    for record in (first, second, first):
-        journal.add_steps(record, ["read"])
-    steps = [(note.step, note.read.records) for note in journal.next_lines(10_000)[1:]]
-    assert steps == [("read", (first,)), ("read", (second,))]
-
-
 def test_reading_is_sealed_only_if_its_record_is(home):
     records = [home.sign(kind, bytes(300), space=SPACE)[1] for kind in ("sealed", "future")]
     assert [*map(home.open().space, records)] == [SPACE, None]
