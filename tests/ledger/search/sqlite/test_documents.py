@@ -163,7 +163,7 @@ def deliver(rng: Random, book: Book, ledger: Ledger, beside: list[Fork], caught_
             caught_up(ledger)
 
 
-@pytest.mark.parametrize("group", [*range(3), *(pytest.param(at, marks=pytest.mark.slow) for at in range(3, 40))])
+@pytest.mark.parametrize("group", [0, *(pytest.param(at, marks=pytest.mark.slow) for at in range(1, 40))])
 def test_any_order_of_arrival_gives_what_folding_gives(tmp_path: Path, group: int) -> None:
     for seed in range(group * 10, group * 10 + 10):
         rng = Random(seed)

@@ -32,7 +32,7 @@ from tests.support.sealed_town import answering
 from tests.support.sealed_town import town as town
 from tests.support.typed_seizure import ITEM, NOW, OWNER, nobody
 
-SEEDS = [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 30))]
+SEEDS = [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 30))]
 DRUGS = {"героин": "heroin", "geroin": "heroin", "гашиш": "hashish", "marixuana": "cannabis", "opium": "opium"}
 DRUG_PARTS = {
     "{}": (), "{} белого цвета": (), "o‘ziga xos hidli {}": (), "{}?": ("suspected",), "{} (?)": ("suspected",),

@@ -220,6 +220,8 @@ def test_review_term_runs_from_the_writing_and_not_from_the_event(town, later):
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_page_renews_a_watch_and_an_alert(town, later):
     record, alert, key = watch_record(town), send_alert(town), Path("Karimov.key").resolve()
     later(460)
@@ -504,6 +506,8 @@ def test_crossed_correction_is_shown_at_the_roadside_and_no_script_settles_it_by
 
 
 @pytest.mark.live
+@pytest.mark.slow
+@pytest.mark.ci
 def test_page_takes_a_crossed_correction_into_a_new_update(town):
     alert, key = act_on_one_alert(town, "fix {} targets+=25A171MA", UPDATE), Path("Karimov.key").resolve()
     with serving_home(open_home(Path("mia-hq").resolve()), key, Path.cwd()) as served:
