@@ -132,6 +132,7 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     question = YesOrNo(text, _("Take it back"))
     if not is_dry_run:
         if not accepts(session, QuestionKind.CONFIRMATION, question):
+            notify(Notice(_("nothing was signed")))
             return None
         with import_turn(session):
             plan.sign()

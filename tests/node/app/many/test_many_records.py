@@ -271,6 +271,13 @@ def test_a_proposal_that_is_closed_with_its_record_is_not_withdrawn(town, seizur
     assert town.ok("import --list", *THEIRS).endswith("  taken back\n")
 
 
+def test_an_undo_that_is_declined_says_so(town, seizures):
+    edition = town.json(f"tag {' '.join(seizures)} janub", *OURS)["edition"]
+    with answering("no"):
+        assert town.refused(f"import --undo {edition}", *OURS).endswith("nothing was signed\n")
+    assert found(town, "tag:janub") == {*seizures}
+
+
 def test_an_undo_that_was_interrupted_is_finished_by_repeating_it(town, seizures, monkeypatch):
     edition = town.json(f"tag {' '.join(seizures)} janub", *OURS)["edition"]
     with monkeypatch.context() as patched:

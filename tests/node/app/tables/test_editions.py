@@ -136,6 +136,12 @@ def test_undo_takes_back_the_latest_edition_but_not_what_an_officer_has_done_sin
     assert list_masses(journal) == []
 
 
+def test_edition_that_only_names_a_register_is_not_called_taken_back(journal):
+    take(journal, "import first.csv --source journal")
+    assert len(journal.json("import --list", "Karimov")["editions"]) == 2
+    assert "taken back" not in journal.ok("import --list", "Karimov")
+
+
 def test_undo_retracts_a_row_that_had_come_back(town):
     for name, rows in (("a.csv", WEEK), ("b.csv", without(WEEK, 1)), ("c.csv", WEEK)):
         take(town, f"{save(name, rows)} --source journal --whole")
