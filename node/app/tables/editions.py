@@ -33,7 +33,7 @@ class Edition:
     retracted: int
     restored: int
     undone: int  # its steps that were taken back; fewer than all if that was interrupted, or somebody built on them
-    later: tuple[str, ...]  # the editions of its register that must be undone first, the latest last
+    has_later: bool  # its register has a later edition, of which nothing was taken back
     changed: int = 0  # the steps of a change to many records
     step: str = ""  # their type
 
@@ -89,15 +89,15 @@ def list_editions(session: Session) -> list[Edition]:
 
 
 def _to_editions(rows: list[EditionRow]) -> list[Edition]:
-    editions, later_by_register = [], dict[int, list[str]]()
+    editions, later_registers = [], set[int]()
     for row in reversed(rows):
         counts = Counter(row["counts"])
-        later = dict.fromkeys(id_ for key in row["registers"] for id_ in later_by_register.get(key, ())[:3])
+        has_later = not later_registers.isdisjoint(row["registers"])
         head = row["edition"], row["time_ms"], row["author"], row["file"]
         numbers = counts["new"], counts["corrected"], counts["gone"], counts["restored"], counts["undone"]
-        editions.append(Edition(*head, *numbers, tuple(later)[::-1], counts["changed"], row["step"]))
-        for key in row["registers"] * (not counts["undone"]):
-            later_by_register.setdefault(key, []).append(row["edition"])
+        editions.append(Edition(*head, *numbers, has_later, counts["changed"], row["step"]))
+        if not counts["undone"]:
+            later_registers.update(row["registers"])
     return editions
 
 
@@ -109,10 +109,10 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     if not name:  # which some editions have as their file
         raise UsageError("{field}: this field is required", field="--undo")
     reader = RecordReader(session)
-    editions = _to_editions(reader.list_editions(session.purpose()))
-    if not any(name in (edition.id, edition.file) for edition in editions):  # its records may be marked
-        editions = _to_editions(reader.list_editions(reader.purpose))
-    by_id = {edition.id: edition for edition in editions}
+    rows = reader.list_editions(session.purpose())
+    if not any(name in (row["edition"], row["file"]) for row in rows):  # its records may be marked
+        rows = reader.list_editions(reader.purpose)
+    editions, registers = _to_editions(rows), {row["edition"]: {*row["registers"]} for row in rows}
     kept: list[Notice] = []
     for edition in (one for one in editions if name in (one.id, one.file)):
         if plan := _plan(session, reader, edition):
@@ -123,9 +123,10 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
             notify(notice)
         notify(Notice(_("there is nothing to take back from {file}").format(file=name), command="hamkor import --list"))
         return None
-    if later := next((by_id[id_] for id_ in reversed(edition.later) if _plan(session, reader, by_id[id_])), None):
-        hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
-        raise UsageError("{file} is a later edition of the same register", hint=hint, file=later.file or later.id)
+    for later in editions[: editions.index(edition)]:
+        if registers[later.id] & registers[edition.id] and _plan(session, reader, later):
+            hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
+            raise UsageError("{file} is a later edition of the same register", hint=hint, file=later.file or later.id)
     plan.show()
     file = "" if edition.changed else edition.file or name
     text = _("Take back the import of {file}?").format(file=file) if file else _("Take these changes back?")

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 import hamkor
+from node.app.tables.importing import undo
+from node.app.tables.importing.row_changes import write_steps
 from tests.support.clerk import Clerk, saying
 from tests.support.open_store import store_stays_open as store_stays_open
 from tests.support.sealed_town import PASSPHRASE, prompted
@@ -134,6 +136,27 @@ def test_undo_takes_back_the_latest_edition_but_not_what_an_officer_has_done_sin
     assert "taken back" in journal.ok("import --list", "Karimov")
     journal.ok(f"import --undo {editions[1]['id']} --yes", "Karimov")
     assert list_masses(journal) == []
+
+
+def test_interrupted_undo_is_finished_before_the_edition_before_is_undone(town, monkeypatch):
+    for name, rows in (("a.csv", WEEK), ("b.csv", without(WEEK, 1, 2))):
+        take(town, f"{save(name, rows)} --source journal --whole")
+    assert [edition["has_later"] for edition in town.json("import --list", "Karimov")["editions"]] == [False, True]
+    with monkeypatch.context() as patched:
+        patched.setattr(undo, "write_steps", lambda session, reader, steps: write_steps(session, reader, steps[:1]))
+        take(town, "import --undo b.csv")
+    assert "b.csv is a later edition" in town.refused("import --undo a.csv --yes", "Karimov")
+    assert take(town, "import --undo b.csv")["restored"] == 1
+    assert [edition["has_later"] for edition in town.json("import --list", "Karimov")["editions"]] == [False, False]
+    take(town, "import --undo a.csv")
+    assert list_masses(town) == []
+
+
+def test_later_edition_of_another_register_does_not_hinder_an_undo(town):
+    take(town, f"{save('a.csv', without(WEEK, 1, 2, 3))} --source north")
+    take(town, f"{save('b.csv', without(WEEK, 4, 5, 6))} --source south")
+    take(town, "import --undo a.csv")
+    assert list_masses(town) == [10, 20, 30]
 
 
 def test_edition_that_only_names_a_register_is_not_called_taken_back(journal):
