@@ -155,6 +155,7 @@ def test_interrupted_undo_is_finished_before_the_edition_before_is_undone(town, 
 def test_later_edition_of_another_register_does_not_hinder_an_undo(town):
     take(town, f"{save('a.csv', without(WEEK, 1, 2, 3))} --source north")
     take(town, f"{save('b.csv', without(WEEK, 4, 5, 6))} --source south")
+    assert [edition["has_later"] for edition in town.json("import --list", "Karimov")["editions"]] == [False, False]
     take(town, "import --undo a.csv")
     assert list_masses(town) == [10, 20, 30]
 
