@@ -110,6 +110,7 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
         raise UsageError("{field}: this field is required", field="--undo")
     reader = RecordReader(session)
     rows = reader.list_editions(session.purpose())
+    shown_files = {row["edition"]: row["file"] for row in rows}  # as the officer's own list has them
     if not any(name in (row["edition"], row["file"]) for row in rows):  # its records may be marked
         rows = reader.list_editions(reader.purpose)
     editions, registers = _to_editions(rows), {row["edition"]: {*row["registers"]} for row in rows}
@@ -126,7 +127,8 @@ def undo_edition(session: Session, name: str, *, is_dry_run: bool = False) -> Un
     for later in editions[: editions.index(edition)]:
         if registers[later.id] & registers[edition.id] and _plan(session, reader, later):
             hint = translatable("take that back first: hamkor import --undo {id}", id=later.id)
-            raise UsageError("{file} is a later edition of the same register", hint=hint, file=later.file or later.id)
+            file = shown_files.get(later.id) or later.id
+            raise UsageError("{file} is a later edition of the same register", hint=hint, file=file)
     plan.show()
     file = "" if edition.changed else edition.file or name
     text = _("Take back the import of {file}?").format(file=file) if file else _("Take these changes back?")

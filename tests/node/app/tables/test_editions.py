@@ -152,6 +152,15 @@ def test_interrupted_undo_is_finished_before_the_edition_before_is_undone(town, 
     assert list_masses(town) == []
 
 
+def test_refusal_names_the_file_of_a_marked_later_edition_only_for_a_purpose(town):
+    take(town, f"{save('a.csv', WEEK)} --source journal --whole")
+    take(town, "fix --where type:seizure handling.tlp=AMBER --expect 6")
+    take(town, f"{save('b.csv', without(WEEK, 1))} --source journal --whole --why audit")
+    later = town.json("import --list", "Karimov")["editions"][0]["id"]
+    assert f"{later} is a later edition" in town.refused("import --undo a.csv --yes", "Karimov")
+    assert "b.csv is a later edition" in town.refused("import --undo a.csv --yes --why audit", "Karimov")
+
+
 def test_later_edition_of_another_register_does_not_hinder_an_undo(town):
     take(town, f"{save('a.csv', without(WEEK, 1, 2, 3))} --source north")
     take(town, f"{save('b.csv', without(WEEK, 4, 5, 6))} --source south")
