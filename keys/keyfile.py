@@ -15,16 +15,16 @@ import stat
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from hashlib import sha256
 
 from keys.entropy import Entropy, system_entropy
 from keys.errors import KeyFileError, MarkError, PassphraseError
 from keys.files import create_file, discard_durably, has_modes, replace_file
 from keys.passphrases import normalize_passphrase, passphrase_spellings
 from keys.signing import SEED_BYTES, PublicKey, SigningKey
-
-if TYPE_CHECKING:
-    from keys.passphrase_box import PassphraseBox
+lazy from keys.mark import Mark, mark_path
+lazy from keys.passphrase_box import PassphraseBox
 
 MAGIC: Final = b"hamkor key 1\n"
 FILE_BYTES_MAX: Final = 64 * 1024
@@ -74,8 +74,6 @@ def create_key_file(
     entropy: Entropy = system_entropy,
 ) -> None:
     """Write a new key file, mode 0600, and its mark beside it. Raises KeyFileError when `path` exists."""
-    from keys.mark import Mark, mark_path  # imported late: most commands only read a key file
-
     if path.exists():
         raise KeyFileError("{path} exists already; a key file is never overwritten", path=path)
     raw = encode_key_file(key, normalize_passphrase(passphrase), owner, cost, entropy)
@@ -145,8 +143,6 @@ def _decrypt_seed(sealed: bytes, passphrase: bytes, salt: bytes, cost: KdfCost) 
 
 
 def _derive_box(passphrase: bytes, salt: bytes, cost: KdfCost) -> "PassphraseBox":
-    from keys.passphrase_box import PassphraseBox  # imported late: it loads libsodium
-
     return PassphraseBox(passphrase, salt, cost.ops, cost.mem_bytes)
 
 
@@ -182,7 +178,7 @@ def _read_fields(path: Path) -> tuple[dict[str, object], KeyOwner]:
         )
     try:
         fields = json.loads(content[len(MAGIC) :])
-    except (ValueError, RecursionError):  # JSON that is nested a thousand levels deep exceeds Python's recursion limit
+    except ValueError, RecursionError:  # JSON that is nested a thousand levels deep exceeds Python's recursion limit
         raise KeyFileError("{path} is damaged: it holds no JSON", path=path) from None
     if not isinstance(fields, dict):
         raise KeyFileError("{path} is damaged: it holds no JSON object", path=path)
@@ -242,6 +238,4 @@ def _hash_fields(fields: Mapping[str, object]) -> bytes:
 
 
 def _sha256(raw: bytes) -> bytes:
-    from hashlib import sha256  # imported late: it loads OpenSSL, which a command without a key does not need
-
     return sha256(raw).digest()

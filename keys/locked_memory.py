@@ -32,7 +32,7 @@ def close_to_others() -> str:
     try:
         libc = ctypes.CDLL(None, use_errno=True)
         return _DUMP_WARNING if libc.prctl(_PR_SET_DUMPABLE, 0, 0, 0, 0) else ""
-    except (OSError, AttributeError):  # the C library has no prctl
+    except OSError, AttributeError:  # the C library has no prctl
         return _DUMP_WARNING
 
 

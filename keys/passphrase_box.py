@@ -21,5 +21,5 @@ class PassphraseBox:
         """Return the plaintext, or None if the passphrase is wrong or `sealed` is damaged."""
         try:
             return self._box.decrypt(sealed)
-        except (CryptoError, ValueError):
+        except CryptoError, ValueError:
             return None

@@ -11,6 +11,8 @@ from functools import cache
 from types import ModuleType
 from typing import NewType
 
+lazy from keys import sodium
+
 PublicKey = NewType("PublicKey", bytes)  # 32 bytes
 Signature = NewType("Signature", bytes)  # 64 bytes
 
@@ -22,8 +24,6 @@ SIGNATURE_BYTES = 64
 @cache
 def _load_sodium() -> ModuleType:
     """Return `keys.sodium`. Commands that only read need the types in this file, but never the library."""
-    from keys import sodium
-
     return sodium
 
 

@@ -24,6 +24,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 from weakref import finalize
+lazy from tempfile import gettempdir
 
 from keys.errors import KeyFileError
 from keys.keyfile import KeyOwner
@@ -130,8 +131,6 @@ def _candidate_folders() -> Iterator[Path]:
     """Yield the folders that may hold the socket: the account's runtime folder, then one in the temporary folder."""
     if runtime := os.environ.get("XDG_RUNTIME_DIR"):
         yield Path(runtime) / "hamkor"
-    from tempfile import gettempdir  # imported late, since the first folder is usually the right one
-
     yield Path(gettempdir()) / f"hamkor-{os.getuid()}"
 
 

@@ -95,7 +95,7 @@ def _decode_block(block: str | None, kind: str) -> bytes:
     letters = "".join(filter(str.isalnum, _QUOTING.sub("", block))).upper()
     try:
         raw = b32decode(letters + "=" * (-len(letters) % 8))
-    except (Error, ValueError):
+    except Error, ValueError:
         raw = b""
     file, checksum = raw[:-_CHECK_BYTES], raw[-_CHECK_BYTES:]
     if not file.startswith(f"hamkor {kind} ".encode()) or sha256(file).digest()[:_CHECK_BYTES] != checksum:

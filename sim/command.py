@@ -14,6 +14,11 @@ from typing import TYPE_CHECKING, Final
 from keys.errors import UsageError
 from node.cli.terminal.progress import ProgressBar
 from node.text.i18n import _
+lazy from sim.exercise_scenario import scenario
+lazy from sim.parallel import many
+lazy from sim.plot import Plot
+lazy from sim.scenario import draw, run_case, with_set
+lazy from sim.shrink import shrink
 
 if TYPE_CHECKING:  # the simulator is imported only when it runs, not for --help
     from sim.parallel import Done
@@ -60,11 +65,7 @@ def add(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None
 def run(args: argparse.Namespace) -> int:
     """Run one seed or many. Return 0 if no invariant was violated, 1 if one was, and 130 if interrupted before any."""
     _check_arguments(args)
-    from sim.scenario import draw, with_set
-
     if args.exercise is not None:
-        from sim.exercise_scenario import scenario
-
         return _run_one_seed(with_set(scenario(args.exercise, 1 if args.seed is None else args.seed), args.set), args)
     several = args.seeds is not None
     nodes = args.nodes or (12 if several else 11)
@@ -106,12 +107,8 @@ def _check_arguments(args: argparse.Namespace) -> None:
 
 def _run_one_seed(case: "Scenario", args: argparse.Namespace) -> int:
     """Run one scenario, print its result, and return 1 if an invariant was violated, else 0."""
-    from sim.scenario import run_case
-
     plot = None
     if args.plot is not None:
-        from sim.plot import Plot
-
         plot = Plot(case)
     bar = ProgressBar(_("virtual minutes"))
     started = perf_counter()
@@ -161,9 +158,6 @@ def _format_fault_counts(faults: dict[str, int]) -> str:
 
 def _shrink_and_print(case: "Scenario") -> None:
     """Print the smallest failing scenario that can be found. Ctrl-C ends the search with the smallest so far."""
-    from sim.scenario import run_case
-    from sim.shrink import shrink
-
     smallest, runs = case, 0
 
     def play(smaller: "Scenario") -> tuple[list[str], int]:
@@ -189,8 +183,6 @@ def _shrink_and_print(case: "Scenario") -> None:
 
 def _run_many_seeds(cases: "list[Scenario]", args: argparse.Namespace) -> int:
     """Run scenarios in parallel, print their summary, and return the exit status as `run` describes it."""
-    from sim.parallel import many
-
     results: list[Done] = []
     failed = 0
     interrupted = False

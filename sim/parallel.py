@@ -101,7 +101,7 @@ def _collect_result(worker: _Worker, limit_s: float, *, ready: bool) -> Done | N
                 worker.since = perf_counter()
                 return None
             outcome, failure = answer
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             worker.process.join()
             outcome, failure = None, f"its process died (exit status {worker.process.exitcode})"
         return Done(worker.case, outcome, seconds, failure)
@@ -117,7 +117,7 @@ def _serve(pipe: "Connection[tuple[RunResult | None, str] | None, Scenario]", wo
     while True:
         try:
             case = pipe.recv()
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             return
         try:
             answer: tuple[RunResult | None, str] = (work(case), "")

@@ -9,8 +9,12 @@ It changes nothing in the world. A sample costs nodes x (logs with entries that 
 
 from collections import Counter
 from dataclasses import dataclass, field
+from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, Final
+
+lazy from matplotlib.backends.backend_agg import FigureCanvasAgg
+lazy from matplotlib.figure import Figure
 
 from keys.errors import StorageError, UsageError
 from keys.signing import PublicKey
@@ -43,10 +47,8 @@ class Plot:
     """Watches a world, then draws. Raises UsageError when matplotlib is not installed."""
 
     def __init__(self, case: Scenario) -> None:
-        try:
-            import matplotlib as _  # noqa: F401, ICN001
-        except ImportError as error:
-            raise UsageError("--plot needs matplotlib: pip install 'hamkor[plot]'") from error
+        if find_spec("matplotlib") is None:
+            raise UsageError("--plot needs matplotlib: pip install 'hamkor[plot]'")
         self.samples = Samples()
         self.every_s = max(1, case.minutes * 60 // LOOKS)
         self._case = case
@@ -98,9 +100,6 @@ class Plot:
 
     def save(self, path: Path, outcome: RunResult) -> None:
         """Write the picture. Raises StorageError when it cannot be written."""
-        from matplotlib.backends.backend_agg import FigureCanvasAgg
-        from matplotlib.figure import Figure
-
         figure = Figure(figsize=(WIDTH, HEIGHT), dpi=DPI, layout="constrained")
         FigureCanvasAgg(figure)
         end_s = max([self.samples.at_s[-1] + self.every_s, self._case.minutes * 60 * 1.03])  # room to see the end

@@ -103,9 +103,7 @@ def original_network(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(scope="session", autouse=True)
-def _free_memory(
-    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
-) -> Generator[None, None, None]:
+def _free_memory(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Generator[None]:
     """Delete the files of a run that passed. pytest would keep those of three runs."""
     yield
     if not request.session.testsfailed and tmp_path_factory.getbasetemp().is_relative_to(_MEMORY):

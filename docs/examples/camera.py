@@ -24,7 +24,7 @@ def record_sighting(alert: str, frame: str, plate: str) -> None:
     while True:
         try:
             client.step(alert, "sighting", sighting, once=f"camera-3/{frame}/{plate}/{alert}")
-        except (hamkor.UnavailableError, hamkor.UnconfirmedError):  # with `once`, repeating is always safe
+        except hamkor.UnavailableError, hamkor.UnconfirmedError:  # with `once`, repeating is always safe
             time.sleep(1)
         else:
             return

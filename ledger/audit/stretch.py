@@ -197,7 +197,7 @@ def _parse_stretch(network_id: NetworkId, stretch: Stretch) -> _ParsedStretch | 
             ids.append(entry_id)
             signed.append(signature + signed_prefix + header)
             seq, prev, last_ms = seq + 1, entry_id, time_ms
-    except (FormatError, ValueError):  # not six fields, or not those of a row
+    except FormatError, ValueError:  # not six fields, or not those of a row
         return None
     return parsed._replace(first_ms=first_ms, last_ms=last_ms, sealing=sealing)
 

@@ -362,7 +362,7 @@ def file_of(body: bytes) -> bytes | None:
         step = parse_step(body)
         is_attachment = step.step == "attach" and step.fields.get("detach") is not True
         return bytes.fromhex(str(step.fields.get("chunks"))) if is_attachment else None
-    except (FormatError, ValueError):
+    except FormatError, ValueError:
         return None
 
 

@@ -88,7 +88,7 @@ class CustodyLogs:
     def list_ready(self, done: tuple[int, ...]) -> list[Operation]:
         """Return the next step of each log, if all that it follows is done."""
         heads = (log[count] for log, count in zip(self.logs, done, strict=True) if count < len(log))
-        return [step for step in heads if all(map(int.__le__, self._pasts[step.id], done))]
+        return [step for step in heads if all(map(int.__le__, self._pasts[step.id], done, strict=False))]
 
     def is_before(self, step: Operation, later: Operation) -> bool:
         """Return whether the logs and the names show that one step came before another. The registration did."""

@@ -109,7 +109,7 @@ def store_qualifiers(fields: dict[str, Value]) -> dict[str, Value]:
     items, old_words = fields.get(_ITEMS), fields.get(_ITEM_WORDS)
     if isinstance(items, list) and any(map(listed_qualifiers, items)):
         padded = [*(old_words if isinstance(old_words, list) else ()), *[None] * len(items)]
-        fields[_ITEM_WORDS] = [*map(_tag_item_words, items, padded)]
+        fields[_ITEM_WORDS] = [*map(_tag_item_words, items, padded, strict=False)]
         fields[_ITEMS] = [*map(_without_qualifiers, items)]
     return fields
 

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Final, cast
 from node.api.table import spec_of
 from protocol.codec import Value
 from protocol.ids import EntryId
+lazy from ledger.records.document import RETRACTED, REVIEWED
+lazy from node.api.row_state import update_state
 
 if TYPE_CHECKING:
     from node.api.calls.states import StateRow
@@ -96,8 +98,6 @@ def hide(row: dict[str, Value]) -> None:
     row["retracted"] = None
     live = row.get("live")  # by slot; the slots' names reveal content
     if isinstance(live, dict):
-        from ledger.records.document import RETRACTED, REVIEWED  # imported late: most commands never need it
-
         row["live"] = {slot: ops for slot, ops in live.items() if slot in (RETRACTED, REVIEWED)}
     if isinstance(step := row.get("step"), dict):  # the type and the author of a step are no secret
         row["step"] = step | {"file": {}, "is_withdrawn": False}
@@ -110,8 +110,6 @@ def hide(row: dict[str, Value]) -> None:
             row[name] = _blank(field)
     row["masked"] = True
     if "cause" in row:
-        from node.api.row_state import update_state  # imported late: most commands never need it
-
         update_state(cast("StateRow", row))
 
 

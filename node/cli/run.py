@@ -18,6 +18,12 @@ from ledger.search.sqlite.process import claim_process
 from node.cli.toplevel.errors import fail
 from node.cli.toplevel.parser import command_in, parse
 from node.text.i18n import translate, use
+lazy from keys.errors import HamkorError
+lazy from node.app.core.interaction import InputEndedError
+lazy from node.cli.toplevel.dispatch import dispatch
+lazy from node.cli.toplevel.hide_arguments import hide_words
+lazy from node.cli.toplevel.suggestions import suggesting_for
+lazy from node.system.freed_memory import restart_with_wiping
 
 _ENDS_WITH_DAY: Final = LazyPattern(r"(?:^|[:=])\d{4}-\d\d-\d\d$")
 _GC_OBJECTS: Final = 50_000  # new objects between two garbage collections, as in the daemon
@@ -32,13 +38,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     _prepare_output()
     if argv is None and (word := command_in(sys.argv[1:])) not in ("run", "demo", "sim"):
         if word == "page":
-            from node.system.freed_memory import restart_with_wiping
-
             restart_with_wiping()
         _reduce_garbage_collection()
         if word is not None:
-            from node.cli.toplevel.hide_arguments import hide_words
-
             hide_words(f"hamkor {word}")
     status = 0
     try:
@@ -104,14 +106,9 @@ def _drop_output() -> None:
 
 def _run_command(words: Sequence[str], until_exit: ExitStack) -> int:
     """Run the command, and print any error as one sentence. Raises BrokenPipeError and KeyboardInterrupt."""
-    from keys.errors import HamkorError
-
     try:
         use(_find_option_value("--lang", words))
         args = parse(_with_hours(words))
-        from node.cli.toplevel.dispatch import dispatch  # not above: --help needs none of it
-        from node.cli.toplevel.suggestions import suggesting_for
-
         until_exit.enter_context(suggesting_for(args))  # errors suggest commands too
         return dispatch(args)
     except SystemExit as stop:
@@ -126,8 +123,6 @@ def _run_command(words: Sequence[str], until_exit: ExitStack) -> int:
         if isinstance(error, OSError) and error.errno == errno.ENAMETOOLONG:  # even asking whether it exists fails
             refusal = HamkorError("{path} cannot be read: {strerror}", path=error.filename, strerror=error)
             return fail(translate(refusal.told), refusal.exit_code)
-        from node.app.core.interaction import InputEndedError  # not above: --help needs none of it
-
         if isinstance(error, InputEndedError):
             return fail(translate(translatable("no answer was given, so the command stopped")), HamkorError.exit_code)
         what = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

@@ -25,6 +25,7 @@ from node.system.clock import mono_ns
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import current_prompter
+lazy from node.home.derived import scratch_folder
 
 _STALLED_NS: Final = 3 * 10**9  # without progress, after which a command no longer waits for the node's indexer
 _POLL_S: Final = 0.02
@@ -95,8 +96,6 @@ def _wait_for_indexer(home: Home, ledger: Ledger) -> bool:
 
 def _build_scratch_index(home: Home, ledger: Ledger) -> Search:
     """Index the ledger in the account's cache, from a copy of the node's index if this program can read that."""
-    from node.home.derived import scratch_folder  # imported late: only a node in trouble makes it necessary
-
     is_current = is_current_index(home.search_path)
     if not is_current:
         text = _("the running node's search index does not fit this version of hamkor, so this command builds its own")

@@ -12,6 +12,8 @@ from keys.errors import BusyError, IndexBehindError
 from keys.translatable import translatable
 from node.api.request import send
 from node.system.clock import mono_ns
+lazy from node.api.calls.changes import ChangesRequest, WantedRequest
+lazy from node.api.calls.status import StatusRequest
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -27,8 +29,6 @@ _Answer = TypeVar("_Answer", "Page", "Wanted | Unchanged")
 
 def status(node: Node) -> StatusAnswer:
     """Return what `hamkor status --json` prints about the node."""
-    from node.api.calls.status import StatusRequest
-
     return send(node, StatusRequest())
 
 
@@ -36,7 +36,6 @@ def changes(
     node: Node, since: str = "", *, types: Sequence[str] = (), why: str = "", wait_s: float = 0, limit: int = 1000
 ) -> Page:
     """Return the next page of changed records. If there is none, wait up to `wait_s` for one."""
-    from node.api.calls.changes import ChangesRequest
 
     def ask(cursor: str) -> Page:
         return send(node, ChangesRequest(since=cursor, types=types, limit=limit, **_purpose(why, "changes")))
@@ -57,7 +56,6 @@ def wanted(node: Node, since: str = "", *, why: str = "", wait_s: float = 0) -> 
     With the cursor of an earlier list in `since`, wait up to `wait_s` for an alert to change, and return None if none
     does.
     """
-    from node.api.calls.changes import WantedRequest
 
     def ask(cursor: str) -> Wanted | Unchanged:
         return send(node, WantedRequest(since=cursor, **_purpose(why, "wanted")))
@@ -74,7 +72,7 @@ def _wait(
     while True:
         try:
             answer = ask(cursor)
-        except (BusyError, IndexBehindError):
+        except BusyError, IndexBehindError:
             if mono_ns() >= deadline_ns or not node.running:
                 raise
         else:

@@ -276,7 +276,7 @@ def read_node_key(home: Home) -> PublicKey | None:
     """Return the node's key from its card, which other accounts may read too; None if the home has none."""
     try:
         return decode_card_file(home.card_path.read_bytes()).key
-    except (OSError, FormatError):
+    except OSError, FormatError:
         return None
 
 

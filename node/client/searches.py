@@ -7,6 +7,8 @@ from keys.patterns import LazyPattern
 from ledger.search.match_order import rank_match
 from node.api.calls.search import FindAnswer, FindRequest
 from node.api.request import Purpose, RequestTarget, send
+lazy from ledger.search.query import join_query, split_query
+lazy from node.client.queries import read_phrase_query
 
 _MAY_BE_PHRASE: Final = LazyPattern(  # a word, a year, a date, or a part of a year; most plates and phones have none
     r"[^\W\d]{3}|(?<!\d)(?:19|20)\d\d(?!\d)|\d\.\d|\b(?:[qh]\d|\d ?(?:m|кв|oy|ой))\b", re.IGNORECASE
@@ -17,8 +19,6 @@ def find_phrase_query(node: RequestTarget, query: str, purpose: Purpose) -> str:
     """Return the query with its period and its lists of drugs or regions as filters, or "" if it has none."""
     if not _MAY_BE_PHRASE.search(" ".join(word for word in query.split() if ":" not in word)):
         return ""
-    from node.client.queries import read_phrase_query  # imported late: looking up a plate does not need it
-
     return read_phrase_query(node, query, purpose)
 
 
@@ -47,8 +47,6 @@ def find_either(node: RequestTarget, request: FindRequest, phrase_query: str) ->
 
 def _count_shared(node: RequestTarget, request: FindRequest, phrase_query: str) -> int:
     """Count the records that match both readings. The other words of `phrase_query` are among the request's."""
-    from ledger.search.query import join_query, split_query
-
     words = join_query(split_query(request.words)[0], split_query(phrase_query)[1])
     return send(node, _with_fields(request, words=words, partly=False, limit=1)).get("total", 0)
 

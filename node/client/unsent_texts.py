@@ -15,6 +15,7 @@ from keys.files import delete_durably, replace_file
 from keys.patterns import LazyPattern
 from node.api.request import send
 from node.client.connection import Node
+lazy from node.api.calls.erasures import ErasureRequest, GoneRequest
 
 BASED_ON: Final = ":based on"  # a key in a saved correction that cannot be the name of a field
 _ID: Final = LazyPattern(r"\b[0-9a-f]{64}\b")
@@ -57,8 +58,6 @@ def _forget_answers(node: Node, path: Path) -> None:
 
 def _is_any_erased(node: Node, prefixes: Sequence[str]) -> bool:
     """Return whether the text of any of these entries is erased. A prefix that names several entries names none."""
-    from node.api.calls.erasures import ErasureRequest, GoneRequest  # imported late: few keys have an unsent text
-
     if all(map(_ID.fullmatch, prefixes)):
         return bool(prefixes and send(node, GoneRequest(ids=[bytes.fromhex(hex_id) for hex_id in prefixes])))
     try:

@@ -10,6 +10,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, TypeAlias
+lazy from concurrent.futures import ThreadPoolExecutor
 
 from keys.entropy import system_entropy
 from keys.errors import AdmissionError, BusyError, HamkorError, KeyFileError, MarkError, StorageError
@@ -98,8 +99,6 @@ def write(
             if progress is not None:
                 progress(len(ids))
             return ids
-        from concurrent.futures import ThreadPoolExecutor  # imported late: few commands write more than one batch
-
         with ThreadPoolExecutor(1) as submitter:
             submission = submitter.submit(submit, run, list(ids), 0)
             for run, batch_ids in batches:

@@ -80,7 +80,7 @@ class Wiper:
         """If closed or erased texts are on the disk now, wait until they are gone or an attempt at that has failed."""
         try:
             self.check()
-        except (NotWipedYetError, StorageError):
+        except NotWipedYetError, StorageError:
             ended = self._attempts.next
             self.begin()
             await ended.wait()

@@ -245,7 +245,7 @@ class FileStore:
                 paths = [*map(self.path, strays)]
                 settled = [path for path in paths if settled_ns is None or path.stat().st_mtime_ns <= settled_ns]
                 self._delete(settled)
-        except (BlockingIOError, FileNotFoundError):  # a file is being attached, or erased
+        except BlockingIOError, FileNotFoundError:  # a file is being attached, or erased
             return False
         except OSError as error:
             raise StorageError("{path} cannot be read: {strerror}", path=self._folder, strerror=error) from None

@@ -10,6 +10,8 @@ from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from typing import Final, Literal
 
+lazy import base58
+
 from keys.errors import HamkorError, UsageError
 from keys.files import replace_file
 from keys.signing import PUBLIC_BYTES, PublicKey
@@ -28,8 +30,6 @@ _PRIVATE_DOMAINS: Final = (".local", ".internal", ".lan", ".home.arpa")
 
 def peer_id(key: PublicKey) -> str:
     """Return the libp2p peer id of a node's key as text, which is the part after /p2p/ in its addresses."""
-    import base58  # not above: few commands name a peer
-
     return base58.b58encode(b"\x00\x24\x08\x01\x12\x20" + key).decode()
 
 

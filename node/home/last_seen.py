@@ -21,7 +21,7 @@ def load_heard(home: Home) -> dict[PublicKey, int]:
     try:
         saved = json.loads(home.heard_path.read_text(encoding="utf-8"))
         return {PublicKey(bytes.fromhex(key)): int(time_ms) for key, time_ms in saved.items()}
-    except (OSError, ValueError, AttributeError, TypeError):
+    except OSError, ValueError, AttributeError, TypeError:
         return {}  # the nodes are then shown as never heard
 
 

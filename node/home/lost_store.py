@@ -16,6 +16,7 @@ from ledger.storage import Storage
 from ledger.storage.lmdb_store import Displacement, LmdbStorage, displaced_error
 from node.home.last_seen import load_heard
 from node.home.layout import Home
+lazy from ledger.search.sqlite.projection import Projection
 
 
 def is_gone(home: Home) -> bool:
@@ -69,8 +70,6 @@ def forget_index(home: Home) -> None:
 
     Peers may refill the new store past the index's cursor within a second. Raises StorageError.
     """
-    from ledger.search.sqlite.projection import Projection  # not above: SQLite is loaded only where it is needed
-
     if home.search_path.exists():
         Projection(home.search_path).start_again()
 

@@ -17,7 +17,7 @@ def load_holdings(home: Home) -> list[PeerHolding]:
     try:
         rows = json.loads((home.path / HOLDINGS_FILE).read_text(encoding="utf-8"))
         return [PeerHolding(_key(source), None if log is None else _key(log), int(size)) for source, log, size in rows]
-    except (OSError, ValueError, TypeError, OverflowError, RecursionError):
+    except OSError, ValueError, TypeError, OverflowError, RecursionError:
         return []
 
 

@@ -37,7 +37,7 @@ def load_hellos(home: Home) -> dict[PublicKey, LastHello]:
     try:
         saved = json.loads(home.hellos_path.read_text(encoding="utf-8"))
         return {PublicKey(bytes.fromhex(key)): LastHello(*map(version_of, pair)) for key, pair in saved.items()}
-    except (OSError, ValueError, AttributeError, TypeError, FormatError):
+    except OSError, ValueError, AttributeError, TypeError, FormatError:
         return {}
 
 

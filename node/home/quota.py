@@ -168,6 +168,6 @@ def _load_held(home: Home) -> dict[PublicKey, HeldRun]:
     try:
         rows = json.loads((home.path / _FILE_NAME).read_text(encoding="utf-8"))
         runs = [HeldRun(PublicKey(bytes.fromhex(key)), *map(int, numbers)) for key, *numbers in rows]
-    except (OSError, ValueError, TypeError, OverflowError, RecursionError):
+    except OSError, ValueError, TypeError, OverflowError, RecursionError:
         return {}
     return {run.key: run for run in runs}

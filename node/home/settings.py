@@ -11,6 +11,7 @@ from keys.errors import HomeError, UsageError
 from keys.patterns import LazyPattern
 from node.text.formatting import toml_value
 from protocol.limits import ADDRESS_BYTES_MAX, FILE_BYTES_MAX
+lazy from node.system.proxy import parse_proxy
 
 if TYPE_CHECKING:
     pass
@@ -207,8 +208,6 @@ def _proxy_setting(values: Mapping[str, object], path: Path) -> str:
     """Return the `proxy` setting. Raises HomeError if it is not the URL of a proxy."""
     url = str(values.get("proxy", ""))
     if url:
-        from node.system.proxy import parse_proxy  # not above: few nodes have a proxy
-
         try:
             parse_proxy(url)
         except UsageError as error:

@@ -55,7 +55,7 @@ def _load(home: Home) -> set[PublicKey] | None:
         return {PublicKey(bytes.fromhex(word)) for word in home.unsure_path.read_text(encoding="ascii").split()}
     except FileNotFoundError:
         return None
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return set()
 
 

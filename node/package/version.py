@@ -32,7 +32,7 @@ def _version_from_git(root: Path) -> str | None:
         is_shallow = _git(root, "rev-parse", "--is-shallow-repository") == "true"
         count = "0" if is_shallow else _git(root, "rev-list", "--count", "HEAD")  # a shallow clone cannot count
         changes = _git(root, "status", "--porcelain", "--untracked-files=no")
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         return None
     return f"{RELEASE}+{count}.g{commit}{'.dirty' if changes else ''}"
 

@@ -419,7 +419,7 @@ def record_time(row: ReportRecord) -> tuple[int, str]:
         if parsed.tzinfo is not None:
             at_ms = int(parsed.timestamp() * 1000)
             return at_ms, when_of(at_ms)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         pass
     written_ms: object = row.get("time_ms")
     return written_ms if isinstance(written_ms, int) else 0, time_text or when_of(written_ms)

@@ -3,7 +3,6 @@
 from copy import copy
 from functools import cached_property
 from importlib import import_module
-from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from node.api.arguments import Request
@@ -12,9 +11,7 @@ from node.api.table import load_all_specs, spec_of
 from node.requests.core.sources import Sources
 from node.requests.elsewhere import read_elsewhere
 from protocol.codec import Value
-
-if TYPE_CHECKING:
-    from node.requests.alerts.kept_list import KeptWantedList
+lazy from node.requests.alerts.kept_list import KeptWantedList
 
 
 def find_handler(op: str) -> Handler[Sources] | None:
@@ -41,8 +38,6 @@ class RequestRouter(Sources):
     @cached_property
     def wanted_list(self) -> "KeptWantedList":
         """The alerts in force, as they were when the last request needed them."""
-        from node.requests.alerts.kept_list import KeptWantedList  # imported late: few commands need it
-
         return KeptWantedList()
 
     def answer(self, request: Request) -> Value:

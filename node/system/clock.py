@@ -11,12 +11,10 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from keys.files import replace_file
-
-if TYPE_CHECKING:
-    from node.engine.events import Now
+lazy from node.engine.events import Now
 
 RETRY_WAIT_S: Final = (1, 2, 5, 10, 30, 60)
 CLOCK_FILE: Final = "clock"  # beside the homes of an exercise's nodes
@@ -72,8 +70,6 @@ def set_clock(path: Path, pace: Pace) -> None:
 
 def now() -> "Now":
     """Return the current monotonic and wall-clock time."""
-    from node.engine.events import Now  # not above: the client reads the time, and needs no engine
-
     return Now(mono_ns=time.monotonic_ns(), wall_ms=wall_ms())
 
 

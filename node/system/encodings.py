@@ -5,6 +5,8 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
+lazy from charset_normalizer import from_bytes
+
 # The list must stay this short: with a Western code page in it, the library misreads Uzbek texts in Windows-1251.
 _ENCODINGS: Final = ["utf_16", "utf_16_le", "utf_16_be", "cp1251", "cp866", "koi8_r", "kz1048"]
 _CHAOS_MAX: Final = 0.9  # the usual 0.2 refuses short lists of plates, whose words mix digits and letters
@@ -23,8 +25,6 @@ def encoding_of(blocks: Iterable[bytes]) -> str | None:
     text = sample.decode("utf-8", "replace")
     if "\0" not in text and 3 * text.count("\ufffd") <= sum(not letter.isascii() for letter in text):
         return "utf-8-sig"  # reading it reports a damaged place
-    from charset_normalizer import from_bytes  # imported late: few files need it
-
     match = from_bytes(sample, threshold=_CHAOS_MAX, cp_isolation=_ENCODINGS, preemptive_behaviour=False).best()
     return None if match is None or "\0" in str(match) else codecs.lookup(match.encoding).name
 

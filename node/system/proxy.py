@@ -11,14 +11,16 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from math import inf
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from urllib.parse import quote, unquote, urlsplit
+
+lazy import trio
+lazy from python_socks import ProxyConnectionError, ProxyError, ProxyType
+lazy from python_socks.async_.trio import Proxy as TrioProxy
+lazy from python_socks.sync import Proxy
 
 from keys.errors import LocalError, UsageError
 from keys.translatable import translatable
-
-if TYPE_CHECKING:
-    import trio
 
 _SCHEMES: Final = {"http": "http", "socks5": "socks5", "socks5h": "socks5"}  # curl writes socks5h for what we do
 _URL: Final = re.compile(r"[!-~]{1,1024}")
@@ -55,8 +57,6 @@ class ProxyServer:
 
     def connect(self, host: str, port: int, timeout_s: float) -> socket.socket:
         """Return a socket that leads to `host`. Raises ProxyRefusedError or ProxyUnusableError."""
-        from python_socks.sync import Proxy
-
         with self._explain_errors(host, port), ExitStack() as on_failure:
             if self.scheme == "socks5":
                 return Proxy(*self._socks_arguments()).connect(host, port, timeout_s)
@@ -69,14 +69,11 @@ class ProxyServer:
             on_failure.pop_all()
             return stream
 
-    async def open_stream(self, host: str, port: int) -> "trio.SocketStream":
+    async def open_stream(self, host: str, port: int) -> trio.SocketStream:
         """Do what `connect` does, under trio. The caller sets the deadline."""
-        import trio
-        from python_socks.async_.trio import Proxy
-
         with self._explain_errors(host, port), ExitStack() as on_failure:
             if self.scheme == "socks5":
-                return trio.SocketStream(await Proxy(*self._socks_arguments()).connect(host, port, inf))
+                return trio.SocketStream(await TrioProxy(*self._socks_arguments()).connect(host, port, inf))
             with _reaching_the_proxy():
                 stream = await trio.open_tcp_stream(self.host, self.port)
             on_failure.callback(stream.socket.close)
@@ -90,8 +87,6 @@ class ProxyServer:
             return stream
 
     def _socks_arguments(self) -> tuple[Any, str, int, str, str]:
-        from python_socks import ProxyType
-
         return ProxyType.SOCKS5, self.host, self.port, self.user, self.password
 
     def _http_request(self, host: str, port: int) -> bytes:
@@ -108,8 +103,6 @@ class ProxyServer:
     @contextmanager
     def _explain_errors(self, host: str, port: int) -> Iterator[None]:
         """Turn the library's errors into ours, which say whether the proxy or the destination is at fault."""
-        from python_socks import ProxyConnectionError, ProxyError
-
         try:
             yield
         except ProxyConnectionError as error:
@@ -143,8 +136,6 @@ class ProxyServer:
 @contextmanager
 def _reaching_the_proxy() -> Iterator[None]:
     """Report a failure to connect to an HTTP proxy as the library does for a SOCKS proxy."""
-    from python_socks import ProxyConnectionError
-
     try:
         yield
     except OSError as error:
@@ -155,8 +146,6 @@ def _reaching_the_proxy() -> Iterator[None]:
 
 def _add_to_http_reply(reply: bytearray, byte: bytes) -> bool:
     """Add one byte to a proxy's reply, and return whether the tunnel is open. Raises the library's ProxyError."""
-    from python_socks import ProxyError
-
     reply += byte
     if byte and len(reply) < _REPLY_BYTES_MAX and not reply.endswith((b"\n\r\n", b"\n\n")):
         return False

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Final
+lazy import subprocess
 
 from keys.entropy import system_entropy
 from keys.files import delete_durably, discard_durably, owned_folder
@@ -71,8 +72,6 @@ def _deleting_afterwards(path: Path) -> Iterator[None]:
 
     It has a session of its own, and ignores the signals that a terminal or a service manager sends to all processes.
     """
-    import subprocess  # every command loads this module, and few need that
-
     script = 'trap "" HUP INT TERM; read -r line; exec rm -rf -- "$1"'
     with subprocess.Popen(
         ["/bin/sh", "-c", script, "hamkor-cleanup", path],

@@ -24,6 +24,7 @@ from node.text.prompter import shows_codes
 from protocol.codec import Value
 from protocol.own_fields import OWN
 from protocol.schema import is_proposal
+lazy from ledger.records.exhibits import compare_exhibit_handover, compare_with_last
 
 if TYPE_CHECKING:
     from node.api.calls.exhibits import CustodyStep
@@ -220,8 +221,6 @@ def describe_condition_changes(last: "Fields | None", given: "Fields | CustodySt
     """Say how the seal and mass in a step that gives an exhibit differ from those last recorded, if there are any."""
     if not last:
         return []
-    from ledger.records.exhibits import compare_with_last  # imported late: `find` has to start fast
-
     grams, seal_differs = compare_with_last(last, given)
     lines = []
     if seal_differs:
@@ -261,8 +260,6 @@ def describe_condition_correction(before: "Fields", after: "Fields") -> list[str
 
 def describe_exhibit_handover_differences(given: "Fields | CustodyStep", taken: "Fields | CustodyStep") -> list[str]:
     """Say how an exhibit's seal and mass differed between the step that gave it and the step that took it."""
-    from ledger.records.exhibits import compare_exhibit_handover  # imported late: `find` has to start fast
-
     grams, seal_differs = compare_exhibit_handover(given, taken)
     lines = []
     if seal_differs:

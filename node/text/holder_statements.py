@@ -19,6 +19,7 @@ from node.text.labels import (
 )
 from node.text.record_state import sender_name
 from protocol.country import LANGUAGES
+lazy from ledger.records.exhibits import compare_with_last
 
 if TYPE_CHECKING:
     from node.api.calls.exhibits import ExhibitRow, StatementRow
@@ -86,8 +87,6 @@ def describe_differences(last: Mapping[str, Any], compared: Mapping[str, Any]) -
 
     `compared` is its result of `to_compared_fields`.
     """
-    from ledger.records.exhibits import compare_with_last  # imported late: `find` has to start fast
-
     grams, seal_differs = compare_with_last({name: last.get(name) for name in compared}, compared)
     lines = {}
     if seal_differs:

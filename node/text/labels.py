@@ -604,7 +604,7 @@ def time_text(value: Value) -> str:
     """Format an ISO 8601 time as somebody would type it, in Uzbekistan's zone. Anything else is returned as text."""
     try:
         return parse_iso(str(value)).astimezone(ZONE).strftime("%Y-%m-%d %H:%M")
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return str(value)
 
 

@@ -10,6 +10,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from contextvars import ContextVar
 from functools import cache
 from typing import TYPE_CHECKING, Final, Protocol
+lazy import logging
 
 from keys.errors import UsageError
 from node.text.i18n import _, language
@@ -146,8 +147,6 @@ def prompting(prompter: Prompter) -> Iterator[None]:
 
 def log_notice(notice: "Notice", *, is_warning: bool) -> None:
     """Log that a program got a notice. Its text and ids may be sealed or marked, and a log protects neither."""
-    import logging  # imported late: the terminal and the page log none
-
     logging.getLogger("hamkor").log(
         logging.WARNING if is_warning else logging.INFO,
         "a notice of kind %s; records that it names: %d",

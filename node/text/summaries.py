@@ -13,6 +13,8 @@ from node.text.labels import code_label, summary_text, time_text, value_text
 from node.text.prompter import shows_codes
 from node.text.record_state import match_mark, message_text
 from protocol import list_limits
+lazy from node.text.matches import matched_text
+lazy from protocol.sealed_file import without_file_key
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -112,8 +114,6 @@ def people_text(people: Sequence[str], line: str) -> str:
 
 def detail_lines(fields: "Fields", query: str, line: str) -> list[str]:
     """Return what a record's `line` leaves out: its make, people and region, and the sentence that matches `query`."""
-    from node.text.matches import matched_text  # imported late: a script needs none of it
-
     region = code_label("region", fields["region"]) if fields.get("region") else ""
     make = " ".join(value_text(fields[name]) for name in ("colour", "make", "model", "operator") if fields.get(name))
     people_and_region = " · ".join(filter(None, (make, people_text(people_in(fields), line), region)))
@@ -125,8 +125,6 @@ def printable_fields(entry: "EntryView") -> "Fields":
     fields = entry.get("fields") or {}
     if entry.get("type") != "attach":
         return fields
-    from protocol.sealed_file import without_file_key  # imported late: it loads the ciphers
-
     return without_file_key(fields)
 
 

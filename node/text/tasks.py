@@ -9,6 +9,7 @@ from node.text.formatting import obstacle_text, span, time_left
 from node.text.i18n import _
 from node.text.labels import type_label
 from node.text.record_state import clock_time
+lazy from ledger.records.workflow import allowed_ms
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyRecordRow
@@ -57,8 +58,6 @@ def describe_deadline(row: "AnyRecordRow", unit: "RfiUnit", now_ms: int) -> str:
         return remaining
     if unit["due_ms"] is not None:
         return _("due {time}, {left}").format(time=clock_time(unit["due_ms"], now_ms), left=remaining)
-    from ledger.records.workflow import allowed_ms  # imported late: `find` has to start fast
-
     return _("due {time} after receipt").format(time=span(allowed_ms(_get_request_fields(row))))
 
 

@@ -30,7 +30,7 @@ class ProxyDialler:
             self.trouble = error.told if isinstance(error, ProxyUnusableError) else ""
             self._log_once(host, port, str(error))
             raise OSError(str(error)) from None
-        except (trio.Cancelled, BaseExceptionGroup):  # timed out or overtaken; `open_tcp_stream` raises that in a group
+        except trio.Cancelled, BaseExceptionGroup:  # timed out or overtaken; `open_tcp_stream` raises that in a group
             if trio.current_time() - began_s >= _SILENT_S:
                 self.trouble = translatable(
                     "no answer from the proxy {proxy}, or from {host} at port {port}; check its address and type",

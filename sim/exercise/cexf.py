@@ -90,7 +90,7 @@ def _parse_document(raw: bytes, source: str) -> dict[str, Any]:
     """Return a file's JSON, which has an exercise and some injects. Raises FormatError."""
     try:
         document = json.loads(raw)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise FormatError("{source} is not JSON", source=source) from None
     if (
         not isinstance(document, dict)
@@ -165,7 +165,7 @@ def _payload_text(inject: Mapping[str, Any], payloads: Mapping[str, Mapping[str,
             if parameters.get("content-type") == "base64"
             else parameters["content"]
         )
-    except (binascii.Error, UnicodeDecodeError):
+    except binascii.Error, UnicodeDecodeError:
         return ""
 
 

@@ -23,11 +23,21 @@ from node.cli.parsing.arguments import Commands, add_parser, command, subcommand
 from node.cli.terminal.output import bold, note, print_json, say, table, terminal_width, wrapped
 from node.text.formatting import span, when
 from node.text.i18n import _, language, use
+lazy from node.app.core.files import numbered_paths
+lazy from node.cli.terminal.prompt import line
+lazy from sim.exercise.cexf import convert
+lazy from sim.exercise.conduct import Conductor, play
+lazy from sim.exercise.debrief import debrief
+lazy from sim.exercise.debrief_page import judged, render_debrief, sentence, stopped
+lazy from sim.exercise.file import parse_case, read_case, read_raw
+lazy from sim.exercise.lead import SPEED_MAX, Lead
+lazy from sim.exercise.network import CASE_FILE, ExerciseNode, Network, found, opened
+lazy from sim.exercise.remote_teams import PORT, called, expecting, join, pack, unpack
+lazy from sim.exercise.screen import conduct
 
 if TYPE_CHECKING:
     from sim.exercise.case import Case
     from sim.exercise.debrief import Debrief
-    from sim.exercise.network import Network
 
 _DEFAULT_FOLDER: Final = "exercise"  # of an exercise that is led here
 _DEFAULT_JOIN_FOLDER: Final = Path("my-exercise")  # a default, so that it need not be dictated on the telephone
@@ -124,8 +134,6 @@ def shipped() -> dict[str, bytes]:
 
 def case_of(name: str) -> "tuple[Case, bytes]":
     """Return the case with this built-in name or file path, and its file's bytes. Raises LocalError or FormatError."""
-    from sim.exercise.file import parse_case, read_raw
-
     cases = shipped()
     if name in cases and not Path(name).exists():
         return parse_case(cases[name], f"{name}.toml"), cases[name]
@@ -160,9 +168,6 @@ def offer_cases(args: argparse.Namespace) -> int:
 
 def _ask_case() -> str:
     """Ask which case to lead. Return its name, or the folder of an exercise that was started here."""
-    from node.cli.terminal.prompt import line
-    from sim.exercise.network import CASE_FILE
-
     cases_by_name = {name: case_of(name)[0] for name in shipped()}
     offered = {
         name: f"{case.title.in_(language())}, {span(case.lasts_ms)}, {_team_count_text(case)}"
@@ -184,8 +189,6 @@ def _ask_case() -> str:
 
 def _free_folder() -> Path:
     """Return the first unused folder name for a new exercise."""
-    from node.app.core.files import numbered_paths
-
     return next(path for path in numbered_paths(Path(_DEFAULT_FOLDER)) if not path.exists())
 
 
@@ -236,9 +239,6 @@ def check_case(args: argparse.Namespace) -> int:
 
 def convert_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise convert`, which writes a draft case from a CEXF file."""
-    from sim.exercise.cexf import convert
-    from sim.exercise.file import parse_case, read_raw
-
     _refuse_existing(args.output)
     text, left_out, dropped = convert(read_raw(args.file), args.file.name)
     parse_case(text.encode(), args.output.name)
@@ -256,11 +256,6 @@ def convert_case(args: argparse.Namespace) -> int:
 
 def play_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise play`. Return 0 if every expectation was met in time and the ledger is sound, else 1."""
-    from sim.exercise.conduct import Conductor, play
-    from sim.exercise.debrief import debrief
-    from sim.exercise.lead import SPEED_MAX
-    from sim.exercise.network import found
-
     language_code = language()
     if not args.auto:
         raise UsageError("to play a case without people, give --auto")
@@ -291,14 +286,6 @@ def play_case(args: argparse.Namespace) -> int:
 
 def start_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise start`, which leads an exercise until it ends. The exit status is as for `play`."""
-    from sim.exercise.conduct import Conductor
-    from sim.exercise.debrief import debrief
-    from sim.exercise.file import read_case
-    from sim.exercise.lead import Lead
-    from sim.exercise.network import CASE_FILE, found, opened
-    from sim.exercise.remote_teams import PORT, expecting, pack
-    from sim.exercise.screen import conduct
-
     args.case = args.case or _ask_case()
     language_code, begun = language(), (Path(args.case) / CASE_FILE).exists()
     away: list[str] = []
@@ -366,9 +353,6 @@ def _remote_teams(args: argparse.Namespace, case: "Case") -> list[str]:
 
 def join_case(args: argparse.Namespace) -> int:
     """Run `hamkor exercise join`, which runs a team's node on this machine until Ctrl-C."""
-    from sim.exercise.network import ExerciseNode, Network
-    from sim.exercise.remote_teams import called, join, unpack
-
     folder = Path(args.team[0])
     if len(args.team) == 1 and folder.is_dir():
         homes = sorted(path.parent for path in folder.glob("*/hamkor.toml"))
@@ -383,10 +367,6 @@ def join_case(args: argparse.Namespace) -> int:
 
 def tell_debrief(args: argparse.Namespace) -> int:
     """Run `hamkor exercise debrief`. The exit status is as for `play`."""
-    from sim.exercise.debrief import debrief
-    from sim.exercise.file import read_case
-    from sim.exercise.network import CASE_FILE, opened
-
     language_code = language()
     _refuse_existing(args.html)
     network = opened(args.folder)
@@ -400,8 +380,6 @@ def _refuse_existing(path: Path | None) -> None:
 
 def _report_debrief(args: argparse.Namespace, report: "Debrief", language_code: str) -> int:
     """Print the debrief, and write its page if asked. Return 0 for full points and a sound ledger, else 1."""
-    from sim.exercise.debrief_page import judged, render_debrief
-
     use(language_code)  # the commands that ran meanwhile set the language from the environment
     if args.html is not None:
         args.html.write_text(render_debrief(report, language_code), encoding="utf-8")
@@ -454,8 +432,6 @@ def _describe_facts(report: "Debrief") -> list[dict[str, object]]:
 
 def tell_scores(found: "Debrief", spoken: str) -> None:
     """Print the result of each expectation, and where each fact stopped spreading."""
-    from sim.exercise.debrief_page import judged, sentence, stopped
-
     (scored, most, states), sound = judged(found), found.audit.get("verdict") == "sound"
     say()
     say(bold(found.network))

@@ -43,7 +43,7 @@ def _value(raw: bytes, random: Random) -> bytes | None:
     try:
         value = msgpack.unpackb(raw, strict_map_key=False)
         return bytes(msgpack.packb(_sorted(_changed(value, random))))
-    except (ValueError, TypeError, OverflowError, RecursionError):
+    except ValueError, TypeError, OverflowError, RecursionError:
         return None
 
 

@@ -157,6 +157,6 @@ def _at_terminal(officer, size):
     with (
         patch("tests.support.sealed_town.io.StringIO", _Terminal),
         patch.dict(os.environ, LINES=str(2 * size), COLUMNS="200", HAMKOR_KEY=f"{officer}.key"),
-        patch.object(news_lines, "first_screen_lines", lambda inbox, _height: lay_out(inbox, 1)),
+        patch("node.cli.toplevel.first_screen.first_screen_lines", lambda inbox, _height: lay_out(inbox, 1)),
     ):
         yield

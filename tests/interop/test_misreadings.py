@@ -176,7 +176,7 @@ def fails(family: str) -> bool:
         for title, check in zip(("valid", "refused"), CHECKS[family], strict=False):
             for case in vectors[title]:
                 check(case)
-    except (AssertionError, HamkorError, pytest.fail.Exception):
+    except AssertionError, HamkorError, pytest.fail.Exception:
         return True
     return False
 

@@ -33,7 +33,7 @@ def account(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     for name, folder in (("XDG_RUNTIME_DIR", "run"), ("HOME", "me"), ("HAMKOR_HOME", "node")):
         (tmp_path / folder).mkdir()
         monkeypatch.setenv(name, str(tmp_path / folder))
-    monkeypatch.setattr("tempfile.gettempdir", lambda: str(tmp_path))
+    monkeypatch.setattr("keys.unlocked_key.gettempdir", lambda: str(tmp_path))
     monkeypatch.setattr(
         "node.cli.commands.trust.unlock.close_to_others", lambda: ""
     )  # it would hold for all other tests

@@ -78,7 +78,7 @@ class Debian:
         for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
             try:
                 self._init = child if Path(f"/proc/{child}/comm").read_text() == "systemd\n" else self._init
-            except (FileNotFoundError, ProcessLookupError):
+            except FileNotFoundError, ProcessLookupError:
                 continue  # a helper of systemd-nspawn, which has done its work
         return bool(self._init) and self.tries("systemctl is-system-running")[1].strip() in ("running", "degraded")
 

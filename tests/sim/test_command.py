@@ -16,7 +16,7 @@ from node.cli import main
 from node.engine.engine import Engine
 from node.engine.settings import EngineSettings
 from node.engine.sync import Sync
-from sim import parallel, scenario
+from sim import scenario
 from sim.command import summary
 from sim.machines.stage import FAULTS, MINUTE, Stage, Weather
 from sim.parallel import Done, many
@@ -107,7 +107,7 @@ def test_interrupt_tells_what_there_is_so_far(
         yield Done(cases[0], RunResult(cases[0].seed, 3, 3, entries=17), 1.0)
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(parallel, "many", interrupted)
+    monkeypatch.setattr("sim.command.many", interrupted)
     found = told(capsys, "--seeds", "1000", *SMALL, status=130)
     assert (found["done"], found["asked"], found["entries"]) == (1, 1000, 17)
 
@@ -132,7 +132,7 @@ def test_failing_seeds_make_the_command_fail(
     def broken(cases: list[Scenario], *_: object) -> list[Done]:
         return [Done(case, None, 1.0, "it broke" if case.seed == 8 else "") for case in cases]
 
-    monkeypatch.setattr(parallel, "many", broken)
+    monkeypatch.setattr("sim.command.many", broken)
     assert main(["sim", "--seeds", "3", "--from", "7", *SMALL]) == 1
     out = capsys.readouterr().out
     assert "FAILED seed 8\n  it broke\n  again: hamkor sim --seed 8 --nodes 3 --minutes 3\n" in out
@@ -262,7 +262,7 @@ def test_shrink_option_prints_the_smallest_replay_line(
         violations, minute = needs(case)
         return RunResult(case.seed, case.nodes, case.minutes, violations=violations, broken_minute=minute)
 
-    monkeypatch.setattr(scenario, "run_case", play)
+    monkeypatch.setattr("sim.command.run_case", play)
     assert main(["sim", "--seed", "1", "--set", "crash_every_s=300", "--shrink"]) == 1
     line = capsys.readouterr().out.splitlines()[-1]
     assert line.startswith("smallest: hamkor sim --seed 1 --nodes 5 --minutes 7")

@@ -97,7 +97,7 @@ class Spaces:
     def _has_netem(self) -> bool:
         try:
             netem(self.hub, "lo", Shape(1, 0, 0))
-        except (OSError, subprocess.CalledProcessError):
+        except OSError, subprocess.CalledProcessError:
             return False
         return True
 
@@ -199,5 +199,5 @@ def started(pid: int) -> int | None:
     """When a process started, in clock ticks after boot; None where there is none: ids are used again."""
     try:
         return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[19])
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return None

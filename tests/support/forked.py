@@ -84,6 +84,6 @@ def _run(words: list[str], output: str, environment: dict[str, str], before: Cal
 
 def _end_with_parent() -> None:
     """Let SIGIO end this process when the one that runs the test has gone, even if that was killed."""
-    sentinel = multiprocessing.parent_process().sentinel
-    fcntl.fcntl(sentinel, fcntl.F_SETOWN, os.getpid())
-    fcntl.fcntl(sentinel, fcntl.F_SETFL, os.O_ASYNC)
+    parent_pipe = multiprocessing.parent_process().sentinel
+    fcntl.fcntl(parent_pipe, fcntl.F_SETOWN, os.getpid())
+    fcntl.fcntl(parent_pipe, fcntl.F_SETFL, os.O_ASYNC)

@@ -28,7 +28,7 @@ def parameters(thing):
     """How a callable is called: `a b=` where b may be left out, `*` before those that go by name; None: not known."""
     try:
         found = inspect.signature(thing).parameters.values()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     words, starred = [], False
     for one in found:

@@ -8,7 +8,7 @@ import pytest
 def set_agreed_purpose(monkeypatch, text: str) -> None:
     """Set HAMKOR_WHY as if the officer had agreed to it earlier. That holds only for commands in this process."""
     monkeypatch.setenv("HAMKOR_WHY", text)
-    monkeypatch.setattr("node.app.reading.standing_purpose.settle_standing_purpose", lambda _session, agreed: agreed)
+    monkeypatch.setattr("node.cli.terminal.session.settle_standing_purpose", lambda _session, agreed: agreed)
 
 
 @contextmanager

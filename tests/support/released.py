@@ -71,7 +71,7 @@ def without_additions(today, then):
     if isinstance(today, dict) and isinstance(then, dict):
         return {name: without_additions(value, then[name]) for name, value in today.items() if name in then}
     if isinstance(today, list) and isinstance(then, list) and len(today) == len(then):
-        return list(map(without_additions, today, then))
+        return list(map(without_additions, today, then, strict=False))
     return today
 
 

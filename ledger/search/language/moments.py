@@ -57,7 +57,7 @@ def span(name: str, text: str, now_ms: int, tense: Tense = "past") -> tuple[int,
         begin, end = _parse_period(cleaned, now_ms, tense) or (None, None)
         if begin is not None and end is not None:
             return round(begin.timestamp() * 1000), round(end.timestamp() * 1000)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         pass
     if len(readings := typed_moments(cleaned, now_ms, tense)) > 1:
         raise UsageError("{name} may be any of: {choices}; write one of these", name=text, choices=", ".join(readings))
@@ -181,7 +181,7 @@ def _parse_earlier(earlier: str) -> datetime | None:
     try:
         start = parse_iso(earlier + "0000-01-01"[len(earlier) :])
         return start.replace(tzinfo=ZONE) if start.tzinfo is None else start.astimezone(ZONE)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None
 
 

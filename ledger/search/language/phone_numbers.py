@@ -11,6 +11,8 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+lazy import phonenumbers
+
 from keys.patterns import LazyPattern
 from ledger.search.language.labels import split_label
 
@@ -131,8 +133,6 @@ def phone_exists(e164: str) -> bool:
     """Return whether a number lies in a range that its country has assigned, for any kind of line."""
     if _FULL_RANGES.fullmatch(e164):
         return True
-    import phonenumbers  # imported late: see above
-
     try:
         return phonenumbers.is_valid_number(phonenumbers.parse(e164))
     except phonenumbers.NumberParseException:
@@ -248,8 +248,6 @@ def _read_international(digits: str) -> str | None:
             return "+" + digits
         # Some countries have landlines of other lengths.
         return "+" + digits if code[0] != HOME_CODE and _is_valid("+" + digits, mobile_only=False) else None
-    import phonenumbers  # imported late: see above
-
     try:
         number = phonenumbers.parse("+" + digits)
     except phonenumbers.NumberParseException:
@@ -261,8 +259,6 @@ def _read_international(digits: str) -> str | None:
 
 def _is_valid(e164: str, *, mobile_only: bool) -> bool:
     """Return True if exactly this number belongs to a range that its country has assigned."""
-    import phonenumbers  # imported late: see above
-
     try:
         number = phonenumbers.parse(e164)
     except phonenumbers.NumberParseException:

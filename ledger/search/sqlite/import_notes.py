@@ -76,7 +76,7 @@ def are_notes_damaged(path: Path) -> bool:
     try:
         with closing(sqlite3.connect(f"{path.absolute().as_uri()}?immutable=1", uri=True)) as db:
             return bool(db.execute("PRAGMA integrity_check(1)").fetchone() != ("ok",))
-    except (sqlite3.Error, UnicodeDecodeError):  # the message may quote the damaged bytes
+    except sqlite3.Error, UnicodeDecodeError:  # the message may quote the damaged bytes
         return True
 
 

@@ -82,7 +82,7 @@ def load_chain(session: Session, id_: str) -> AlertChain:
             try:
                 if other_id not in chain.members and (other := _load_alert(session, other_id)).agency == named.agency:
                     chain.members.update((row["id"], row) for row in other.chain)
-            except (BusyError, IndexBehindError, StorageError):
+            except BusyError, IndexBehindError, StorageError:
                 raise  # a chain that is cut short would leave an alert in force
             except HamkorError:
                 continue  # it is erased, or sealed for others

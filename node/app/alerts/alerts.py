@@ -54,6 +54,10 @@ from node.text.notices import Notice
 from node.text.summaries import row_text
 from protocol.codec import Value
 from protocol.limits import NEVER_MS
+lazy from ledger.search.language.target_parts import split_targets
+lazy from node.app.hits.auto_watch import warn_of_lasting_watches, warn_of_unwatched
+lazy from node.app.hits.keeping import follow_changed_records
+lazy from node.app.writing.text_targets import follow_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,8 +162,6 @@ def send_alert(
 
 def _follow_updated_text(session: Session, sequel: "_Sequel", update: RecordChange) -> RecordChange:
     """Ask about the targets that come and go with the text. Without a purpose, that would quote a marked alert."""
-    from node.app.writing.text_targets import follow_text  # imported late: it loads the readers of names
-
     is_readable = session.purpose() or not any(earlier.marked for earlier in sequel.linked)
     return follow_text(session, update, sequel.fields) if is_readable and "targets" in update.fields else update
 
@@ -194,8 +196,6 @@ def _show_targets(session: Session, kept_targets: Sequence[str], targets: Sequen
 
 def _warn_of_unchanged_watches(session: Session, sequel: _Sequel, update: Mapping[str, Value]) -> list[Notice]:
     """An update starts no watch, since its alert may have a silent one. Nor does it end any."""
-    from node.app.hits.auto_watch import warn_of_lasting_watches, warn_of_unwatched  # imported late: few commands seal
-
     lasting = warn_of_lasting_watches(session, sequel.fields, update) if sequel.follows_sealed and sequel.ended else []
     return [*warn_of_unwatched(session, "alert", sequel.fields, update), *lasting]
 
@@ -286,8 +286,6 @@ def _plan_cancellation(session: Session, id_: str, to: Sequence[str], *, may_ask
 
 def _check_several_targets(cancelled: Target) -> Iterator[RuleFinding]:
     """Whoever has found one of them may expect the others to stay wanted."""
-    from ledger.search.language.target_parts import split_targets  # imported late: it loads the readers of names
-
     if len(split_targets(cancelled.all_targets)) > 1:
         notice = Notice(_("This ends the search for all of the alert's targets."), is_alarm=True)
         yield RuleFinding(notice, QuestionKind.CONFIRMATION, _("Cancel the alert {id}?").format(id=cancelled.short))
@@ -324,8 +322,6 @@ def _end_earlier(session: Session, sequel: _Sequel, *, is_cancelled: bool) -> li
     sealed = next((alert for alert in sequel.ended if alert.mine is not None), None)
     if not is_cancelled or sealed is None or sealed.mine is None or sealed.agency != session.key[1].agency:
         return []
-    from node.app.hits.keeping import follow_changed_records  # imported late: few alerts are sealed
-
     with session.node() as node:
         return [*follow_changed_records(session, node, sealed.mine.opened.records.related_alerts(sealed.record))]
 

@@ -32,6 +32,7 @@ from node.text.prompter import id_and_name
 from node.text.record_state import sender_name
 from node.text.summaries import describe_comparison, row_text
 from protocol.codec import Value
+lazy from node.requests.sealed.reader_names import compartment_text
 
 _ID: Final = re.compile("[0-9a-f]{4,64}")
 _NUMBER_CHARS_MAX: Final = 20
@@ -193,8 +194,6 @@ def _list_alerts_without_text(
 
 
 def _describe_readers(alert: Target) -> str:
-    from node.requests.sealed.reader_names import compartment_text  # imported late: few alerts are sealed
-
     readers = _("Every agency will read it.")
     if alert.mine is not None:
         names = sorted(compartment_text(alert.mine.sealed.held, audience) for audience in alert.audiences)

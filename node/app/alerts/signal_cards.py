@@ -35,6 +35,7 @@ from node.text.field_lines import fields_of
 from node.text.i18n import _, noted
 from node.text.notices import Notice
 from protocol import list_limits
+lazy from node.app.alerts.seizure_matches import count_uncompared_alerts, hear_marked_seizures, hear_seizures
 
 _TITLES: Final = {
     "stopped": noted("TARGET STOPPED"),
@@ -170,8 +171,6 @@ def load_signal_cards(session: Session, node: Node, unit: str, *, is_shown: bool
     has_key = isinstance(node, ReadingNode) and node.own_entries is not None
     signals = hear_signals(listener, answer)
     if answer["sent"]:
-        from node.app.alerts.seizure_matches import hear_seizures  # imported late: it loads the comparison of persons
-
         signals += hear_seizures(session, listener, answer, has_key=has_key)
     with changing_signal_memory(session) as memory:
         groups = _group_by_card(listener, signals, memory)
@@ -193,8 +192,6 @@ def reveal_marked(session: Session, node: Node, unit: str, cards: Sequence[Signa
     signals = hear_signals(listener, answer) if masked_keys else []
     signals = [signal for signal in signals if _key_of(signal) in masked_keys]
     if answer["sent"]:
-        from node.app.alerts.seizure_matches import hear_marked_seizures  # imported late: as above
-
         signals += hear_marked_seizures(session, listener, answer["sent"])
     memory = read_signal_memory(session)
     revealed = _build_cards(listener, _group_by_card(listener, signals, memory), memory)
@@ -206,12 +203,10 @@ def notify_of_uncompared(session: Session, node: Node, unit: str) -> None:
     if session.purpose():
         return
     listener = Listener(node, unit, public_key_of(officer_of(session)), wall_ms(), {}, is_shown=False)
-    if sent_ids := ask_for_signals(listener)["sent"]:
-        from node.app.alerts.seizure_matches import count_uncompared_alerts  # imported late: as above
-
-        if count := count_uncompared_alerts(listener, sent_ids):
-            text = _("your marked alerts that were NOT compared with new seizures: {count}").format(count=count)
-            notify(Notice(text, _("add --why TEXT to include them"), kind="not_compared"))
+    sent_ids = ask_for_signals(listener)["sent"]
+    if sent_ids and (count := count_uncompared_alerts(listener, sent_ids)):
+        text = _("your marked alerts that were NOT compared with new seizures: {count}").format(count=count)
+        notify(Notice(text, _("add --why TEXT to include them"), kind="not_compared"))
 
 
 def mark_printed(session: Session, cards: Iterable[SignalCard]) -> None:

@@ -36,6 +36,8 @@ from node.text.formatting import masked_text
 from node.text.i18n import _
 from node.text.labels import or_not_stated, sighting_text, sighting_title
 from node.text.summaries import row_text
+lazy from ledger.search.wanted_list import is_still_target
+lazy from node.api.wanted_alerts import list_alert_targets
 
 SignalKind: TypeAlias = Literal[
     "stopped", "seen", "comment", "seizure", "request", "answer", "sighting", "withdrawn", "called_off"
@@ -120,9 +122,6 @@ class HeardSignal:
     def is_of_former_target(self) -> bool:
         if self.entry["type"] != "sighting":
             return False
-        from ledger.search.wanted_list import is_still_target  # imported late: it loads the comparison of persons
-        from node.api.wanted_alerts import list_alert_targets
-
         return not is_still_target(fields_of(self.entry), list_alert_targets(cast("StateRow", self.record)))
 
     @property

@@ -19,6 +19,12 @@ from node.app.records.find import SearchResult, search, with_country_filter
 from node.client import Node
 from node.client.searches import find_phrase_query
 from node.text.notices import Notice, notice_of
+lazy from ledger.search.best_fit import list_telling_words
+lazy from ledger.search.language import misread_words
+lazy from node.app.analysis.connections import add_own_alerts, load_connections
+lazy from node.app.analysis.wanted_alerts import compare_look_up
+lazy from node.app.records.empty_answer import explain_empty_search
+lazy from node.app.subjects.other_names import read_subject_query
 
 if TYPE_CHECKING:
     from node.app.analysis.connections import Connections
@@ -95,9 +101,6 @@ def look_up(
     found_rows += matches.search.matches if matches.search else ()
     wanting: Sequence[WantingAlert] = ()
     if _may_be_wanted(query, found_rows):
-        from node.app.analysis.connections import add_own_alerts  # imported late: see `_FILTER`
-        from node.app.analysis.wanted_alerts import compare_look_up
-
         wanting, own_alerts, respelt = compare_look_up(session, node, query, cast("list[SearchMatch]", found_rows))
         is_missed = own_alerts and not matches.rows and '"' not in query  # words in quotes are meant as they are
         if may_respell and is_missed and respelt:
@@ -118,8 +121,6 @@ def look_up(
 def _report_misread_words(query: str, empty_query: str) -> None:
     if " " not in (empty_query or _FILTER.sub("", query).strip()):
         return
-    from ledger.search.language import misread_words  # imported late: see `_FILTER`
-
     if empty_query:
         misread_words.refuse_misread_words(query)
         return
@@ -175,8 +176,6 @@ def _list_absent_words(query: str, matches: MatchList[_Listing]) -> list[str]:
     has_nothing = matches.search is not None and not matches.search.answer["hits"]
     if not has_nothing or matches.phrase_query or not re.fullmatch(r'[^:"]+ [^:"]+', query):
         return []
-    from ledger.search.best_fit import list_telling_words  # imported late: a single word does not need it
-
     return list_telling_words(query)
 
 
@@ -186,8 +185,6 @@ def _explain_empty(
     query = matches.empty_query
     if " " not in query or {*absent_words} >= {*query.split()}:
         return []
-    from node.app.records.empty_answer import explain_empty_search  # imported late: it loads the search code
-
     return explain_empty_search(session, node, query, limit=matches.rows_max, absent_words=absent_words)
 
 
@@ -197,9 +194,6 @@ def _load_connections(
     """Return what the subject of either reading of the words leads to. A period may also be a date of birth."""
     if not _may_have_subject(query, matches):
         return None
-    from node.app.analysis.connections import load_connections  # imported late: see `_FILTER`
-    from node.app.subjects.other_names import read_subject_query
-
     for reading in filter(None, (query, matches.phrase_query)):
         subject_query = read_subject_query(reading)
         if subject_query is None or not {*absent_words}.isdisjoint(subject_query.subject.name.split()):

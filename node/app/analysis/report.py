@@ -55,6 +55,9 @@ from node.text.record_state import message_text, state_word
 from protocol import list_limits
 from protocol.limits import NEVER_MS
 from protocol.schema import event_time_fields, happened
+lazy from ledger.records.handling import strictest
+lazy from node.api.calls.questions import RfisRequest
+lazy from node.api.calls.records import ConflictsRequest, ShowRequest
 
 if TYPE_CHECKING:
     from node.api.calls.questions import RfiRow
@@ -320,17 +323,12 @@ def _find(node: Node, scope: _Scope, words: str, *, brief: bool, preview_rows: i
 
 def _fetch_open_matters(node: Node, scope: _Scope) -> tuple[list[ConflictRow], list[RfiRow]]:
     """Return the open conflicts and the unanswered requests."""
-    from node.api.calls.questions import RfisRequest  # imported late: only the working page needs them
-    from node.api.calls.records import ConflictsRequest
-
     return send(node, ConflictsRequest(**scope)), send(node, RfisRequest(due=True, **scope))["rows"]
 
 
 def _strictest_mark(marks: Sequence[str]) -> str:
     if not marks:
         return ""
-    from ledger.records.handling import strictest  # imported late: it is slow to load, and few reports need it
-
     return strictest(*marks)
 
 
@@ -383,8 +381,6 @@ def _load_readers(node: Node, matches: Iterable[SearchMatch], titles: Mapping[st
 
 def _readers_text(node: Node, record_id: str, titles: Mapping[str, str]) -> str:
     """Return the readers of a sealed record, with agencies by their titles; "?" if they are not known."""
-    from node.api.calls.records import ShowRequest  # imported late: few reports have sealed records
-
     record = send(node, ShowRequest(prefix=record_id))
     access = record.get("sealed") if record else None
     rows = access["readers"] if isinstance(access, dict) else []

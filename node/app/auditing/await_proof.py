@@ -40,5 +40,5 @@ def _request_checkpoints(session: Session, attesting: tuple[str, ...]) -> list[s
     """Ask the agencies not in `attesting` for a checkpoint, and return those reached. A stopped node reaches none."""
     try:
         return send(session, AttestRequest(but=attesting))["agencies"]
-    except (BusyError, UsageError):
+    except BusyError, UsageError:
         return []

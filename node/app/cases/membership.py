@@ -25,6 +25,8 @@ from node.app.writing.target import Target, target_of
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.case_contents.alerts import find_sent_from
+lazy from node.app.case_contents.contents import load_case_contents
 
 
 def is_in_a_case(record: ShowAnswer) -> bool:
@@ -154,9 +156,6 @@ def _find_other_ways_in(session: Session, case: Target, record: Target) -> tuple
 
 def _comes_along(session: Session, node: Node, case: Target, record_id: str) -> bool:
     """Return whether a record is an exhibit of a seizure in a case, or an alert that was sent from the case."""
-    from node.app.case_contents.alerts import find_sent_from  # imported late: they load searching
-    from node.app.case_contents.contents import load_case_contents
-
     row = send(node, ShowRequest(prefix=case.record.hex(), is_unshown=True, **session.purpose()))
     assert row is not None, "a target is on the node"
     contents = load_case_contents(session, node, row)

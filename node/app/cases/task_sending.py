@@ -24,6 +24,7 @@ from node.text.consent import warn_of_limit
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
+lazy from node.app.sealing.addressee_access import join_audiences
 
 
 def send_tasks(
@@ -100,8 +101,6 @@ def _add_readers_of_case(
     session: Session, tasks: Sequence[RecordChange], case: RecordSource, batch: WriteBatch
 ) -> list[RecordChange]:
     """Return sealed tasks that the case's readers can read too. Raises UsageError unless the officer confirms that."""
-    from node.app.sealing.addressee_access import join_audiences  # imported late: few cases are sealed
-
     audiences, planner = case.audiences, batch.protector(session).planner
     widened = []
     for task in tasks:

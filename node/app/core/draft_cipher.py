@@ -11,6 +11,7 @@ from keys.entropy import system_entropy
 from node.app.core.officer_files import officer_of
 from node.app.core.session import Session
 from protocol.codec import Value
+lazy from keys.sealing import BOX_BYTES, NONCE_BYTES, SECRET_BYTES, decrypt, encrypt, seal_text
 
 ENCRYPTED: Final = "encrypted"  # the key under which a file has such a text
 _CONTEXT: Final = b"hamkor/draft/1"
@@ -18,8 +19,6 @@ _CONTEXT: Final = b"hamkor/draft/1"
 
 def encrypt_draft(session: Session, content: Value) -> str | None:
     """Return `content` encrypted, or None if no officer's key is known. It must then not be saved."""
-    from keys.sealing import NONCE_BYTES, SECRET_BYTES, encrypt, seal_text  # imported late: it loads the ciphers
-
     if (officer := officer_of(session)) is None:
         return None
     secret = system_entropy(SECRET_BYTES)  # used once, so the nonce can be fixed
@@ -29,8 +28,6 @@ def encrypt_draft(session: Session, content: Value) -> str | None:
 
 def decrypt_draft(session: Session, text: Value) -> Value:
     """Undo `encrypt_draft`, asking for the passphrase if necessary. None if it is damaged, or for another key."""
-    from keys.sealing import BOX_BYTES, NONCE_BYTES, SECRET_BYTES, decrypt  # imported late: it loads the ciphers
-
     if (officer := officer_of(session)) is None:
         return None
     try:

@@ -15,13 +15,12 @@ from node.app.core.input_errors import as_usage_error
 from node.home import Home
 from node.home.layout import is_closed
 from protocol.card import Card, decode_card_file, encode_card_file
+lazy from node.system.accounts import account_name
 
 
 def check_own(home: Home) -> None:
     """Raise HomeError if this account cannot access the home's files directly."""
     if is_closed(home):
-        from node.system.accounts import account_name  # not above: no command needs it but to refuse
-
         raise HomeError(
             "only the account that runs this node can do that, since it needs the node's own files: {account}",
             account=account_name(home.path.stat().st_uid),

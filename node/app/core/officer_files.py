@@ -47,7 +47,7 @@ def read_own(path: Path) -> dict[str, Value]:
     """Return the JSON object in such a file, or {} if it is missing or unreadable."""
     try:
         content = json.loads(path.read_text(encoding="utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     return content if isinstance(content, dict) else {}
 

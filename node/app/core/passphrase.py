@@ -63,7 +63,7 @@ def _count_prompt(path: Path) -> int:
     counter, now_ms = path.with_name(f"{path.name}.asked"), wall_ms()
     try:
         began_ms, count = map(int, counter.read_text("ascii").split())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         began_ms, count = now_ms, 0
     if not 0 <= now_ms - began_ms < _SHIFT_MS:
         began_ms, count = now_ms, 0

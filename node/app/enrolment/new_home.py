@@ -32,6 +32,9 @@ from node.system.proxy import parse_proxy
 from protocol.card import Card, encode_card_file
 from protocol.charter import decode_charter_file, verify_charter
 from protocol.invitation import Invitation
+lazy from ledger.entries.ledger import create
+lazy from ledger.search.sqlite.connections import check_sqlite_version
+lazy from ledger.storage.lmdb_store import open_lmdb
 
 NO_PASSPHRASE_COST: Final[KdfCost] = COSTS["none"]
 
@@ -75,8 +78,6 @@ def refuse_home(session: Session, *, plan: NodePlan) -> None:
 
 def check_new_node(plan: NodePlan) -> None:
     """Raise LocalError if this Python could not run a node, and UsageError if an address in the plan is invalid."""
-    from ledger.search.sqlite.connections import check_sqlite_version  # not above: `run` and `join` import this file
-
     check_sqlite_version()
     parse_proxy(plan.proxy or "")
     check_announce(plan.announce)
@@ -168,8 +169,6 @@ def create_node_key(session: Session, plan: NodePlan, settings: Settings) -> New
 
 
 def _create_store(home: Home, charter_file: bytes) -> None:
-    from ledger.entries.ledger import create
-
     storage = home.open_store()
     try:
         create(storage, charter_file)
@@ -179,9 +178,6 @@ def _create_store(home: Home, charter_file: bytes) -> None:
 
 def authority_in(invitation: Invitation) -> Authority:
     """Return the council and certificates that the signed acts in an invitation establish."""
-    from ledger.entries.ledger import create
-    from ledger.storage.lmdb_store import open_lmdb
-
     with tempfile.TemporaryDirectory() as folder, closing(open_lmdb(Path(folder, "store"))) as storage:
         (bundle := Path(folder, "bundle")).write_bytes(invitation.bundle)
         ledger = create(storage, invitation.charter_file)

@@ -17,6 +17,7 @@ from node.client import Node, changes, running_node, wanted
 from node.system.clock import mono_ns
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+lazy from node.app.feed.own_changes import OwnChanges
 
 _QUIET_S: Final = 10  # how long the node may be away before the person is told
 _OWN_ALERTS_S: Final = 1  # between two looks for alerts that the node cannot read
@@ -45,15 +46,13 @@ def read_changes(
 
     read_page = read_node_page
     if with_own:
-        from node.app.feed.own_changes import OwnChanges  # imported late: it is slow to load
-
         read_page = OwnChanges(session, Selection(types, marked=bool(why))).read_page
     has_more = True
     while has_more:
         with session.node() as node:  # closed before each page is yielded, since its reader may use the node too
             try:
                 page = read_page(node, since, 0)
-            except (BusyError, IndexBehindError):
+            except BusyError, IndexBehindError:
                 if follow and node.running:  # alerts may still come, and the wait below gives the reason
                     break
                 raise
@@ -96,7 +95,7 @@ def read_wanted(
         before = listed
         try:
             of_node, listed = _wait_for(session, wait, gives_up=repeats_stale and not is_stale, has_warned=is_stale)
-        except (BusyError, IndexBehindError):
+        except BusyError, IndexBehindError:
             is_stale = True
             yield listed
             continue

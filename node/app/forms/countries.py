@@ -7,6 +7,8 @@ from functools import cache
 from typing import Final
 from unicodedata import combining, normalize
 
+lazy import pycountry
+
 from keys.patterns import LazyPattern
 from ledger.search.language.folding import coarse, fold, words_of
 from ledger.search.language.gazetteer import country_of
@@ -80,8 +82,6 @@ def is_country_code(code: str) -> bool:
 
 def _read_three_letter_code(text: str) -> str | None:
     """Return the country of a code in Latin letters. «Кыр.» and "Bel." are not Kiribati and Belgium."""
-    import pycountry
-
     letters = (text if text.isascii() else fold(text)).strip(" .").upper()
     pattern = "[A-Z]{3}" if letters in _CODES_LIKE_NEARBY_NAMES else "[A-Za-z]{3}"
     is_code = re.fullmatch(pattern, text) or letters in _CODES_IN_ANY_SCRIPT
@@ -91,16 +91,12 @@ def _read_three_letter_code(text: str) -> str | None:
 
 def english_country(code: str) -> tuple[str, str] | None:
     """Return the English name and the three-letter code of the country with this two-letter code, or None."""
-    import pycountry  # imported late: it takes 50 ms
-
     country = pycountry.countries.get(alpha_2=code)
     return None if country is None else (country.name, country.alpha_3)
 
 
 def iso_region_name(code: str) -> str | None:
     """Return the name that ISO 3166-2 gives a region of any country, or None if it has no such code."""
-    import pycountry
-
     region = pycountry.subdivisions.get(code=code)  # type: ignore[no-untyped-call]
     return None if region is None else str(region.name)
 
@@ -108,8 +104,6 @@ def iso_region_name(code: str) -> str | None:
 @cache
 def list_iso_regions(country: str) -> tuple[tuple[str, str], ...]:
     """Return the code and the name of each region of a country."""
-    import pycountry
-
     regions = pycountry.subdivisions.get(country_code=country) or ()  # type: ignore[no-untyped-call]
     return tuple((region.code, region.name) for region in regions)
 
@@ -144,8 +138,6 @@ def _codes_by_loose_name() -> dict[tuple[str, ...], set[str]]:
 
 def _all_names() -> Iterator[tuple[str, str]]:
     """Yield (code, name) for each name of each country."""
-    import pycountry  # imported late: it takes 50 ms
-
     catalogues = [
         gettext.translation("iso3166-1", pycountry.LOCALES_DIR, [code], fallback=True) for code in TRANSLATIONS
     ]

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache, cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from keys.errors import UsageError
 from keys.patterns import LazyPattern
@@ -16,9 +16,10 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, FieldMeaning, field_meanings
-
-if TYPE_CHECKING:
-    from node.app.forms.unit_lookup import UnitNames
+lazy from ledger.search.language.unit_names import is_agency_word, match_agencies
+lazy from node.app.forms.points import parse_point
+lazy from node.app.forms.unit_lookup import UnitNames, label_with_title
+lazy from node.app.reading.reader import agency_titles
 
 _KINDS: Final = ("agency", "unit", "acting_unit", "position")
 _CODE: Final = LazyPattern(r"[a-z0-9-]{1,24}")
@@ -68,8 +69,6 @@ class LedgerNames:
         return codes[0] if len(codes) == 1 and not isinstance(value, list) else value
 
     def _read_point(self, text: str) -> Value:
-        from node.app.forms.points import parse_point  # imported late: programs give numbers
-
         return parse_point(self._session, text)
 
     def _read_names(self, kind: FieldKind | None, text: str) -> Sequence[str]:
@@ -91,9 +90,6 @@ class LedgerNames:
         return codes if len(codes) == 1 else [self._read_agency(phrase) for phrase in split_phrases(text)]
 
     def _read_agency(self, phrase: str) -> str:
-        from ledger.search.language.unit_names import is_agency_word  # imported late: few records name an agency
-        from node.app.forms.unit_lookup import label_with_title
-
         codes = find_agencies(phrase, self.agencies)
         if len(codes) == 1:
             return codes[0]
@@ -127,8 +123,6 @@ class LedgerNames:
     @cached_property
     def agencies(self) -> dict[str, str]:
         """The title of each agency by its code; {} if the running node is too old to say."""
-        from node.app.reading.reader import agency_titles  # imported late: few records name another agency
-
         with self._session.node() as node:
             return agency_titles(node)
 
@@ -138,16 +132,12 @@ class LedgerNames:
 
     @cached_property
     def _unit_names(self) -> "UnitNames":
-        from node.app.forms.unit_lookup import UnitNames  # imported late: programs give codes
-
         with self._session.node() as node:
             return UnitNames(node, self._session.officer.unit)
 
 
 def find_agencies(name: str, titles: Mapping[str, str]) -> list[str]:
     """Return the codes of the agencies that a code, a title or some of its words may mean, in any language."""
-    from ledger.search.language.unit_names import match_agencies  # imported late: few records name another agency
-
     return [name.casefold()] if name.casefold() in titles else match_agencies(name, titles)
 
 

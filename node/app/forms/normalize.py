@@ -613,7 +613,7 @@ class _FieldPlan:
             return value
         for index in range(len(self._items), len(value)):
             self._items.append(_FieldPlan(self._context, self._schema.get("items", {}), f"{self._where}[{index}]"))
-        return list(map(_FieldPlan.item, self._items, value))
+        return list(map(_FieldPlan.item, self._items, value, strict=False))
 
     def item(self, value: Value) -> Value:
         """Fit one list item. For an object, the user may give just its one required part, or a whole phrase."""
@@ -767,7 +767,7 @@ def local_time(
         return parsed
     try:
         moment = parse_iso(text)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return text
     if len(text) <= 10:
         return text  # a day is no time

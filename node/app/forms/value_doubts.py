@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
-from ledger.records.field_values import decimal
+from ledger.records.field_values import decimal, position
 from ledger.search.language.gazetteer import region_codes, region_name
 from ledger.search.language.phone_numbers import find_foreign_double, phone_exists
 from node.app.core.interaction import QuestionKind
@@ -20,6 +20,7 @@ from node.text.i18n import _, language, translate
 from node.text.labels import describe_item
 from protocol.codec import Value
 from protocol.field_meanings import FieldKind, fields_holding, list_field_texts
+lazy from node.reports.atlas import distance_to_region_km
 
 _DOUBTED_KINDS: Final[tuple[FieldKind, ...]] = ("phone", "plate", "agency", "country", "person")
 _CODES_LIKE_NOTHING: Final = ("NA", "NO")
@@ -120,9 +121,6 @@ def _doubt_kept_region(place: str, region: str) -> Iterator[str]:
 
 
 def _doubt_point(point: Value, region: Value) -> Iterator[str]:
-    from ledger.records.field_values import position  # imported late: few records have a position
-    from node.reports.atlas import distance_to_region_km
-
     place = position(point)
     km = distance_to_region_km(str(region), place) if place else None
     if place and km is not None and km > _OUTSIDE_KM_MAX:

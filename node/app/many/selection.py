@@ -15,6 +15,7 @@ from node.app.records.selection import select_records
 from node.text.coverage import summarize_doubts
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.analysis.search_table import choose_reading
 
 RECORDS_MAX: Final = 10_000
 _DOUBT_CHARS_MAX: Final = 200
@@ -44,8 +45,6 @@ def list_chosen_ids(session: Session, chosen: ChosenRecords) -> list[str]:
 
 
 def _select(session: Session, words: str) -> list[str]:
-    from node.app.analysis.search_table import choose_reading  # imported late: ids need no search
-
     if not words.strip():
         raise UsageError("the query is empty")
     with open_reading(session) as node:

@@ -57,7 +57,7 @@ def _choices(name: str, versions: Sequence["FieldVersion"]) -> list[ConflictChoi
     texts = [_version_text(name, version) for version in versions]
     if len(set(texts)) < len(texts):
         texts = [_all_parts(version.get("value")) or text for version, text in zip(versions, texts, strict=True)]
-    return list(map(ConflictChoice, texts, versions))
+    return list(map(ConflictChoice, texts, versions, strict=False))
 
 
 def _version_text(name: str, version: "FieldVersion") -> str:

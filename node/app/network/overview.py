@@ -20,6 +20,8 @@ from node.client import Node
 from node.system.clock import wall_ms
 from node.text.transfers import SLOW_RATE
 from protocol.zone import written
+lazy from node.app.hits.queries import load_desks
+lazy from node.client.sealed_access import fetch
 
 
 class Reach(IntEnum):
@@ -150,7 +152,4 @@ def _load_desk_phones(session: Session, node: Node) -> dict[str, str]:
     """Return the telephone of each agency's desk, by the unit that serves it."""
     if not send(node, DesksRequest()):
         return {}
-    from node.app.hits.queries import load_desks  # imported late: many networks have no desk
-    from node.client.sealed_access import fetch
-
     return {desk.body.unit: desk.body.phone for desk in load_desks(node, fetch(session.home, node, ())).values()}

@@ -58,6 +58,7 @@ from node.text.record_state import clock_time, has_ended, sender_name
 from node.text.tasks import describe_deadline, describe_outstanding
 from protocol.limits import NEVER_MS, SEQ_MAX
 from protocol.schema import is_proposal
+lazy from node.app.subjects.other_names import follow_query
 
 _OWN_SUFFIX: Final = " own"  # marks a node's second cursor, for the entries that only the officer's key opens
 _QUIET_STEPS: Final = frozenset({"ack", "receipt", "read"})  # they are news only if they have a text
@@ -513,7 +514,5 @@ def _match_saved_searches(session: Session, node: Node, after: int) -> tuple[dic
 
 def _match_other_names(session: Session, node: Node, query: str, after: int) -> list[str]:
     """Return the ids of the later records under the other names of the person whom a saved search names, if any."""
-    from node.app.subjects.other_names import follow_query  # imported late: few officers save searches
-
     rows = [record.row for record in follow_query(session, node, query, with_cases=False).records]
     return [row["id"] for row in rows if max(row["arrival"], row.get("step_arrival", 0)) > after]

@@ -19,6 +19,7 @@ from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
+lazy from node.app.forms.unit_lookup import UnitNames
 
 NO_FIELDS: Final[Mapping[str, Value]] = MappingProxyType({})
 
@@ -53,8 +54,6 @@ def resolve_units(session: Session, typed_names: Sequence[str]) -> list[str]:
     is_for_all = len(typed_names) == 1 and means_every_unit(typed_names[0])
     if not is_for_all and (not can_ask() or (typed_names and not session.is_answering)):
         return [*typed_names]
-    from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
-
     with session.node() as node:
         unit_names = UnitNames(node, session.officer.unit)
     if is_for_all:  # without another unit, the name is refused as any unknown one is

@@ -12,6 +12,7 @@ from node.app.questions.rfi import reply_to
 from node.app.questions.sending import check_addressees, resolve_units
 from node.app.writing.target import target_of
 from node.text.i18n import _
+lazy from node.app.writing.receivers import load_careers
 
 
 def choose_assignees(session: Session, typed_units: Sequence[str], officers: Sequence[str]) -> dict[str, str]:
@@ -32,8 +33,6 @@ def _find_units_of(session: Session, officer: str, units: Sequence[str]) -> Sequ
     """Return those of the units in which somebody has this name. If there is no choice, the rules will check it."""
     if len(units) == 1:
         return units
-    from node.app.writing.receivers import load_careers  # imported late: few tasks need the members
-
     careers = load_careers(session)
     officer_units = [unit for unit in units if list_meant_officers(careers, {"to": [unit], "officer": officer}, fold)]
     if not officer_units:

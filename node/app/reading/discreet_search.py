@@ -13,6 +13,7 @@ from node.app.reading.purpose import reader
 from node.app.reading.reader import ReadingNode, fetch_officer_sealed_facts
 from node.client import Node
 from node.text.i18n import _
+lazy from node.app.reading.private_search import open_private_search
 
 if TYPE_CHECKING:
     from node.app.reading.private_search import PrivateSearch
@@ -48,8 +49,6 @@ class DiscreetSearch:
         if not self.node.running or not (is_secret or self._is_all_secret):
             return self.node
         if self._private is None:
-            from node.app.reading.private_search import open_private_search  # imported late: it loads the index
-
             self._private = self._at_end.enter_context(open_private_search(self.session, self.node))
         return self._private
 

@@ -46,6 +46,6 @@ def unlock_if_wanted(session: Session, path: Path, name: str) -> bool:
         return bool(passphrase)
     try:
         session.memory.unlocked[path] = try_passphrases(path, prompt, unlock_advice=session.unlock_advice)
-    except (EOFError, PassphraseError):
+    except EOFError, PassphraseError:
         return False
     return True

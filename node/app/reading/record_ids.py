@@ -22,6 +22,7 @@ from node.text.labels import summary_text, type_label
 from node.text.record_state import event_and_writing_days, state_word
 from protocol.codec import Value
 from protocol.schema import Schema, resolve, type_names, type_schema
+lazy from node.app.reading.sealed import find_sealed_record
 
 _OPTION_CHARS_MAX: Final = 68
 _ID_DIGITS: Final = 64
@@ -94,8 +95,6 @@ def _expand_ids(session: Session, node: Node, schema: Schema, value: Value) -> V
     if _is_record_id(schema) and isinstance(value, str) and len(value) < _ID_DIGITS:
         answer = send(node, RecordRequest(prefix=value.strip().lower()))
         if answer is not None and "record" not in answer:
-            from node.app.reading.sealed import find_sealed_record  # imported late: it loads the ciphers
-
             return find_sealed_record(session, node, answer["sealed"]).hex()
         if answer is None:
             hint = translatable("search for it with: hamkor find WORDS")

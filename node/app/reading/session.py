@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from node.app.core.session import Session
 from node.client import Node
+lazy from node.app.reading.reader import ReadingNode
 
 
 class ReadingSession(Session):
@@ -15,7 +16,5 @@ class ReadingSession(Session):
     @contextmanager
     def node(self) -> Iterator[Node]:
         """Connect to the home's running node, or open its store if none runs."""
-        from node.app.reading.reader import ReadingNode  # imported late: some commands need no node
-
         with super().node() as node:
             yield ReadingNode(self, node, opens_key=False)

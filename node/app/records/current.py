@@ -6,6 +6,7 @@ from node.app.core.session import Session
 from node.app.records.selection import fetch_states
 from node.app.records.show import load_entry
 from node.client import Node
+lazy from node.app.reading.sealed import cannot_decrypt_error
 
 
 def load_current(session: Session, node: Node, id_prefix: str) -> StateRow | None:
@@ -20,7 +21,5 @@ def load_current(session: Session, node: Node, id_prefix: str) -> StateRow | Non
     if state is not None:
         return state
     if entry["kind"] == "sealed":
-        from node.app.reading.sealed import cannot_decrypt_error  # imported late: it is slow to load
-
         raise cannot_decrypt_error(entry["id"])
     raise UsageError("{id} is not a record", id=id_prefix)

@@ -30,6 +30,8 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.record_state import is_alert_in_force
 from protocol import list_limits
+lazy from node.app.forms.countries import find_distant_country
+lazy from node.client.queries import read_query
 
 _SAVED_SEARCHES_MAX: Final = 200
 _NAME_CHARS_MAX: Final = 40
@@ -79,8 +81,6 @@ def read_search(
     check_query(text)
     if ":" not in text and not ((for_figures or with_phrases) and text):
         return text
-    from node.client.queries import read_query  # imported late: looking up a plate does not need it
-
     return read_query(
         node,
         text,
@@ -99,8 +99,6 @@ def with_country_filter(query: str) -> str:
     name = " ".join(word for word in query.split() if ":" not in word)
     if not _MAY_BE_COUNTRY.fullmatch(name):
         return ""
-    from node.app.forms.countries import find_distant_country  # imported late: most searches find something
-
     code = find_distant_country(name)
     return " ".join([f"country:{code}", *(word for word in query.split() if ":" in word)]) if code else ""
 

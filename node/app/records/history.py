@@ -27,6 +27,7 @@ from node.text.labels import GIST, code_label, describe_tag_or_link, gist, label
 from node.text.notices import Notice
 from node.text.prompter import shows_codes
 from protocol.codec import Value
+lazy from node.app.reading.sealed import cannot_decrypt_error
 
 AUTOMATIC_STEPS: Final = ("receipt", "read")  # the steps that nodes write by themselves; `alert list` sums them up
 _ONLY_FOR_LISTS: Final = ("region", "counting_agency", "position")
@@ -47,8 +48,6 @@ def load_history(session: Session, node: Node, id_prefix: str) -> HistoryResult:
     if answer is None:
         return HistoryResult(None, not_found_notices(node))
     if "history" not in answer:
-        from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
-
         raise cannot_decrypt_error(answer["sealed"])
     return HistoryResult(answer)
 

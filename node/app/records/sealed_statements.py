@@ -14,12 +14,11 @@ from node.requests.records.named_step import describe_named_step
 from protocol.compartment import Space
 from protocol.entry import EntryId
 from protocol.schema import statement_steps
+lazy from node.app.reading.sealed import decrypt_thread
 
 
 def find_sealed_statement(session: Session, id_: str) -> Target | None:
     """Return a plain record, if the id names a sealed statement on it. Steps on the result get its readers."""
-    from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
-
     with session.node() as node:
         answer = send(node, RecordRequest(prefix=parse_id_prefix(id_)))
         if answer is None or "record" in answer:

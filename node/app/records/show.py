@@ -21,6 +21,9 @@ from node.text.labels import is_bookkeeping
 from node.text.notices import Notice
 from node.text.record_state import clock_notices, exposure_notices, fault_notices, review_notices
 from node.text.summaries import overlap_sentences
+lazy from node.app.operations.overlaps import load_overlaps_of
+lazy from node.app.reading.suggestions import nearest_ids
+lazy from node.files.store import FileStore
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,8 +56,6 @@ def load_entry(
         entry["gone"] = _load_later_erasure(home.past, entry["id"])
     _note_stored_files(home, entry)
     if entry["kind"] == "record" and entry["type"] == "operation":
-        from node.app.operations.overlaps import load_overlaps_of  # imported late: few records are operations
-
         entry["meets"], entry["meets_total"] = load_overlaps_of(node, entry["id"])
     notices = [*clock_notices(entry), *exposure_notices(entry), *review_notices(entry), *fault_notices(entry)]
     return ShowResult(entry, [*(Notice(text, is_alarm=True) for text in overlap_sentences(entry)), *notices])
@@ -78,8 +79,6 @@ def displayed_fields(record: ShowAnswer, *, with_bookkeeping: bool = False) -> F
 
 def _explain_missing(node: Node, id_prefix: str) -> list[Notice]:
     """Say that no entry was found, which nodes are not heard from, and which ids are similar."""
-    from node.app.reading.suggestions import nearest_ids  # imported late: it is rarely needed
-
     notices = not_found_notices(node)
     if similar_ids := nearest_ids(node, id_prefix):
         notices.append(Notice(_("the nearest id is {ids}").format(ids=similar_ids)))
@@ -99,8 +98,6 @@ def _note_stored_files(home: Home, entry: ShowAnswer) -> None:
     """Set "here" in the row of each attached file."""
     if not entry.get("files"):
         return
-    from node.files.store import FileStore  # imported late: it loads libsodium and the formats of entries
-
     store = FileStore(home.files_path, is_foreign=home.source is not None)
     for file in entry["files"]:
         file["here"] = None if is_closed(home) else store.is_whole(bytes.fromhex(file["chunks"]))

@@ -8,6 +8,7 @@ from node.app.reading.reader import open_reading
 from node.app.writing.target import Target
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.subjects.sightings import identify_report, load_latest_sightings
 
 _ONE_COMMAND_MS: Final = 3000  # within which it signs its plain and its sealed steps
 
@@ -16,8 +17,6 @@ def describe_twin_sightings(session: Session, target: Target) -> list[Notice]:
     """A sighting by plate goes to each alert that wants the plate. Name the others, which still stand."""
     if target.step is None or target.step["type"] != "sighting":
         return []
-    from node.app.subjects.sightings import identify_report, load_latest_sightings  # imported late: it is large
-
     with open_reading(session) as node:
         sightings = load_latest_sightings(node)
     named = next((row for row in sightings if row["id"] == target.named), None)

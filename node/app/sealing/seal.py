@@ -31,6 +31,7 @@ from node.text.prompter import current_prompter
 from protocol.codec import Value
 from protocol.compartment import Definition, Grantee, definition
 from protocol.frame import Draft
+lazy from node.app.sealing.resolve_readers import clarify_names
 
 _TYPES_FOR_OTHERS: Final = frozenset({"alert", "evidence", "operation", "rfi", "sop"})  # they need named readers
 
@@ -137,8 +138,6 @@ def clarify_typed_names(session: Session, node: Node, directory: Directory, read
     """If a person is there, accept readers as people say them, such as "customs", and ask about unclear ones."""
     if not session.is_answering:
         return [*readers]
-    from node.app.sealing.resolve_readers import clarify_names  # imported late: programs need none of it
-
     return [name for typed in readers for name in clarify_names(session, node, directory, typed)]
 
 

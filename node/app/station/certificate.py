@@ -65,7 +65,7 @@ def read_certificate(host: str) -> x509.Certificate:
     """Return the station's certificate. Raises UsageError."""
     try:
         return x509.load_pem_x509_certificates(pem_path(host).read_bytes())[0]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         raise _unusable_error(pem_path(host)) from None
 
 

@@ -74,7 +74,7 @@ def import_entries(
                 progress()
         except RemoteError as error:
             intake.damage = error.told
-        except (StorageError, OSError):  # the disk is full: this node's entries can still go on the stick
+        except StorageError, OSError:  # the disk is full: this node's entries can still go on the stick
             intake.left_out.add("room")
         finally:
             delete_durably(home.intake_path)
@@ -155,7 +155,7 @@ def import_attachments(
             if not awaited:
                 intake.files += 1
                 words.took |= {list_hash} & offered
-    except (LocalError, OSError):
+    except LocalError, OSError:
         intake.left_out.add("room")
 
 

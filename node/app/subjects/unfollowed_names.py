@@ -8,16 +8,15 @@ from node.app.reading.doubts import keeping_coverage
 from node.client import Node
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.reading.discreet_search import open_discreet_search
+lazy from node.app.subjects.other_names import is_name_of_group, read_name_query
+lazy from node.app.subjects.person_groups import load_groups
 
 
 def warn_of_unfollowed_names(session: Session, node: Node, query: str) -> list[Notice]:
     """Return a notice if the words of a query are a person who has other names. It asks nothing and names nobody."""
     if sum(":" not in word and bool(re.search(r"[^\W\d]", word)) for word in query.split()) < 2:
         return []
-    from node.app.reading.discreet_search import open_discreet_search  # imported late: most queries name nobody
-    from node.app.subjects.other_names import is_name_of_group, read_name_query
-    from node.app.subjects.person_groups import load_groups
-
     if (name_query := read_name_query(query)) is None:
         return []
     asks_to_open, session.memory.asks_to_open = session.memory.asks_to_open, False

@@ -19,6 +19,9 @@ from node.app.writing.path import WriteBatch, preview, write_changes
 from node.app.writing.read import read_record
 from node.text.i18n import _
 from node.text.notices import Notice, notice_of
+lazy from node.app.records.attachments import attach_file
+lazy from node.app.records.photos import confirm_position
+lazy from node.app.submission.alert_readers import offer_senders
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,16 +93,12 @@ def submit_record(session: Session, record: RecordChange, files: Sequence[FormFi
 def _offer_readers(session: Session, record: RecordChange) -> RecordChange:
     if record.type != "seizure" or not record.is_sealed:
         return record
-    from node.app.submission.alert_readers import offer_senders  # imported late: few seizures are sealed
-
     return replace(record, readers=offer_senders(session, record.fields, record.readers))
 
 
 def _check_photos(session: Session, files: Sequence[FormFile]) -> None:
     """Ask before the record is signed. Afterwards, the page could not ask without signing it again."""
     for file in files:
-        from node.app.records.photos import confirm_position  # imported late: few records have files
-
         confirm_position(session, file.path, file.name)
 
 
@@ -113,8 +112,6 @@ def attach_files(session: Session, written: WriteResult, files: Sequence[FormFil
     record_id = written.ids[0].hex()
     errors = []
     for file in files:
-        from node.app.records.attachments import attach_file  # imported late: few records have files
-
         try:
             written = written.with_notices(*attach_file(session, record_id, file.path, file.name).notices)
         except HamkorError as error:

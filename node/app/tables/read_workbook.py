@@ -12,6 +12,8 @@ from pathlib import Path
 from threading import local
 from typing import TYPE_CHECKING, Final
 
+lazy from python_calamine import CalamineError, CalamineWorkbook, SheetVisibleEnum
+
 from keys.errors import UsageError
 from keys.translatable import translatable
 from node.app.tables.workbooks.layout import SheetLayout, unreadable_error
@@ -19,7 +21,7 @@ from node.app.tables.workbooks.scan import WorkbookScan
 from node.system.subprocesses import python
 
 if TYPE_CHECKING:
-    from python_calamine import CalamineSheet, CalamineWorkbook, SheetMetadata
+    from python_calamine import CalamineSheet, SheetMetadata
 
 
 class NumberCell(str):
@@ -125,8 +127,6 @@ class _Workbook:
     """An open workbook. Raises UsageError."""
 
     def __init__(self, path: Path, file_name: str) -> None:
-        from python_calamine import SheetVisibleEnum  # imported late: few commands read a workbook
-
         self._path, self._file_name = path, file_name
         self.scan = WorkbookScan(path, file_name)
         self._whole: CalamineWorkbook | None = None
@@ -157,8 +157,6 @@ class _Workbook:
         return self._whole_book().get_sheet_by_index(self.sheet_indexes[name], load_merged_cells=False)
 
     def _whole_book(self) -> "CalamineWorkbook":
-        from python_calamine import CalamineWorkbook
-
         if self._whole is None:
             with self._path.open("rb") as file:  # given a path, calamine would trust its suffix
                 self._whole = CalamineWorkbook.from_filelike(file)
@@ -178,8 +176,6 @@ class _Workbook:
     @contextmanager
     def reporting_errors(self) -> Iterator[None]:
         """Turn calamine's errors into UsageError. That includes a panic, whose class cannot be imported."""
-        from python_calamine import CalamineError
-
         try:
             yield
         except BaseException as error:

@@ -23,6 +23,7 @@ from node.app.tables.workbooks.layout import BeyondLimitError, SheetLayout, long
 from node.app.tables.workbooks.scan import COMPOUND_MAGIC, ZIP_MAGIC
 from node.system.encodings import encoding_of
 from node.text.i18n import _, noted, translate
+lazy from node.app.tables.read_html import HtmlTables
 
 _BLOCK_BYTES: Final = 1 << 20
 _SEPARATORS: Final = (",", ";", "\t", "|")
@@ -127,8 +128,6 @@ def sheet_of(path: Path, name: str, encoding: str = "", separator: str = "", she
 
 def _html_sheet(path: Path, name: str, encoding: str, start: bytes) -> Sheet:
     """Read the tables of an HTML page. The encoding that it declares counts unless it is valid Unicode."""
-    from node.app.tables.read_html import HtmlTables  # imported late: few tables are pages
-
     content, tables = _read_start(path, HTML_BYTES_MAX + 1), HtmlTables()
     if len(content) > HTML_BYTES_MAX:
         why = translatable("it is a web page of over {size} MiB; save it as xlsx or CSV", size=HTML_BYTES_MAX >> 20)
@@ -239,7 +238,7 @@ def _detect_separator(path: Path, encoding: str) -> str:
             if declared := _SEP.fullmatch(start := file.readline(16)) or _EXPORT.match(start):
                 return declared[1]
             text = "".join(islice(io.StringIO(start + file.read(ROW_CHARS_MAX), newline=""), _SAMPLE_ROWS))
-    except (OSError, UnicodeError, LookupError):
+    except OSError, UnicodeError, LookupError:
         return ","  # reading the rows reports the error
     best, separator = (0, 0), ","
     for candidate in _SEPARATORS:

@@ -12,6 +12,7 @@ from node.app.core.session import Session
 from node.app.forms.unit_match import means_every_unit
 from node.client import Node
 from protocol.codec import Value
+lazy from node.app.forms.unit_lookup import UnitNames
 
 ADDRESSED: Final = frozenset({"alert", "rfi", "sop"})  # types that are for the units in their field `to`
 
@@ -41,8 +42,6 @@ def expand_every_unit(session: Session, type_name: str, fields: Mapping[str, Val
     typed_names = [name.strip() for text in names(fields.get("to")) for name in text.split(",") if name.strip()]
     if type_name not in ADDRESSED or not any(map(means_every_unit, typed_names)):
         return fields
-    from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
-
     with session.node() as node:
         unit_names = UnitNames(node, session.officer.unit)
     units: list[str] = []

@@ -23,6 +23,9 @@ from node.app.writing.tie_protection import CaseTie, TieEnd, list_ties
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
+lazy from node.app.writing.acting_units import offer_further_readers
+lazy from node.app.writing.case_sharing import describe_shown_ids, offer_records
+lazy from node.app.writing.exhibit_protection import find_exhibits_for_writing
 
 if TYPE_CHECKING:
     from protocol.compartment import Definition
@@ -51,8 +54,6 @@ def reach_case_readers(session: Session, protector: Protector, changes: Sequence
             if tie.record.id is None:
                 completed[index] = _offer_new_record(session, protector, completed[index], tie, audiences)
         if marks:
-            from node.app.writing.case_sharing import offer_records  # imported late: few cases have sealed records
-
             sharings = offer_records(session, marks, audiences, shows_ids=bool(case.audiences))
             completed[last_index] = replace(
                 completed[last_index], sharings=(*completed[last_index].sharings, *sharings)
@@ -63,9 +64,6 @@ def reach_case_readers(session: Session, protector: Protector, changes: Sequence
 def _offer_new_record(
     session: Session, protector: Protector, record: RecordChange, tie: CaseTie, audiences: "Sequence[Definition]"
 ) -> RecordChange:
-    from node.app.writing.acting_units import offer_further_readers  # imported late: few cases have sealed records
-    from node.app.writing.case_sharing import describe_shown_ids
-
     for audience in protector.planner.list_shut_out_readers(audiences, protector.list_audiences(record)):
         readers = protector.planner.name(audience)
         sentences = [_("{readers} can read the case, but cannot read this record.").format(readers=readers)]
@@ -78,8 +76,6 @@ def _offer_new_record(
 
 def _list_sealed_exhibits(session: Session, protector: Protector, records: Sequence[EntryId]) -> dict[EntryId, str]:
     """Return the marks of the sealed exhibits that come into a case with their seizures."""
-    from node.app.writing.exhibit_protection import find_exhibits_for_writing
-
     sources = protector.finder.list_sources(record.hex() for record in records)
     seizure_ids = [source.id for source in sources if source.type == "seizure"]
     exhibits = find_exhibits_for_writing(session, seizure_ids) if seizure_ids else []

@@ -29,9 +29,11 @@ from node.text.consent import warn_of_limit
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.codec import Value
+lazy from node.app.sealing.inherited_limits import stays_in_agency
+lazy from node.app.writing.record_readers import ReaderPlanner
+lazy from node.app.writing.tie_protection import move_ties
 
 if TYPE_CHECKING:
-    from node.app.writing.record_readers import ReaderPlanner
     from protocol.compartment import Definition
 
 
@@ -65,8 +67,6 @@ class Protector:
 
     @cached_property
     def planner(self) -> "ReaderPlanner":
-        from node.app.writing.record_readers import ReaderPlanner  # imported late: few commands seal
-
         return ReaderPlanner(self._session)
 
     def protect(self, change: RecordChange) -> tuple[RecordChange, Protection]:
@@ -79,8 +79,6 @@ class Protector:
         if protection.readers:
             change = replace(change, readers=protection.readers, told=(*change.told, *protection.told))
         if change.new_links and not change.is_imported:  # the next import must find a row as it has written it
-            from node.app.writing.tie_protection import move_ties  # imported late: few records have links
-
             change = move_ties(self, change)
         if not change.is_sealed:
             self._refuse_sealed_ids(change)
@@ -136,8 +134,6 @@ class Protector:
         for id_ in list_linked_ids(protection.fields, ("mentions",)):
             source = self.finder.find_readable(id_) if self.finder.find_sealed(id_) else None
             if source is not None and source.view is not None:
-                from node.app.sealing.inherited_limits import stays_in_agency  # imported late: few commands seal
-
                 audiences = self._list_audiences(type_name, protection)
                 further = self.planner.list_further(audiences, source.audiences)
                 stay_in_agency = [stays_in_agency(source.view, audience) for audience in further]

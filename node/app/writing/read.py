@@ -41,6 +41,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.frame import Draft
 from protocol.schema import Problem, record_problems, resolve, step_problems, type_names, type_schema
+lazy from node.app.forms.kept_values import with_kept_values
 
 _COMPARED_STEPS: Final = (
     "give",
@@ -108,8 +109,6 @@ def _read_fields(
     with suppress(UsageError):
         if not record_problems(type_name, filled := read(typed)):
             return filled
-    from node.app.forms.kept_values import with_kept_values  # imported late: most seizures are understood
-
     fields, kept_lines = with_kept_values(type_name, typed, wall_ms(), only_numbers=True)
     filled = read(fields if kept_lines else typed)
     for line in kept_lines:

@@ -14,6 +14,7 @@ from node.app.writing.change import RecordChange
 from node.client.sealed_access import fetch, fetch_people
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.sealing.addressee_access import can_any_read
 
 
 class ReceiverCheck:
@@ -45,8 +46,6 @@ class ReceiverCheck:
 
     def list_shut_out(self, give: RecordChange) -> list[str]:
         """Return the names under which to share a sealed exhibit, if none of those whom it is given to can read it."""
-        from node.app.sealing.addressee_access import can_any_read  # imported late: few exhibits are sealed
-
         to, exhibit = str(give.fields["to"]), give.target
         takers = self._list_takers(to)
         if exhibit is None or exhibit.mine is None or can_any_read(exhibit.mine, exhibit.record, takers):

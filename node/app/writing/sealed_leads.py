@@ -12,6 +12,7 @@ from node.app.writing.findings import RuleFinding
 from node.app.writing.protection import Protector
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.subjects.wanted import list_senders
 
 if TYPE_CHECKING:
     from node.app.subjects.prior_records import SealedLeads
@@ -26,8 +27,6 @@ def seal_for_senders(
     session: Session, protector: Protector, seizure: RecordChange, leads: "SealedLeads"
 ) -> RecordChange:
     """Return a new seizure sealed for its writer's unit and the alerts' senders, unless somebody declines that."""
-    from node.app.subjects.wanted import list_senders  # imported late: few seizures have such alerts
-
     alerts = [alert for rows in leads.values() for alert in rows]
     units = [*dict.fromkeys([workplace_of(session.officer), *list_senders("seizure", alerts)])]
     question = _("Only a sealed alert has named this. Seal the seizure for {units}?").format(units=", ".join(units))

@@ -16,6 +16,12 @@ from node.text.i18n import _
 from node.text.notices import Notice, notice_of
 from protocol.body import CORRECTING_STEPS
 from protocol.entry import EntryId
+lazy from node.app.hits.auto_watch import warn_of_unwatched
+lazy from node.app.hits.keeping import follow_changed_records
+lazy from node.app.sealing.seal import write_sealed
+lazy from node.app.sealing.sealed_writing import seal
+lazy from node.app.sealing.share import share_as_agreed
+lazy from node.app.writing.case_ties import read_pending_ties
 
 if TYPE_CHECKING:
     from node.client.writing import BeforeSubmit
@@ -59,8 +65,6 @@ def _sign_what_follows(session: Session, change: RecordChange, entry_id: EntryId
     notices: list[Notice] = []
     with session.memory.signed.leaving_out():
         if change.ties:
-            from node.app.writing.case_ties import read_pending_ties  # imported late: few records have such ties
-
             try:
                 sign_changes(session, [*read_pending_ties(session, entry_id.hex(), change.ties)])
                 case_ids = [tie.other_id for tie in change.ties if tie.relation == "part_of" and can_ask()]
@@ -93,8 +97,6 @@ def _sign_group(session: Session, changes: Sequence[RecordChange]) -> WriteResul
             if change.told and change.target is not None:
                 written = written.with_notices(*_share(session, [change.target.record], change.told))
         return written
-    from node.app.sealing.seal import write_sealed  # imported late: few commands seal
-
     records = [(change.assigned, change.draft) for change in changes]
     written = write_sealed(session, first.step or first.type, records, readers=first.readers, told=first.told)
     notices = _share(session, written.ids, first.told) if first.told else ()
@@ -106,8 +108,6 @@ def _share(session: Session, records: Sequence[EntryId], audiences: "Sequence[De
 
     A failure is only a notice, because whoever tried the whole command again would sign it twice.
     """
-    from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
-
     before_submit, session.memory.before_submit = session.memory.before_submit, None  # it expects only the changes
     try:
         return share_as_agreed(session, records, audiences).notices
@@ -126,8 +126,6 @@ def _sign_plain(session: Session, changes: Sequence[RecordChange]) -> WriteResul
 
 def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -> WriteResult:
     """Seal steps for the readers of their records, and bring the watched targets of those records up to date."""
-    from node.app.sealing.sealed_writing import seal  # imported late: few commands seal
-
     target = changes[0].target
     if target is None or target.mine is None or target.readers is None:
         raise AssertionError("the group is of steps on sealed records")
@@ -140,15 +138,11 @@ def _sign_on_sealed_records(session: Session, changes: Sequence[RecordChange]) -
         ids = seal(session, node, target.mine, target.readers, [change.draft for change in changes])
         if not changed_records:
             return WriteResult(tuple(ids))
-        from node.app.hits.keeping import follow_changed_records
-
         related_alerts = target.mine.opened.records.related_alerts  # they may be in force again
         records = dict.fromkeys(related for record in changed_records for related in related_alerts(record))
         notices = follow_changed_records(session, node, [*records])
     first = changes[0]
     if not notices and first.assigned and not first.is_imported:  # only a record with a watch is followed
-        from node.app.hits.auto_watch import warn_of_unwatched
-
         notices = warn_of_unwatched(session, first.type, first.before, first.after)
     return WriteResult(tuple(ids)).with_notices(*notices)
 

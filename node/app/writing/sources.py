@@ -15,6 +15,7 @@ from node.app.writing.change import RecordChange
 from node.app.writing.target import Target
 from protocol.codec import Value
 from protocol.entry import EntryId
+lazy from node.app.reading.sealed import cannot_decrypt_error, decrypt_thread
 
 if TYPE_CHECKING:
     from node.client.sealed_access import DecryptedView
@@ -64,8 +65,6 @@ class RecordFinder:
 
     def decrypt(self, entry_id: EntryId) -> "DecryptedView | None":
         """Return a view that has a sealed entry with its record, or None if the officer cannot read it."""
-        from node.app.reading.sealed import decrypt_thread  # imported late: it loads the ciphers
-
         if entry_id not in self._views:
             self._session.memory.purpose_use.is_about_sealed = True
             with self._session.node() as node:
@@ -107,8 +106,6 @@ class RecordFinder:
         return self.list_sources([*list_source_ids_ever(target.type, steps), *list_source_ids(target.type, after)])
 
     def _describe_sealed(self, entry_id: EntryId) -> RecordSource:
-        from node.app.reading.sealed import cannot_decrypt_error  # imported late: it loads the ciphers
-
         view = self.decrypt(entry_id)
         if view is None:
             raise cannot_decrypt_error(entry_id.hex())

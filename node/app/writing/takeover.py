@@ -27,6 +27,7 @@ from node.app.writing.read import read_record
 from node.app.writing.target import Target, target_of
 from node.client import Node
 from protocol.codec import Value
+lazy from node.app.sealing.share import share_as_agreed
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,8 +111,6 @@ def _share_like(session: Session, own_case: Target, first: Target) -> None:
     """Give a sealed case the readers of the first one that it lacks, as it does if sharing it was cut short."""
     if own_case.mine is None or first.mine is None:
         return
-    from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
-
     present = own_case.mine.opened.list_compartments(own_case.record)
     if missing := [where for where in first.mine.opened.list_compartments(first.record) if where not in present]:
         share_as_agreed(session, [own_case.record], missing)

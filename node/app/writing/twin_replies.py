@@ -7,14 +7,13 @@ from node.app.core.input_errors import sealed_step_error
 from node.app.core.session import Session
 from node.app.reading.purpose import to_write
 from node.app.writing.target import Target
+lazy from node.app.reading.reader import open_reading
 
 
 def find_twin_replies(session: Session, target: Target) -> list[str]:
     """A sealed reply to a plain request has a plain one that points to it. Given either, return the other's id."""
     if target.step is None or target.step["type"] != "reply":
         return []
-    from node.app.reading.reader import open_reading  # imported late: few writes name a reply
-
     purpose = to_write(session) if target.marked else {}
     with open_reading(session) as node:
         request = send(node, ShowRequest(prefix=target.record.hex(), is_unshown=True, **purpose))

@@ -43,6 +43,7 @@ from node.text.i18n import _
 from node.text.labels import code_label
 from node.text.record_state import sender_name
 from protocol import list_limits
+lazy from node.app.many.actions import linking
 
 _FIELD: Final = re.compile(r"[a-z_][\w.\[\]]*:?=")
 
@@ -132,8 +133,6 @@ def change_members(
     named = NamedRecords(session, first, others[1:], where, expect).without_words()
     if not named.is_many:
         return link_records(session, named.ids[0], case, PART_OF, remove=remove)
-    from node.app.many.actions import linking  # imported late: most commands name one record
-
     return named.change(linking(session, case, PART_OF, remove=remove))
 
 

@@ -11,14 +11,15 @@ from argparse import Namespace
 from dataclasses import fields, is_dataclass
 from inspect import Parameter, signature
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from node.api.incomplete import Coverage
 from node.app.core.results import WriteResult
 from node.cli.parsing.reading_commands import only_reads
-
-if TYPE_CHECKING:
-    from node.cli.terminal.session import TerminalSession
+lazy from node.app.core.interaction import parse_risks
+lazy from node.app.core.session import SessionMemory
+lazy from node.cli.terminal.session import TerminalSession
+lazy from node.cli.views.written import print_written
 
 
 class Adapter:
@@ -43,8 +44,6 @@ class Adapter:
             if parameter.name in options and is_dataclass(parameter.annotation):
                 vars(args).update(vars(options[parameter.name]))
         if session is not None and isinstance(result, WriteResult):
-            from node.cli.views.written import print_written  # imported late: help needs none of it
-
             return print_written(session, result)
         return result
 
@@ -60,10 +59,6 @@ def _get_argument(parameter: Parameter, options: dict[str, Any]) -> object:
 
 def session_of(args: Namespace) -> "TerminalSession":
     """Return the session that the options describe. All sessions of one `args` share their memory and coverage."""
-    from node.app.core.interaction import parse_risks  # not above: help needs no keys
-    from node.app.core.session import SessionMemory
-    from node.cli.terminal.session import TerminalSession
-
     options = vars(args)
     key = options.get("key")
     return TerminalSession(

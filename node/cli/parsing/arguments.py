@@ -7,11 +7,14 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
+lazy from textwrap import fill
 
 from keys.quoting import quoted_line
 from node.text.i18n import _
 from node.text.prompter import current_prompter
 from protocol.country import LANGUAGES
+lazy from node.cli.parsing.adapter import Adapter
+lazy from node.cli.terminal.output import flowing
 
 if TYPE_CHECKING:
     from node.app.core.results import WriteResult
@@ -65,8 +68,6 @@ class Parser(argparse.ArgumentParser):
             usage, *parts = text.split("\n\n")  # the top scrolls away: the options go there
             text = "\n\n".join([usage, *sorted(parts, key=lambda part: "-h, --help" not in part)]).rstrip() + "\n"
         if stream.isatty() and max(map(len, text.split("\n"))) > get_terminal_size().columns:
-            from node.cli.terminal.output import flowing  # not above: most help fits
-
             text = flowing(text, stream)
         stream.write(text)
 
@@ -79,8 +80,6 @@ class Parser(argparse.ArgumentParser):
             message += "".join(f" ({', '.join(names)})" for names in groups)
         elif f"{_COMMAND}:" in message:
             message = self.unknown_subcommand_message or message
-        from node.cli.terminal.output import flowing  # not above: few commands are misused
-
         message = re.sub(_QUOTED, lambda quoted: quoted_line(quoted[0]), message)
         text = _("{fault}; see: {command} --help").format(fault=message, command=f"{self.prog} {typed}".strip())
         self.exit(2, flowing(f"hamkor: {text}", sys.stderr) + "\n")
@@ -94,8 +93,6 @@ class Parser(argparse.ArgumentParser):
 
 def list_commands(heading: str, summaries: Mapping[str, str]) -> str:
     """Return the heading, and below it each command beside its summary."""
-    from textwrap import fill  # not above: few commands are misused
-
     indent, width = max(map(len, summaries)) + 4, max(get_terminal_size().columns - 1, 60)
     lines = [
         fill(text, width, initial_indent=f"  {typed}".ljust(indent), subsequent_indent=" " * indent)
@@ -117,8 +114,6 @@ def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = Tr
 
     `run` may also be "module:name". With `printing`, the command takes --json.
     """
-    from node.cli.parsing.adapter import Adapter  # not above: --help declares no command
-
     example = example if '"' in example else example.replace("'", '"')  # single quotes fail around o' and g'
     parser.epilog = _("example: {command}").format(command=example)
     parser.formatter_class = _UnwrappedFormatter

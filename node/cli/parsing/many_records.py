@@ -17,6 +17,9 @@ from node.app.reading.typed_ids import typed_id
 from node.cli.terminal.session import TerminalSession
 from node.system.encodings import decoded
 from node.text.i18n import _
+lazy from node.app.many.plan import change_many
+lazy from node.app.many.selection import ChosenRecords
+lazy from node.cli.views.written import print_written
 
 if TYPE_CHECKING:
     from node.app.many.actions import ManyAction
@@ -88,10 +91,6 @@ class NamedRecords:
 
     def change(self, action: "ManyAction") -> int:
         """Plan and sign an action, and print the outcome. Return 1 if some records were refused."""
-        from node.app.many.plan import change_many  # imported late, like the next: most commands name one record
-        from node.app.many.selection import ChosenRecords
-        from node.cli.views.written import print_written
-
         outcome, written = change_many(self._session, ChosenRecords(self.ids, self._where, self._expect), action)
         return print_written(self._session, written, asdict(outcome)) or int(bool(outcome.refused))
 

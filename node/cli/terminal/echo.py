@@ -14,7 +14,7 @@ def echo_off() -> Iterator[None]:
     """Hide what is typed while the block runs, and discard it afterwards so that it does not reach the shell."""
     try:
         original = termios.tcgetattr(sys.stdin.fileno())
-    except (OSError, ValueError, termios.error):  # standard input is not a terminal, so nothing is echoed
+    except OSError, ValueError, termios.error:  # standard input is not a terminal, so nothing is echoed
         original = []
     if not original:
         yield

@@ -24,6 +24,7 @@ from node.text.formatting import _one_line, bytes_as_hex, fit, safe
 from node.text.i18n import _
 from node.text.prompter import current_prompter, shows_codes
 from protocol.zone import ZONE, ZONE_NAME
+lazy from node.text.labels import code_label, entry_type_text, label_beside
 
 if TYPE_CHECKING:
     from node.api.calls.any_row import AnyTypedRow
@@ -117,8 +118,6 @@ def screen_height() -> int:
 
 def format_type(row: "AnyTypedRow") -> str:
     """Return the type of a record or entry in the reader's words, on one line."""
-    from node.text.labels import entry_type_text  # imported late: help needs none of it
-
     return _one_line(entry_type_text(row))
 
 
@@ -230,15 +229,11 @@ def wrapped(text: str, width: int) -> list[str]:
 
 def format_field_name(name: str, value: "FieldValue" = None) -> str:
     """Return the name of a field in the reader's words, on one line. `value` tells an end "to" from an addressee."""
-    from node.text.labels import label_beside  # imported late: help needs none of it
-
     return _one_line(name if shows_codes() else label_beside(name, value))
 
 
 def format_field_value(name: str, value: "FieldValue") -> str:
     """Return a field's value in the reader's words. A script gets a text as it is, and anything else as JSON."""
-    from node.text.labels import code_label  # imported late: help needs none of it
-
     if not shows_codes():
         return code_label(name, value)
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)

@@ -5,6 +5,7 @@ import os
 import stat
 import sys
 from typing import Final
+lazy import readline
 
 from node.app.core.interaction import InputEndedError
 from node.system.descriptors import wait_readable
@@ -38,10 +39,9 @@ def _read_line(prompt: str, typed: str) -> str:
             raise EOFError
         return answer.strip()
     try:
-        import readline
+        readline.set_startup_hook(lambda: readline.insert_text(safe(typed)))
     except ImportError:  # this Python was built without it, so the terminal's own editing has to do
         return input(safe(prompt)).strip()
-    readline.set_startup_hook(lambda: readline.insert_text(safe(typed)))
     try:
         return input(safe(prompt)).strip()
     finally:
@@ -78,7 +78,7 @@ def waiting_line() -> str:
         if not stat.S_ISFIFO(os.fstat(source).st_mode) or not wait_readable([source], _PIPE_WAIT_S):
             return ""
         reading_end, writing_end = os.pipe()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
     try:
         count = ctypes.CDLL(None).tee(source, writing_end, _LINE_BYTES, _NONBLOCK)  # copies without consuming

@@ -7,6 +7,8 @@ from contextlib import AbstractContextManager, suppress
 from contextvars import ContextVar
 from textwrap import wrap
 from typing import Final
+lazy import getpass
+lazy import termios
 
 from keys.errors import UsageError
 from node.app.core.interaction import Likeliest, OtherAnswerError, Unranked, YesOrNo, notify
@@ -17,6 +19,8 @@ from node.system.descriptors import wait_readable
 from node.text.i18n import _
 from node.text.notices import Notice
 from node.text.prompter import ProgressDisplay, Prompter
+lazy from node.cli.terminal.echo import echo_off
+lazy from protocol.text_form import is_over
 
 _PASTE_S: Final = 0.05  # lines that follow faster than this were pasted
 _PASTE_END_S: Final = 0.2  # a pasted file is over when no further line comes for this long
@@ -110,16 +114,12 @@ class TerminalPrompter(Prompter):
         return sys.stdin.isatty()
 
     def ask_passphrase(self, prompt: str) -> bytes:
-        import getpass  # imported late: most commands need no passphrase
-
         try:
             return getpass.getpass(flowing(prompt.rstrip(), sys.stderr) + " ").encode("utf-8", "surrogateescape")
         except EOFError:
             raise UsageError("no passphrase was given") from None
 
     def hidden_typing(self) -> AbstractContextManager[None]:
-        from node.cli.terminal.echo import echo_off  # imported late, like getpass
-
         return echo_off()
 
     def progress(self, unit: str) -> AbstractContextManager[ProgressDisplay]:
@@ -128,10 +128,6 @@ class TerminalPrompter(Prompter):
 
 def _read_paste(terminal: int, size_max: int) -> bytes:
     """Read a paste up to the end of its text form. The rest is discarded, because the shell would run it."""
-    import termios  # imported late, like the next: few commands take a paste
-
-    from protocol.text_form import is_over
-
     pasted = bytearray()
     chunk = b"-"
     while chunk and len(pasted) <= size_max and not (b"END" in chunk.upper() and is_over(bytes(pasted))):

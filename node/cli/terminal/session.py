@@ -12,6 +12,8 @@ from node.app.core.interaction import can_ask
 from node.app.core.key_files import officer_keys_in
 from node.app.reading.session import ReadingSession
 from node.system.accounts import account_folder
+lazy from keys.locked_memory import close_to_others
+lazy from node.app.reading.standing_purpose import settle_standing_purpose
 
 
 @dataclass(slots=True, kw_only=True)
@@ -32,8 +34,6 @@ class TerminalSession(ReadingSession):
         if not text or self.is_source_untrusted:  # an auditor's own log of readings is not published
             return text
         if text not in settled:
-            from node.app.reading.standing_purpose import settle_standing_purpose  # imported late: it is rarely set
-
             settled[text] = settle_standing_purpose(self, text)
         return settled[text]
 
@@ -49,6 +49,4 @@ class TerminalSession(ReadingSession):
         return key_files
 
     def guard_memory(self) -> None:
-        from keys.locked_memory import close_to_others  # imported late: it loads libsodium
-
         close_to_others()

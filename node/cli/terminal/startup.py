@@ -1,6 +1,7 @@
 """Makes the terminal the process's prompter, without loading it yet."""
 
 from node.text.prompter import Prompter, set_process_prompter
+lazy from node.cli.terminal.prompter import TerminalPrompter
 
 
 def use_terminal() -> None:
@@ -9,6 +10,4 @@ def use_terminal() -> None:
 
 
 def _create_prompter() -> Prompter:
-    from node.cli.terminal.prompter import TerminalPrompter  # imported late: `hamkor --help` never needs it
-
     return TerminalPrompter()

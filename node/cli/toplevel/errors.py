@@ -7,6 +7,7 @@ from typing import Any, Final
 
 from node.cli.parsing.arguments import Parser
 from node.cli.toplevel.short_help import first_page
+lazy from node.cli.terminal.output import flowing
 
 _NEAR_MIN: Final = 3  # a shorter word is never taken for a mistyped command
 
@@ -80,7 +81,5 @@ def fail(message: str, status: int) -> int:
     Control characters are replaced, so that text from a peer or a file name cannot steer the terminal.
     """
     line = "".join(letter if letter.isprintable() else "\ufffd" for letter in " ".join(message.split()))
-    from node.cli.terminal.output import flowing  # not above: most commands do not fail
-
     sys.stderr.write(flowing(f"hamkor: {line}", sys.stderr) + "\n")
     return status

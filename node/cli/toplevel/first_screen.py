@@ -24,6 +24,28 @@ from node.system.suggested_commands import for_this_node
 from node.text.formatting import when
 from node.text.i18n import _
 from protocol import list_limits
+lazy from ledger.search.language.selectors import plate_key
+lazy from node.api.calls.status import StatusRequest
+lazy from node.app.alerts.signal_cards import load_signal_cards
+lazy from node.app.core.kept_entries import send_kept_entries
+lazy from node.app.hits.news import read_hit_news
+lazy from node.app.network.freshness import check_freshness
+lazy from node.app.network.status import links, next_command, sentence, troubles
+lazy from node.app.news.decisions import count_reviews_due
+lazy from node.app.news.endings import list_endings, load_lapsing_alerts
+lazy from node.app.news.inbox import load_inbox
+lazy from node.app.news.news import certificate_notices
+lazy from node.app.news.overdue import count_overdue
+lazy from node.app.questions.waiting import ScreenLimits, own_unit
+lazy from node.app.reading.reader import open_reading
+lazy from node.app.reading.typed_ids import typed_id
+lazy from node.cli.toplevel.command_words import commands_called
+lazy from node.cli.views.endings import ending_lines
+lazy from node.cli.views.gaps import doubt_lines
+lazy from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
+lazy from node.cli.views.signal_card_lines import describe_urgent
+lazy from node.client.delivery import unsent_sentence
+lazy from node.requests.status.facts import requires_attention, status_notices
 
 if TYPE_CHECKING:
     from node.api.calls.status import StatusAnswer
@@ -36,25 +58,6 @@ def show_first_screen(session: TerminalSession, *, explain: bool = False) -> int
     """Print the first screen. This is `hamkor` alone."""
     if not _may_be_home(session.home_path):
         return _print_welcome(session)
-    # Imported late: a machine without a node, and a mistyped command, need none of this.
-    from node.api.calls.status import StatusRequest
-    from node.app.alerts.signal_cards import load_signal_cards
-    from node.app.core.kept_entries import send_kept_entries
-    from node.app.hits.news import read_hit_news
-    from node.app.network.freshness import check_freshness
-    from node.app.news.decisions import count_reviews_due
-    from node.app.news.endings import list_endings, load_lapsing_alerts
-    from node.app.news.inbox import load_inbox
-    from node.app.news.news import certificate_notices
-    from node.app.news.overdue import count_overdue
-    from node.app.questions.waiting import ScreenLimits, own_unit
-    from node.app.reading.reader import open_reading
-    from node.cli.views.endings import ending_lines
-    from node.cli.views.gaps import doubt_lines
-    from node.cli.views.news_lines import first_screen_lines, with_command_at_edge
-    from node.cli.views.signal_card_lines import describe_urgent
-    from node.client.delivery import unsent_sentence
-
     session.memory.asks_to_open = False
     rows_max = min(screen_height(), _LINES_MAX) // 2  # a row has at least two lines
     limits = ScreenLimits(news=rows_max, owed=rows_max, own=rows_max)
@@ -100,9 +103,6 @@ def _describe_missing_officer(session: TerminalSession) -> str:
 
 def _node_lines(session: TerminalSession, status: "StatusAnswer", stale_warning: str, silent_links: int) -> list[str]:
     """Return the heading with the node, the officer and the links, and in red whatever is wrong with the node."""
-    from node.app.network.status import links, next_command, sentence, troubles
-    from node.requests.status.facts import requires_attention, status_notices
-
     officer, own_node = officer_of(session), status["node"]
     node_name = own_node["name"] if own_node and own_node["name"] else _("node without a name")
     officer_name = officer[1].name if officer else _describe_missing_officer(session)
@@ -191,10 +191,6 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
     """Handle a first word that is not a command: suggest one if it is one letter off, else search for it."""
     word = " ".join(words)
     home = ["--home", str(session.home_option)] if session.home_option else []
-    # Imported late: the first screen needs neither, and the second loads the search code.
-    from node.app.reading.typed_ids import typed_id
-    from node.cli.toplevel.command_words import commands_called
-
     meant = commands_meant([word.casefold()])
     similar = commands_called(word) if can_ask() else []
     if not similar and not meant:
@@ -212,8 +208,6 @@ def handle_unknown_word(session: TerminalSession, *, words: list[str]) -> int:
             return dispatch(parse([*home, similar[index]]))
     if typed_id(session, word):
         return dispatch(parse([*home, "show", word]))
-    from ledger.search.language.selectors import plate_key  # imported late: it loads the search code
-
     plate = plate_key(word)
     if plate is not None and any(map(str.isalpha, word)):
         with changing_seen(session) as seen:

@@ -11,6 +11,8 @@ from node.cli.parsing.table import COMMANDS, GROUPS
 from node.cli.toplevel.parser import build_parser, parse
 from node.cli.toplevel.short_help import admin_page, first_page
 from node.text.i18n import _, noted
+lazy from node.app.enrolment.new_key import node_place
+lazy from node.cli.terminal.session import TerminalSession
 
 _WIDTH: Final = 79
 _BEGINNINGS: Final = {
@@ -64,9 +66,6 @@ def tell(*, about: list[str], home: Path | None = None) -> int:
     if topic in COMMANDS:
         parse([*about, "--help"])
     elif topic == "writing":
-        from node.app.enrolment.new_key import node_place  # not above: other help needs no node
-        from node.cli.terminal.session import TerminalSession
-
         agency, unit = node_place(TerminalSession(home_option=home))
         place = " " + _("Agency: {agency}; unit: {unit}.").format(agency=agency, unit=unit or "-") if agency else ""
         text = _(_BEGINNINGS[topic]).format(agency=agency or _("AGENCY"), place=place)

@@ -8,6 +8,8 @@ from importlib import import_module
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
+lazy from difflib import get_close_matches
+lazy from importlib.metadata import entry_points
 
 from keys.errors import LocalError, UsageError
 from keys.quoting import quoted_line
@@ -21,6 +23,7 @@ from node.cli.toplevel.version_option import PrintVersion
 from node.text.dashes import dashed_words, glued_words
 from node.text.i18n import _
 from protocol.country import LANGUAGES
+lazy from node.cli.toplevel.command_words import commands_called
 
 _MARK: Final = re.compile(r"handling(\.\w+(\[\d*\])?)?:?=.*")
 
@@ -66,10 +69,6 @@ def _parse_as_search(words: Sequence[str], word: str) -> argparse.Namespace:
 
 def _suggest_command(word: str) -> str:
     """Say that `word` is no command, and which one was probably meant."""
-    from difflib import get_close_matches  # not above: these are needed for mistakes only
-
-    from node.cli.toplevel.command_words import commands_called
-
     word = quoted_line(word)
     if word in ("seal", "encrypt"):
         return _(
@@ -177,8 +176,6 @@ def add_command(commands: Commands, name: str, *, extra: bool = False) -> None:
             import_module(f"node.cli.{row.module}").declare(parser)
             add_source_charter(parser)
     elif extra:
-        from importlib.metadata import entry_points
-
         points = entry_points(group="hamkor.commands", name=name)
         if not points:
             raise LocalError(

@@ -7,6 +7,8 @@ from pathlib import Path
 
 from keys.errors import LocalError
 from node.system.suggested_commands import suggesting_with
+lazy from node.home.command_lines import command_for, start_command
+lazy from node.home.layout import find_home
 
 
 def suggesting_for(args: argparse.Namespace) -> AbstractContextManager[None]:
@@ -20,9 +22,6 @@ def suggesting_for(args: argparse.Namespace) -> AbstractContextManager[None]:
 
 
 def _build_command(home_option: Path | None, name: str) -> str:
-    from node.home.command_lines import command_for, start_command  # not above: most commands suggest nothing
-    from node.home.layout import find_home
-
     try:
         home = find_home(home_option).path
     except LocalError:  # no folder was named, and the account has no default

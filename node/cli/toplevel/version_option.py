@@ -3,6 +3,8 @@
 import argparse
 import sys
 
+lazy from node.package.version import build_version
+
 
 class PrintVersion(argparse.Action):
     """Prints the version and exits. Unlike argparse's own action, it looks the version up only when it is asked for."""
@@ -11,7 +13,5 @@ class PrintVersion(argparse.Action):
         super().__init__(option_strings, dest, nargs=0, default=argparse.SUPPRESS, help=help)
 
     def __call__(self, parser: argparse.ArgumentParser, *_arguments: object, **_options: object) -> None:
-        from node.package.version import build_version  # not above: no other command should wait for its imports
-
         sys.stdout.write(f"hamkor {build_version()}\n")
         parser.exit()

@@ -6,17 +6,15 @@ from node.cli.terminal.prompter import print_notices
 from node.cli.terminal.session import TerminalSession
 from node.client import Node
 from node.system.clock import wall_ms
+lazy from node.app.records.empty_answer import explain_empty_figures
+lazy from node.text.queries import query_notice
 
 
 def introduce_figures(session: TerminalSession, node: Node, outcome: StatsResult) -> bool:
     """Say how the words were read and what the figures lack. Return False, and say why, if there are none."""
     if outcome.query:
-        from node.text.queries import query_notice  # imported late: it loads the search code
-
         print_notices([query_notice(outcome.query, wall_ms())])
     print_notices(outcome.gap_notices)
     if outcome.is_empty:
-        from node.app.records.empty_answer import explain_empty_figures  # imported late: as above
-
         print_notices([no_match_notice(node, outcome.query), *explain_empty_figures(session, node, outcome.query)])
     return not outcome.is_empty

@@ -58,7 +58,7 @@ async def serve_control(
             try:
                 if (account := caller(stream.socket, group)) is not None:
                     await _serve_client(stream, answer, account)
-            except (_ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError):
+            except _ClientGoneError, trio.BrokenResourceError, trio.ClosedResourceError, FormatError:
                 return  # the client has gone or does not speak this protocol, so no error can be sent
             except Exception as error:
                 report_failure("a client", error)
@@ -169,5 +169,5 @@ async def _receive_request(stream: trio.SocketStream, reader: MessageReader) -> 
 async def _send(stream: trio.SocketStream, *replies: dict[str, Value]) -> None:
     try:
         await stream.send_all(b"".join(map(framed, replies)))
-    except (trio.BrokenResourceError, trio.ClosedResourceError):
+    except trio.BrokenResourceError, trio.ClosedResourceError:
         raise _ClientGoneError from None

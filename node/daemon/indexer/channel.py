@@ -42,7 +42,7 @@ class IndexerChannel:
                 with trio.fail_after(_WAIT_S):
                     await self._started.wait()
                     return await self._exchange(question)
-        except (EOFError, trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError):
+        except EOFError, trio.TooSlowError, trio.BrokenResourceError, trio.ClosedResourceError:
             raise BusyError(SILENT) from None
 
     async def _exchange(self, question: Mapping[str, Value]) -> dict[str, Value]:

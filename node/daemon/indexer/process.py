@@ -236,7 +236,7 @@ class Indexing:
         """Return once the old index is gone. If the indexer answers, it lives on and keeps what it has decrypted."""
         try:
             await self.ask({"op": "reindex"})
-        except (BusyError, StorageError):
+        except BusyError, StorageError:
             self.rebuild()
             while self.rebuilding:
                 await trio.sleep(0.01)

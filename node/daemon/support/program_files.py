@@ -52,7 +52,7 @@ def _checksum(file: str) -> int | None:
     """Return the CRC of a file, or None if the file no longer exists."""
     try:
         return crc32(Path(file).read_bytes())
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     except OSError:  # such as no free descriptor, which says nothing about the file
         return _checksums.get(file)

@@ -8,6 +8,11 @@ from typing import TYPE_CHECKING, Any
 from hamkor._call import calling
 from hamkor._errors import VerificationError
 from hamkor._results import Audited, Proven
+lazy from ledger.audit.state import Options
+lazy from ledger.proof.summary import proof_view
+lazy from ledger.proof.verdict import PROVEN, verify_file
+lazy from node.app.auditing.given_files import read_charter, read_proof_file
+lazy from node.app.auditing.sources import audit_sources
 
 if TYPE_CHECKING:
     from ledger.proof.verdict import Verdict
@@ -19,10 +24,6 @@ def audit(source: str | PathLike[str], *, charter: str | PathLike[str], answers:
     With `answers`, also derive every record's state, and compare it with the folder's search index.
     """
     with calling():
-        from ledger.audit.state import Options  # imported late, like the others: few programs audit
-        from node.app.auditing.given_files import read_charter
-        from node.app.auditing.sources import audit_sources
-
         trusted, charter_file = read_charter(Path(charter))
         result = audit_sources([Path(source)], trusted, Options(), charter_file=charter_file if answers else None)
         report = result.sources[0].audited.report
@@ -35,10 +36,6 @@ def audit(source: str | PathLike[str], *, charter: str | PathLike[str], answers:
 def verify(proof: str | PathLike[str], *, charter: str | PathLike[str]) -> Proven:
     """Return what the proof in a file proves. Raises VerificationError unless it is proven."""
     with calling():
-        from ledger.proof.summary import proof_view  # imported late, as above
-        from ledger.proof.verdict import PROVEN, verify_file
-        from node.app.auditing.given_files import read_charter, read_proof_file
-
         trusted, _charter_file = read_charter(Path(charter))
         verdict = verify_file(read_proof_file(Path(proof)), trusted)
         if verdict.verdict != PROVEN:

@@ -7,6 +7,8 @@ from ledger.search.current import CurrentStates
 from ledger.search.operations import step_operations
 from node.api.calls.rows import StopRow
 from node.requests.core.rows import writer_row
+lazy from ledger.search.language.target_parts import split_targets
+lazy from ledger.search.wanted_list import is_meant_target, is_still_target
 
 
 def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
@@ -23,9 +25,6 @@ def list_stops(states: CurrentStates, alert: Document) -> list[StopRow]:
     steps = step_operations(ledger, states.index.stops_on(chain))
     if not steps:
         return []
-    from ledger.search.language.target_parts import split_targets  # imported late: both load the comparison of persons
-    from ledger.search.wanted_list import is_meant_target, is_still_target
-
     targets = [*list_all_targets(alert)]
     parts = split_targets(targets)
 

@@ -17,10 +17,11 @@ from node.requests.readings.marked_search import Searched
 from node.system.clock import wall_ms
 from protocol.codec import Value
 from protocol.version import Version
+lazy from node.requests.core.checkpoints import CheckpointRequests
 
 if TYPE_CHECKING:
     from node.api.calls.rows import SilentNode
-    from node.requests.core.checkpoints import CheckpointRequests, Held
+    from node.requests.core.checkpoints import Held
 
 _BATCH_SIZE: Final = 256  # documents that are in memory at once
 
@@ -88,8 +89,6 @@ class Sources:
     @cached_property
     def checkpoints(self) -> "CheckpointRequests":
         """The answers about checkpoints. Their code is loaded on first use, since most requests do not need it."""
-        from node.requests.core.checkpoints import CheckpointRequests
-
         return CheckpointRequests(self.ledger, self.index, self.me, self._held)
 
 

@@ -24,6 +24,7 @@ from node.requests.exhibits.exhibit_statements import (
     list_results,
 )
 from node.system.clock import wall_ms
+lazy from node.api.row_duties import holding_units, is_pending
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -72,8 +73,6 @@ class ExhibitBoard(BoardBuilder):
 
     def exhibit_row(self, document: Document, receivers: Receivers, caller: bytes | None = None) -> ExhibitRow:
         """Return the row of an exhibit, with every handover as both sides recorded it."""
-        from node.api.row_duties import holding_units, is_pending  # imported late: a search needs neither
-
         fields, steps = document.fields(), self._load_steps(document)
         state = compute_exhibit_state(document.record, document.author, steps, receivers)
         moves = self._moves(state, receivers, caller)

@@ -29,6 +29,7 @@ from protocol.charter import CONTROL
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
+lazy from ledger.search.language.ids_in_text import find_ids
 
 _READING_CHARS_MAX: Final = 64
 _MAY_HAVE_ID: Final = re.compile("[0-9a-fA-F]{7}")
@@ -156,8 +157,6 @@ class Disclosure:
         """Return a word of a text with which the id of a sealed entry begins, or ""."""
         if not _MAY_HAVE_ID.search(text):
             return ""
-        from ledger.search.language.ids_in_text import find_ids  # imported late: few texts have such a word
-
         for word in dict.fromkeys(map(str.lower, find_ids(text))):
             if any(entry.kind == "sealed" for entry in self._ledger.entries_of(self._ledger.ids_with(word))):
                 return word

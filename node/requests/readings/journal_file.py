@@ -93,7 +93,7 @@ def open_journal(
             path=path,
             strerror=error,
         ) from None
-    except (ValueError, KeyError, TypeError):  # from decoding a line
+    except ValueError, KeyError, TypeError:  # from decoding a line
         raise damage_error(path) from None
 
 

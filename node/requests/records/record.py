@@ -36,6 +36,7 @@ from node.requests.records.named_step import describe_named_step
 from protocol.body import parse_record, parse_step
 from protocol.ids import EntryId
 from protocol.limits import SAW_MAX
+lazy from ledger.records.holder_statements import list_steps_to_name
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -245,8 +246,6 @@ def _amendments_of(sources: Sources, type_name: str, document: Document) -> list
 
 
 def _list_steps_to_name(sources: Sources, exhibit: Document) -> dict[str, list[str]]:
-    from ledger.records.holder_statements import list_steps_to_name  # imported late: few records are exhibits
-
     steps = step_operations(sources.ledger, sources.index.workflow_steps_of(exhibit.record))
     ids = list_steps_to_name(steps)
     return {step: [*map(bytes.hex, ids)] for step in ("give", "result", "account")}

@@ -11,6 +11,7 @@ from node.requests.core.alert_chain import validity_of
 from node.requests.core.rows import document_state, entry_row, header_row, plain_fields
 from node.requests.erasures.erasures import gone_view
 from protocol.entry import Entry
+lazy from node.requests.exhibits.exhibit_statements import summarize_results
 
 if TYPE_CHECKING:
     from node.api.calls.states import StateRow
@@ -51,13 +52,8 @@ def state_row(states: CurrentStates, state: RecordState, entry: Entry | None = N
         row["until_ms"] = state.until_ms
     if state.counted_as is not None:
         row["counted_as"] = state.counted_as.hex()
-    if state.type == "evidence":
-        from node.requests.exhibits.exhibit_statements import (
-            summarize_results,  # imported late: few records are exhibits
-        )
-
-        if results := summarize_results(ledger, states.index, state.document):
-            row["results"] = results
+    if state.type == "evidence" and (results := summarize_results(ledger, states.index, state.document)):
+        row["results"] = results
     if state.mark and state.type in ("alert", "rfi"):
         row["to"], row["urgency"] = names(state.fields.get("to")), row["fields"].get("urgency")
     if state.mark and state.type == "alert" and (retractions := state.document.live([RETRACTED])):

@@ -36,6 +36,7 @@ from node.requests.search.brief_matches import BriefMatches
 from protocol import list_limits
 from protocol.limits import SEQ_MAX
 from protocol.schema import statement_steps
+lazy from node.requests.search.seized_items import describe_items
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -399,8 +400,6 @@ def stats(sources: Sources, request: StatsRequest) -> StatsAnswer:
     closed = sources.reviews.closed_to_figures(query)
     answer = cast("StatsAnswer", {**figures, "closed": closed, "not_heard": sources.absent()})
     if request.values_of is not None:
-        from node.requests.search.seized_items import describe_items  # imported late: a look-up does not need it
-
         answer["items"], answer["own_fields"] = describe_items(sources, query, authors, request.values_of)
     return answer
 

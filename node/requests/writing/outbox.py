@@ -43,7 +43,7 @@ class UnsentEntries:
         try:
             stored = json.loads(self._path.read_text(encoding="utf-8"))
             self._confirmed = {PublicKey(bytes.fromhex(key)): max(0, int(size)) for key, size in stored.items()}
-        except (OSError, ValueError, AttributeError, TypeError, OverflowError):
+        except OSError, ValueError, AttributeError, TypeError, OverflowError:
             self._confirmed = {}  # counting starts again with the next entry
         self._saved = dict(self._confirmed)
         self._confirm_lock = Lock()

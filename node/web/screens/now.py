@@ -40,6 +40,7 @@ from node.web.screens.hit_cards import hit_cards, mark_hits_seen
 from node.web.screens.picture import figures
 from protocol import list_limits
 from protocol.limits import SEQ_MAX
+lazy from node.app.hits import decisions
 
 
 class ImportLine(NamedTuple):
@@ -145,7 +146,6 @@ def mark_seen(call: PageCall) -> Response:
 
 def decide_watch(call: PageCall) -> Response:
     """Renew or drop the targets of a row of the list of what ends by age."""
-    from node.app.hits import decisions  # imported late: it loads all the code for decryption
 
     def decide() -> WriteResult:
         session = call.session

@@ -4,6 +4,7 @@ from typing import Final
 
 from markupsafe import Markup
 from starlette.responses import Response
+lazy import segno
 
 from node.text.i18n import _
 from node.web.core.request import PageCall, Responder
@@ -11,8 +12,6 @@ from node.web.core.request import PageCall, Responder
 
 def pocket(call: PageCall) -> Response:
     """Show the device's secret address for the app, and whether the app is connected."""
-    import segno  # imported late: only this screen needs it
-
     if (ringer := call.workplace.ringer) is None:
         return call.not_found()
     topic = ringer.set_up()

@@ -21,7 +21,7 @@ def signed_reading(read: Consultation, *other_batches: Sequence[EntryId]) -> tup
     """
     record_lists = [read.records, *other_batches]
     salts = [filler(f"salt {index}")[:16] for index in range(len(record_lists))]
-    root, paths = inclusion_proofs(map(read_leaf, salts, record_lists), [0])
+    root, paths = inclusion_proofs(map(read_leaf, salts, record_lists, strict=False), [0])
     signed_text = statement(NETWORK, signer("mia node").public, READ_MS, root, read.command, read.why)
     return signed_text, Reading(
         signer("mia officer").sign(signed_text), READ_MS, salts[0], 0, len(record_lists), tuple(paths[0])

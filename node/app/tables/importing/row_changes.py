@@ -20,6 +20,7 @@ from protocol.codec import Value
 from protocol.compartment import Definition, Space
 from protocol.entry import EntryId
 from protocol.frame import Draft
+lazy from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads
 
 _STEPS_AT_ONCE: Final = 1000  # between two displays of the progress
 
@@ -72,8 +73,6 @@ def read_row_steps(
     sealed_steps = [step for step in steps if step[0].record in reader.sealed]
     if not sealed_steps:
         return
-    from node.client.sealed_threads import complete_threads, fetch_threads, refetch_threads  # few imports seal
-
     signer, ids = session.signer(session.key[0])[0], [target.record for target, _draft in sealed_steps]
     with session.node() as node:
         decrypted = complete_threads(node, fetch_threads(session.home, node, signer.public, ids).open(signer), ids)

@@ -10,6 +10,8 @@ from pathlib import Path
 from shutil import copyfileobj
 from typing import IO, Any, Final, NamedTuple
 
+lazy import xlsxwriter
+
 from keys.errors import UsageError
 from keys.files import secret_folder
 from node.app.tables.cells import Cell, would_change
@@ -30,8 +32,6 @@ class SheetLine(NamedTuple):
 
 def write_small_workbook(lines: Sequence[SheetLine], out: IO[bytes]) -> None:
     """Write a sheet for people to read, with names in its first column and bold headings. It is built in memory."""
-    import xlsxwriter  # imported late: few commands write a workbook
-
     with xlsxwriter.Workbook(out, {"in_memory": True}) as book:
         sheet, bold = book.add_worksheet("hamkor"), book.add_format({"bold": True})
         sheet.set_column(0, 0, _NAME_WIDTH_CHARS)
@@ -52,8 +52,6 @@ def open_workbook_writer(out: IO[bytes], folder: Path) -> Iterator[Callable[[Seq
     Until then the rows are in temporary files within `folder`. Raises OSError if the disk fails. The function raises
     UsageError if a row does not fit into a sheet, and then nothing is written.
     """
-    import xlsxwriter  # imported late: few commands write a workbook
-
     with secret_folder(folder) as temporary:
         book = xlsxwriter.Workbook(
             temporary / "book.xlsx", {"constant_memory": True, "tmpdir": temporary, "use_zip64": True}

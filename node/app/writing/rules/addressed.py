@@ -11,6 +11,7 @@ from node.app.writing.findings import RuleFinding
 from node.app.writing.rules.common import Rules
 from node.text.i18n import _
 from node.text.notices import Notice
+lazy from node.app.sealing.addressee_access import find_shut_out_units
 
 
 class AddressedRules(Rules):
@@ -30,8 +31,6 @@ class AddressedRules(Rules):
         target = step.target
         if target is None or target.mine is None or target.record not in target.mine.opened.records.items:
             return []
-        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
-
         units = [unit for unit in self._list_counterparts(step) if unit in (target.unit, *target.to)]
         return find_shut_out_units(target.mine.sealed, target.mine.opened.list_compartments(target.record), units)
 
@@ -41,8 +40,6 @@ class AddressedRules(Rules):
 
     def list_shut_out(self, step: RecordChange) -> Sequence[str]:
         """Another agency's proposal addresses nobody until it is accepted."""
-        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
-
         target, units = step.target, self.list_new_addressees(step)
         if target is None or target.mine is None or target.agency != self.agency or not units:
             return ()

@@ -28,6 +28,16 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.field_meanings import texts_holding
 from protocol.limits import NEVER_MS
+lazy from ledger.search.language.target_doubts import denies_target
+lazy from ledger.search.language.target_parts import split_targets
+lazy from ledger.search.language.targets import list_dropped_targets, list_untargeted_plates
+lazy from ledger.search.wanted_list import is_meant_target
+lazy from node.app.writing.other_targets import offer_other_names
+lazy from node.app.writing.rules import replaced_alert, sighting
+lazy from node.app.writing.rules.replaced_alert import find_latest_update
+lazy from node.app.writing.rules.sighting import complete_sighting, name_untold_alerts, redirect_sighting
+lazy from node.app.writing.text_targets import follow_text
+lazy from node.text.targets import describe_target
 
 _REACH_FIELDS: Final = ("targets", "to", "valid_until")  # they say what is wanted, by whom and for how long
 _TEXT_FIELDS: Final = ("instruction", "headline")
@@ -41,8 +51,6 @@ class AlertRules(AddressedRules):
     def adjust(self, change: RecordChange) -> RecordChange:
         if change.step != "sighting" or change.target is None or not change.target.end_cause:
             return self._with_review_day(change)
-        from node.app.writing.rules.sighting import redirect_sighting  # imported late: see `_check_signal`
-
         return redirect_sighting(self.session, change, change.target)
 
     def check(self, change: RecordChange) -> Iterator[RuleFinding]:
@@ -50,8 +58,6 @@ class AlertRules(AddressedRules):
         if change.target is not None and (change.step == "sighting" or change.fields.get("urgent")):
             yield from self._check_signal(change, change.target)
         if change.target is not None and change.target.end_cause and change.step != "sighting":
-            from node.app.writing.rules import replaced_alert  # imported late: it is seldom needed
-
             yield from replaced_alert.check_remark(self.session, change, change.target)
             yield from replaced_alert.check_mark(self.session, change, change.target)
         if change.target is not None and change.assigned and not (change.target.is_masked or change.is_restored):
@@ -66,8 +72,6 @@ class AlertRules(AddressedRules):
             yield RuleFinding(Notice(_describe_unlisted_plates(plates), kind="target"))
 
     def _check_signal(self, step: RecordChange, alert: Target) -> Iterator[RuleFinding]:
-        from node.app.writing.rules import sighting  # imported late: it loads the comparison of persons
-
         if step.step == "sighting":
             return sighting.check_sighting(self.session, step, alert, self.now_ms)
         return sighting.check_urgent_comment(alert, self.agency)
@@ -102,8 +106,6 @@ class AlertRules(AddressedRules):
         changes = [self._with_named_targets(self._fill_in(change)) for change in super().complete(changes)]
         changes = [self._with_other_names(change) for change in changes]
         if stops := [change for change in changes if change.fields.get("outcome") == "stopped"]:
-            from node.app.writing.rules.sighting import name_untold_alerts  # imported late: see `_check_signal`
-
             for notice in name_untold_alerts(self.session, stops):
                 notify(notice)
         return changes
@@ -111,8 +113,6 @@ class AlertRules(AddressedRules):
     def _fill_in(self, change: RecordChange) -> RecordChange:
         if change.target is None or change.step != "sighting":
             return change
-        from node.app.writing.rules.sighting import complete_sighting  # imported late: see `_check_signal`
-
         return complete_sighting(self.session, change, change.target, self.now_ms)
 
     def _with_review_day(self, change: RecordChange) -> RecordChange:
@@ -149,8 +149,6 @@ class AlertRules(AddressedRules):
             can_follow = is_settled and is_altered and change.after.get("kind") != "cancel"
         if change.is_imported or change.position or not can_follow:
             return change
-        from node.app.writing.text_targets import follow_text  # imported late: see `explain_targets`
-
         return follow_text(self.session, change, change.before)
 
     def _with_other_names(self, change: RecordChange) -> RecordChange:
@@ -158,8 +156,6 @@ class AlertRules(AddressedRules):
         may_want_person = any(_PART_OF_NAME.search(text) for text in names(change.fields.get("targets")))
         if not (is_typed and may_want_person) or change.fields.get("kind") == "cancel":
             return change
-        from node.app.writing.other_targets import offer_other_names  # imported late: most alerts want a plate
-
         return offer_other_names(self.session, change)
 
     def list_new_addressees(self, change: RecordChange) -> list[str]:
@@ -246,8 +242,6 @@ def _list_unlisted_plates(change: RecordChange) -> list[str]:
     """Return the plates that only an alert's text names after a change of it. Only targets reach the cameras."""
     if change.after.get("kind") == "cancel" or not change.alters("instruction", "headline", "targets"):
         return []
-    from ledger.search.language.targets import list_untargeted_plates  # imported late: see `explain_targets`
-
     return list_untargeted_plates(_join_texts(change.after), names(change.after.get("targets")))
 
 
@@ -268,10 +262,6 @@ def _join_texts(alert: Mapping[str, Value]) -> str:
 
 def _check_cancelled_targets(session: Session, alert: Target, named: Sequence[str]) -> Iterator[RuleFinding]:
     """Refuse a cancellation that names only some targets. Its writer expects the others to stay wanted."""
-    from ledger.search.language.target_parts import split_targets  # imported late: few cancellations name targets
-    from ledger.search.wanted_list import is_meant_target
-    from node.app.writing.rules.replaced_alert import find_latest_update
-
     latest = find_latest_update(session, alert) or alert
     targets = target_of(session, latest.record.hex(), content=True).all_targets
     if not all(is_meant_target(target, named) for target in split_targets(targets)):
@@ -283,8 +273,6 @@ def _check_cancelled_targets(session: Session, alert: Target, named: Sequence[st
 
 def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[RuleFinding]:
     """An alert without targets wants what its text names, and an update replaces that text."""
-    from ledger.search.language.targets import list_dropped_targets  # imported late: most alerts have targets
-
     new_text = "; ".join([_join_texts(update.fields), *names(update.fields.get("targets"))])
     if dropped := list_dropped_targets(_join_texts(earlier.values), new_text):
         text = _("{numbers}: no longer wanted after this update, because only the earlier text names that.")
@@ -294,8 +282,6 @@ def _warn_of_dropped_targets(earlier: Target, update: RecordChange) -> Iterator[
 
 def _warn_of_first_targets(alert: Mapping[str, Value]) -> Iterator[RuleFinding]:
     """An alert that gets its first target no longer wants all that its text names."""
-    from ledger.search.language.targets import list_dropped_targets  # imported late: see `explain_targets`
-
     targets = names(alert.get("targets"))
     if targets and (others := list_dropped_targets(_join_texts(alert), "; ".join(targets))):
         text = _("{names}: only possibly wanted from now on, unless you add that to the targets too.")
@@ -310,9 +296,6 @@ def _name_remaining_update(retracted: Target) -> Iterator[Notice]:
 
 def explain_targets(known: Container[str], targets: Sequence[str]) -> Iterator[RuleFinding]:
     """Say how each target that is not `known` already is understood, and ask about one that is unclear."""
-    from ledger.search.language.target_doubts import denies_target  # imported late: it loads the readers of names
-    from node.text.targets import describe_target
-
     for target in (target for target in targets if target not in known):
         meaning, doubt = describe_target(target)
         text = _("Target «{target}»: {meaning}.").format(target=target, meaning=meaning)

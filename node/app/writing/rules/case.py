@@ -29,6 +29,15 @@ from node.text.coverage import explain_doubts
 from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.entry import EntryId
+lazy from node.app.case_contents.alerts import find_case_alerts
+lazy from node.app.case_contents.contents import load_case_contents
+lazy from node.app.case_contents.members import is_readable
+lazy from node.app.case_contents.open_items import describe_staying_exhibits, list_open_items
+lazy from node.app.sealing.addressee_access import find_shut_out_units
+lazy from node.app.sealing.share import share_as_agreed
+lazy from node.app.writing.case_sharing import offer_case_records
+lazy from node.app.writing.record_readers import ReaderPlanner
+lazy from node.app.writing.takeover import plan_takeover, write_own_case
 
 if TYPE_CHECKING:  # reading a whole case takes much code, which few changes need
     from node.app.case_contents.contents import CaseContents
@@ -62,9 +71,6 @@ class CaseRules(Rules):
             yield from self._check_closing(case)
 
     def _check_closing(self, case: Target) -> Iterator[RuleFinding]:
-        from node.app.case_contents.alerts import find_case_alerts
-        from node.app.case_contents.open_items import list_open_items
-
         items, doubts = self._read_contents(
             case, lambda reading, node, contents: list_open_items(contents, find_case_alerts(reading, node, contents))
         )
@@ -91,8 +97,6 @@ class CaseRules(Rules):
             yield from self._list_staying_exhibits(case, self._choose_transfer(step, case)["to"])
 
     def _plan_takeover(self, case: Target) -> Iterator[RuleFinding]:
-        from node.app.writing.takeover import plan_takeover
-
         plan = self._plans[case.record] = plan_takeover(self.session, case)
         text = _("Your agency gets a case of its own that continues {id}. Records in it: {count}")
         yield RuleFinding(Notice(text.format(id=case.short, count=len(plan.member_ids))))
@@ -101,8 +105,6 @@ class CaseRules(Rules):
             yield RuleFinding(Notice(text.format(count=plan.unreadable_count), is_alarm=True, kind="cannot_read"))
 
     def _list_staying_exhibits(self, case: Target, unit: str) -> Iterator[RuleFinding]:
-        from node.app.case_contents.open_items import describe_staying_exhibits
-
         exhibits, doubts = self._read_contents(
             case, lambda _reading, _node, contents: contents.list_exhibits_not_at(unit)
         )
@@ -147,8 +149,6 @@ class CaseRules(Rules):
         return choose_transfer(self._load_case(case), self.session.officer, answer.step, named_id)
 
     def list_shut_out(self, step: RecordChange) -> Sequence[str]:
-        from node.app.sealing.addressee_access import find_shut_out_units  # imported late: few commands seal
-
         case = step.target
         if case is None or case.mine is None or step.step != TRANSFER:
             return ()
@@ -164,18 +164,12 @@ class CaseRules(Rules):
         transfer = self._choose_transfer(change, case)
         fields = {**change.fields, "transfer": transfer["id"]}
         if change.step == TAKEOVER:
-            from node.app.writing.takeover import write_own_case
-
             fields["case"] = write_own_case(self.session, case, self._plans[case.record], transfer["to"], write)
         answer = read_step(self.session, case, change.step, fields, case.refs((), transfer["id"]))
         return replace(change, fields=answer.fields, draft=answer.draft)
 
     def _share_records(self, change: RecordChange, case: Target) -> None:
         """Offer a case's sealed records to the unit that is to take it over, and to its new readers."""
-        from node.app.sealing.share import share_as_agreed  # imported late: few commands seal
-        from node.app.writing.case_sharing import offer_case_records
-        from node.app.writing.record_readers import ReaderPlanner
-
         audiences = [*change.told]
         if change.step == TRANSFER:
             audiences.append(ReaderPlanner(self.session).define([str(change.fields["to"])]))
@@ -216,9 +210,6 @@ class CaseRules(Rules):
         self, case: Target, select: "Callable[[Session, Node, CaseContents], list[_Item]]"
     ) -> tuple[list[_Item], list[Notice]]:
         """Return what `select` finds in a case, unless that is masked, and the reasons to doubt that this is all."""
-        from node.app.case_contents.contents import load_case_contents
-        from node.app.case_contents.members import is_readable
-
         reading = copy(self.session)
         reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing
         with open_reading(reading) as node:

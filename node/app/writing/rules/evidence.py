@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -50,10 +50,9 @@ from node.text.labels import amount_text, describe_item, name_item, type_label
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.entry import EntryId
-
-if TYPE_CHECKING:
-    from node.app.writing.receivers import ReceiverCheck
-    from node.app.writing.rules.holder_statement import StatementRules
+lazy from node.app.forms.unit_lookup import UnitNames
+lazy from node.app.writing.receivers import ReceiverCheck
+lazy from node.app.writing.rules.holder_statement import StatementRules
 
 _RATIO_MAX: Final = 100  # one packet of many is usual, and a wrong unit makes a factor of 1000
 
@@ -194,20 +193,14 @@ class ExhibitRules(Rules):
 
     @cached_property
     def _receiver_check(self) -> "ReceiverCheck":
-        from node.app.writing.receivers import ReceiverCheck  # imported late: only a handover needs the members
-
         return ReceiverCheck(self.session)
 
     @cached_property
     def _statement_rules(self) -> "StatementRules":
-        from node.app.writing.rules.holder_statement import StatementRules  # imported late: few steps need them
-
         return StatementRules(self.session)
 
     def _resolve_receiver(self, typed_name: str) -> str:
         """Return the unit that a word such as "customs" means, if the person agrees: it could be an officer's name."""
-        from node.app.forms.unit_lookup import UnitNames  # imported late: only a handover needs it
-
         with self.session.node() as node:
             units = UnitNames(node).match_exactly(typed_name)
         if len(units) != 1 or units[0] == typed_name:

@@ -55,7 +55,7 @@ def find_latest_update(session: Session, alert: Target) -> Target | None:
         passed.add(successor_id)
         try:
             latest = target_of(session, successor_id, "alert")
-        except (BusyError, IndexBehindError, StorageError):
+        except BusyError, IndexBehindError, StorageError:
             raise
         except HamkorError:  # it was erased, or this officer cannot read it
             break

@@ -22,6 +22,9 @@ from node.text.i18n import _
 from node.text.labels import answer_text, says_done
 from node.text.notices import Notice
 from protocol.codec import Value
+lazy from node.app.sealing.addressee_access import find_shut_out_officers
+lazy from node.app.writing.receivers import load_careers
+lazy from node.app.writing.sister_tasks import offer_for_sister_tasks
 
 if TYPE_CHECKING:
     from ledger.authority.careers import Careers
@@ -76,8 +79,6 @@ class RequestRules(AddressedRules):
         completed = [*map(self._name_replaced, super().complete(changes))]
         match changes:
             case [change] if change.target and change.target.agency == self.agency and not change.is_imported:
-                from node.app.writing.sister_tasks import offer_for_sister_tasks  # imported late: few tasks change
-
                 completed += offer_for_sister_tasks(self.session, change, change.target)
         return completed
 
@@ -115,15 +116,11 @@ class RequestRules(AddressedRules):
         units, target = super().list_shut_out(step), step.target
         if target is None or target.mine is None or target.agency != self.agency or not _names_new_officer(step):
             return units
-        from node.app.sealing.addressee_access import find_shut_out_officers  # imported late: few commands seal
-
         audiences = target.mine.opened.list_compartments(target.record)
         return [*units, *find_shut_out_officers(target.mine.sealed, audiences, step.after, units)]
 
     @cached_property
     def _careers(self) -> "Careers":
-        from node.app.writing.receivers import load_careers  # imported late: few requests name an officer
-
         return load_careers(self.session)
 
 

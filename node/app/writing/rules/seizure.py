@@ -21,11 +21,16 @@ from node.text.labels import value_text
 from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.zone import local
+lazy from node.app.case_contents.exhibits import find_own_exhibits
+lazy from node.app.reading.reader import ReadingNode, open_reading
+lazy from node.app.writing.duplicates import TwinCheck
+lazy from node.app.writing.exhibit_protection import offer_to_mark_exhibits
+lazy from node.app.writing.joint_reports import load_linked_reports
+lazy from node.app.writing.second_reports import may_carry_over, not_counted_notice, offer_proposal
 
 if TYPE_CHECKING:
     from node.api.calls.records import ShowAnswer
     from node.api.calls.search import SearchMatch
-    from node.app.writing.duplicates import TwinCheck
     from node.app.writing.joint_reports import LinkedReports
 
 _CLOCK_SLACK_MS: Final = 3_600_000  # a clock may be this far behind
@@ -47,8 +52,6 @@ class SeizureRules(Rules):
             if not change.is_imported and _list_substances(change.before) - _list_substances(change.after):
                 yield from self._ask_to_check_exhibits(change.target.record.hex())
             if (counted := self._find_counted_instead(change)) is not None:
-                from node.app.writing.second_reports import not_counted_notice  # imported late: few reports are joined
-
                 yield RuleFinding(not_counted_notice(change, counted))
 
     def _warn_of_exhibits(self, seizure_id: str) -> Iterator[RuleFinding]:
@@ -66,9 +69,6 @@ class SeizureRules(Rules):
             yield RuleFinding(Notice(text.format(id=row["short"]), command=command, is_alarm=True, kind="custody"))
 
     def _find_exhibits(self, seizure_id: str) -> "list[SearchMatch]":
-        from node.app.case_contents.exhibits import find_own_exhibits  # imported late: few changes concern them
-        from node.app.reading.reader import open_reading
-
         with open_reading(self.session) as node, node.coverage.unchanged():
             return find_own_exhibits(self.session, node, [seizure_id])
 
@@ -102,8 +102,6 @@ class SeizureRules(Rules):
         for change in changes:
             target, mark = change.target, handling_level(change.assigned.get("handling"))
             if target is not None and target.agency == self.agency and is_weaker(target.marked, mark):
-                from node.app.writing.exhibit_protection import offer_to_mark_exhibits  # imported late: it is rare
-
                 corrections += offer_to_mark_exhibits(self.session, change, target)
         return corrections
 
@@ -112,8 +110,6 @@ class SeizureRules(Rules):
         session, proposals = self.session, list[RecordChange]()
         for change in changes:
             if not change.is_among_many and (counted := self._find_counted_instead(change)) is not None:
-                from node.app.writing.second_reports import may_carry_over, offer_proposal  # imported late: as above
-
                 proposals += offer_proposal(session, change, counted) if may_carry_over(change, counted) else []
         return proposals
 
@@ -129,9 +125,6 @@ class SeizureRules(Rules):
         return None if counted is None or counted == target.record else linked.reports[counted]
 
     def _load_linked(self, target: Target) -> "LinkedReports":
-        from node.app.reading.reader import ReadingNode  # imported late: a new seizure needs none of this
-        from node.app.writing.joint_reports import load_linked_reports
-
         if target.record not in self._linked_by_record:
             with self.session.node() as node:
                 reading_node = ReadingNode(self.session, node, opens_key=target.mine is not None)
@@ -153,8 +146,6 @@ class SeizureRules(Rules):
 
     @cached_property
     def _twin_check(self) -> "TwinCheck":
-        from node.app.writing.duplicates import TwinCheck  # imported late: it loads the search index
-
         return TwinCheck(self.session)
 
     def _with_links(self, change: RecordChange) -> Mapping[str, Value]:

@@ -3,8 +3,10 @@
 import sys
 from functools import partial
 
-from keys.errors import HamkorError, HomeInUseError, LocalError, PassphraseError, UsageError
-from keys.keyfile import load_key_file
+lazy import trio
+
+from keys.errors import HamkorError, HomeInUseError, KeyFileError, LocalError, PassphraseError, UsageError
+from keys.keyfile import load_key_file, read_cost
 from keys.signing import SigningKey
 from keys.translatable import translatable
 from node.app.core.passphrase import read_passphrase
@@ -24,6 +26,9 @@ from node.system.systemd import (
     tell_systemd,
 )
 from node.text.i18n import _, translate
+lazy from keys.locked_memory import close_to_others
+lazy from node.daemon.main import run as run_daemon
+lazy from node.home.restart import begin_again_where_unreadable
 
 
 def declare(parser: Parser) -> None:
@@ -49,12 +54,6 @@ def _run(session: TerminalSession) -> int:
     if is_read_only(home.path):
         raise LocalError(why_unwritable(home.path))
     signer, secret = _unlock_node(session, home)
-    import trio
-
-    from keys.locked_memory import close_to_others
-    from node.daemon.main import run as run_daemon
-    from node.home.restart import begin_again_where_unreadable
-
     if secret:
         close_to_others()  # this process holds the key and sealed texts
     begin_again_where_unreadable(home, secret, ("--clock-is-right",) if session.clock_is_right else ())
@@ -74,9 +73,6 @@ def _run(session: TerminalSession) -> int:
 
 def _unlock_node(session: TerminalSession, home: Home) -> tuple[SigningKey, bytes]:
     """Return the node's key and its passphrase, which comes from --passphrase-fd, systemd or a prompt."""
-    from keys.errors import KeyFileError
-    from keys.keyfile import read_cost
-
     if session.passphrase_fd is None and read_cost(home.key_path) == NO_PASSPHRASE_COST:
         return load_key_file(home.key_path, b"")[0], b""
     if session.passphrase_fd is None and (passphrase_file() or (is_supervised() and is_service_home(home.path))):

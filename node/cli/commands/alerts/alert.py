@@ -48,6 +48,7 @@ from node.system.clock import wall_ms
 from node.text.formatting import obstacle_text, when, who_of
 from node.text.i18n import _
 from protocol import list_limits
+lazy from node.app.alerts.sightings import report_sighting
 
 
 def declare(parser: Parser) -> None:
@@ -196,8 +197,6 @@ def alert_sighting(
     at: str | None,
 ) -> WriteResult:
     """Tell the sender of an alert that its target was seen, or also its addressees that it was stopped."""
-    from node.app.alerts.sightings import report_sighting  # imported late: it loads the search code
-
     fields = stated_fields(target=target, seen_at=at, place=place, position=position, text=joined_words(remark))
     return report_sighting(session, wanted, {"outcome": outcome, **fields})
 

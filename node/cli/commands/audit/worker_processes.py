@@ -52,7 +52,7 @@ def _create_pool(checker: Checker, cores: int) -> ProcessPoolExecutor | None:
     """Return a pool of workers, or None if the machine lacks shared memory for its locks, as in many containers."""
     try:
         return ProcessPoolExecutor(cores, get_context("fork"), _init_worker, (checker,))
-    except (OSError, NotImplementedError):
+    except OSError, NotImplementedError:
         return None
 
 

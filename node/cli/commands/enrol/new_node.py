@@ -66,7 +66,7 @@ def _to_multiaddr(text: str) -> str:
     try:
         host, port = split_address(text)
         ip_address(host)
-    except (UsageError, ValueError):
+    except UsageError, ValueError:
         return text
     return address_of(host, port)
 

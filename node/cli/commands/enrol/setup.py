@@ -132,7 +132,7 @@ def _offer_key(session: TerminalSession, plan: NodePlan) -> None:
     try:
         if agreed(_("To write records, an officer needs a personal key. Create yours now?")):
             has_key = not ask_for_key(session, plan.agency or "", plan.unit or "", kdf=plan.kdf, in_call=True)
-    except (EOFError, KeyboardInterrupt):
+    except EOFError, KeyboardInterrupt:
         note("")
     except HamkorError as error:  # the node exists regardless
         alarm(translate(error.told))

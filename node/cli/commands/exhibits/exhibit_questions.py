@@ -29,6 +29,7 @@ from node.text.formatting import fit, masked_text
 from node.text.i18n import _, translate
 from node.text.labels import amount_text
 from protocol import list_limits
+lazy from node.cli.commands.write.form import write_form
 
 _TRAILING_ID: Final = re.compile(r"(.+) ([0-9a-fA-F]{4,64})")
 NO_DEFAULTS: Final = ExhibitCondition("", "")
@@ -36,8 +37,6 @@ NO_DEFAULTS: Final = ExhibitCondition("", "")
 
 def register_exhibit(session: TerminalSession, seizure: Target | None = None) -> int | WriteResult:
     """Fill in the form of a new exhibit."""
-    from node.cli.commands.write.form import write_form  # imported late: a handover needs no form
-
     answers = Answers("evidence", began_ms=wall_ms())
     if seizure is not None:
         answers.lines["record"], answers.values["record"] = [seizure.record.hex()[:10]], [seizure.record.hex()]

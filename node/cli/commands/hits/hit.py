@@ -17,6 +17,7 @@ from node.cli.views.hit_lines import answer_lines, on_record_lines
 from node.text.formatting import abbreviate_list
 from node.text.i18n import _
 from protocol.hit import KEEP, ONCE, SILENT, Selector
+lazy from node.cli.commands.hits.selector_file import read_selector_file
 
 _WAIT_S_MAX: Final = 3600
 
@@ -101,8 +102,6 @@ def _read_selectors(options: HitOptions) -> list[Selector]:
     Words that are no selectors by themselves are read together as one, as in: Karimov Olim 1985.
     """
     if options.file is not None:
-        from node.cli.commands.hits.selector_file import read_selector_file  # imported late: it loads the table readers
-
         typed = [selector for word in options.what for selector in read_typed_target(word)]
         return unique_selectors([*typed, *read_selector_file(options.file, options.column, options.sheet)])
     words = options.what or [text_of([], _("Plate, phone, or name with the year of birth"))]

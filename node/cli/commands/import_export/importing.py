@@ -24,6 +24,8 @@ from node.home.command_lines import command_for
 from node.text.formatting import when
 from node.text.i18n import _
 from protocol.codec import Value
+lazy from node.app.admin.bundle_files import admit_bundle
+lazy from node.app.stick.folder import has_our_name
 
 
 def import_file(
@@ -54,8 +56,6 @@ def with_consent(session: TerminalSession, options: ImportOptions) -> ImportOpti
 
 def _explain_stick_file(session: TerminalSession, file: Path, error: LocalError) -> LocalError:
     """Return `error`, or better advice with the same exit status if `hamkor stick` wrote the file."""
-    from node.app.stick.folder import has_our_name  # imported late: only a failed import needs it
-
     if not has_our_name(file):
         return error
     command = command_for(session.home_path, join(["stick", str(file.parent)]))
@@ -64,8 +64,6 @@ def _explain_stick_file(session: TerminalSession, file: Path, error: LocalError)
 
 
 def import_bundle(session: TerminalSession, *, file: Path) -> int:
-    from node.app.admin.bundle_files import admit_bundle  # imported late: it loads what runs a stopped node
-
     answer = admit_bundle(session, file)
     if session.json:
         print_json(answer)

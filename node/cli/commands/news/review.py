@@ -18,6 +18,7 @@ from node.text.i18n import _
 from node.text.labels import in_words
 from node.text.record_state import state_word
 from protocol import list_limits
+lazy from node.cli.commands.access import erasing
 
 
 def declare(parser: Parser) -> None:
@@ -115,8 +116,6 @@ def keep(session: TerminalSession, *, until: str | None, ids: list[str], reason:
 
 def erase(session: TerminalSession, *, ids: list[str], reason: str) -> int:
     """Erase records as `hamkor erase` does, on the ground that their time is over."""
-    from node.cli.commands.access import erasing  # imported late: most reviewed records are kept
-
     return erasing.erase(session, ids=ids, reason=reason, ground="expired")
 
 

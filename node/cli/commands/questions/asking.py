@@ -11,6 +11,7 @@ from node.cli.commands.boards import audience_of, choose_id, joined_words, waiti
 from node.cli.parsing.arguments import Each, add_id_or_choice, add_key, add_sealed, add_text
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
+lazy from node.app.forms.unit_lookup import UnitNames
 
 
 def add_question(parser: ArgumentParser) -> None:
@@ -51,8 +52,6 @@ def ask(
 def _split_off_units(session: TerminalSession, words: list[str]) -> tuple[str, list[str]]:
     if len(words) < 2 or not can_ask():
         return "".join(words[:1]), words[1:]
-    from node.app.forms.unit_lookup import UnitNames  # imported late: programs need none of it
-
     with session.node() as node:
         return UnitNames(node).split(words)
 

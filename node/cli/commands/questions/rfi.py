@@ -44,6 +44,7 @@ from node.text.i18n import _
 from node.text.record_state import sender_name
 from node.text.tasks import describe_officer, describe_progress, is_task
 from protocol import list_limits
+lazy from node.app.cases.task_sending import send_tasks
 
 
 def declare(parser: Parser) -> None:
@@ -136,8 +137,6 @@ def rfi_task(
     due: str | None,
     sealed: bool,
 ) -> WriteResult:
-    from node.app.cases.task_sending import send_tasks  # imported late: the lists need nothing of cases
-
     return send_tasks(
         session,
         joined_words(text),

@@ -8,6 +8,7 @@ from node.cli.terminal.session import TerminalSession
 from node.cli.views.gaps import print_not_found
 from node.system.clock import wall_ms
 from node.text.record_state import state_sentences
+lazy from node.cli.views.record_page import history_lines, starts
 
 
 def declare(parser: Parser) -> None:
@@ -26,8 +27,6 @@ def history(session: TerminalSession, *, id_: str) -> int:
     if session.json:
         print_json(outcome.answer)
         return 0
-    from node.cli.views.record_page import history_lines, starts  # imported late: --json needs none of it
-
     for sentence in state_sentences(outcome.answer, wall_ms()):
         say_lines(hanging_lines("", sentence, 4, red))
     rows = outcome.answer["history"]

@@ -34,6 +34,8 @@ from node.system.clock import wall_ms
 from node.text.i18n import _
 from node.text.record_state import is_alert_in_force, state_word
 from protocol import list_limits
+lazy from node.cli.views.other_names import note_connections, print_connections
+lazy from node.text.queries import describe_query, query_notice
 
 
 def find(
@@ -100,8 +102,6 @@ def _print_ids(lookup: Lookup[SearchResult], *, partly: bool) -> None:
     say_lines(row["id"] for row in (outcome.answer["hits"] if partly else outcome.matches))
     _warn_of_older_alerts(lookup)
     if lookup.connections is not None:
-        from node.cli.views.other_names import note_connections  # imported late: most searches have none
-
         note_connections(lookup.connections)
     print_cut_notice(outcome.listed)
 
@@ -114,8 +114,6 @@ def _print_text(lookup: Lookup[SearchResult], limit: int, *, partly: bool) -> No
     print_notices(lookup.why_empty)
     _print_partial_matches(outcome, limit, to_stdout=partly or sys.stdout.isatty())
     if lookup.connections is not None:
-        from node.cli.views.other_names import print_connections  # imported late: most searches have none
-
         print_connections(lookup.connections, limit, {match["id"] for match in lookup.partial_matches})
     print_cut_notice(outcome.listed)
     if sys.stdout.isatty():
@@ -132,8 +130,6 @@ def _warn_of_older_alerts(lookup: Lookup[SearchResult]) -> None:
 
 def _print_readings(query: str, phrase_query: str) -> None:
     """Say how the words were read."""
-    from node.text.queries import describe_query, query_notice  # imported late: it loads the search code
-
     print_notices([query_notice(phrase_query or query, wall_ms())])
     if phrase_query:
         note(_("and also for: {query}").format(query=describe_query(query, wall_ms())))

@@ -12,6 +12,14 @@ from node.cli.views.gaps import print_not_found
 from node.client import Node
 from node.system.clock import wall_ms
 from node.text.i18n import _
+lazy from node.api.calls.questions import RfisRequest
+lazy from node.app.case_contents.drug_difference import find_contradictions, warning_of_marked_exhibits
+lazy from node.app.subjects.likely_pairs import describe_tie
+lazy from node.app.subjects.person_ties import load_stated_ties
+lazy from node.cli.views.case_page import case_page
+lazy from node.cli.views.erasure_page import gone_page
+lazy from node.cli.views.record_page import record_page
+lazy from node.text.tasks import describe_progress, is_task
 
 
 def declare(parser: Parser) -> None:
@@ -36,17 +44,11 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
     if session.json:
         print_json({**entry, "contradicted": alarms} if alarms else entry)
     elif "gone" in entry:
-        from node.cli.views.erasure_page import gone_page  # imported late: it is rarely needed
-
         gone_page(entry)
     elif (
         entry["kind"] == "record" and (entry.get("fields") or entry.get("withdrawn")) and entry["status"] != "malformed"
     ):
-        from node.cli.views.record_page import record_page  # imported late: --json needs none of it
-
         if entry["type"] == "case":
-            from node.cli.views.case_page import case_page  # imported late: few records are cases
-
             case_page(session, entry, wall_ms(), all_=all_)
         else:
             record_page(entry, wall_ms())
@@ -58,21 +60,14 @@ def show(session: TerminalSession, *, id_: str, all_: bool = False) -> int:
 
 
 def _describe_contradictions(session: TerminalSession, node: Node, seizure: ShowAnswer) -> list[str]:
-    # imported late: it loads the drugs' names
-    from node.app.case_contents.drug_difference import find_contradictions, warning_of_marked_exhibits
-
     with warning_of_marked_exhibits(node):
         return [difference.text for difference in find_contradictions(session, node, seizure)]
 
 
 def _describe_task(node: Node, request: ShowAnswer) -> list[str]:
     """Return a line for each unit that has a task, with its deadline. A question has none."""
-    from node.text.tasks import describe_progress, is_task  # imported late, like the next: few records are tasks
-
     if not is_task(request):
         return []
-    from node.api.calls.questions import RfisRequest
-
     # Without a purpose, a marked task is not read a second time. Its masked row has the deadlines too.
     rows = send(node, RfisRequest(only=[bytes.fromhex(request["id"])]))["rows"]
     units = (unit for row in rows if row["id"] == request["id"] for unit in row["units"])
@@ -83,7 +78,4 @@ def _describe_ties(session: TerminalSession, node: Node, person: ShowAnswer) -> 
     """Return a line for each other record of a person, with the agencies that say so."""
     if not (person.get("links") or person.get("linked_from")):
         return []
-    from node.app.subjects.likely_pairs import describe_tie  # imported late: few records are of joined persons
-    from node.app.subjects.person_ties import load_stated_ties
-
     return [*map(describe_tie, load_stated_ties(session, node, person))]

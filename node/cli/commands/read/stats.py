@@ -13,6 +13,7 @@ from node.cli.views.figures import introduce_figures
 from node.text.i18n import _
 from node.text.labels import code_text, unit_text
 from node.text.prompter import shows_codes
+lazy from node.cli.views.analysis import print_analysis
 
 
 def declare(parser: Parser) -> None:
@@ -50,8 +51,6 @@ def stats(
     """Print a table of seizures, or a ranking of plates, phones or persons. Exit with 1 if it is empty."""
     if by in PLAIN_GROUPINGS and not (compare or shared or limit) and (session.json or shows_codes()):
         return _print_totals(session, " ".join(words), by)
-    from node.cli.views.analysis import print_analysis  # imported late: a script's totals do not need it
-
     return print_analysis(session, " ".join(words), by, compare=compare, shared=shared, limit=limit)
 
 

@@ -17,6 +17,7 @@ from node.cli.views.gaps import StreamDoubts
 from node.system.clock import wall_ms
 from node.text.formatting import when
 from node.text.i18n import _
+lazy from node.cli.commands.read.looking_up import find
 
 
 def declare(parser: Parser) -> None:
@@ -34,8 +35,6 @@ def wanted(session: TerminalSession, *, follow: bool, words: list[str]) -> int:
     if words and follow:
         raise UsageError("--follow prints the whole list; to follow one search: hamkor watch")
     if words:
-        from node.cli.commands.read.looking_up import find  # imported late: the list needs no search
-
         return find(session, words=words, limit=None, format_="text", save=None, asks_if_wanted=True)
     is_empty, doubts = True, StreamDoubts(session.coverage, FAULTS if session.json else REASONS)
     for listed in read_wanted(session, follow=follow, before_wait=doubts.print_new):

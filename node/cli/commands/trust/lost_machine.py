@@ -65,5 +65,5 @@ def replace_machine(session: TerminalSession, key: Path, closed: Sequence[Standi
             if agreed(_("Is the new machine ready? Create its code now?"), default=False):
                 note(_("Press Ctrl-C to stop waiting; the keys stay revoked."))
                 invite_by_code(session, session.home, key=key)
-        except (EOFError, KeyboardInterrupt):
+        except EOFError, KeyboardInterrupt:
             note("")

@@ -9,6 +9,7 @@ from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.parsing.many_records import NamedRecords, add_records
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
+lazy from node.app.many.actions import answering
 
 
 def declare(parser: Parser) -> None:
@@ -46,6 +47,4 @@ def answer(
         named = NamedRecords(session, ids[0], ids[1:], None, len(ids) if expect is None else expect)
     if not named.is_many:
         return accept(session, id_=named.ids[0], decline=decline)
-    from node.app.many.actions import answering  # imported late: most commands name one record
-
     return named.change(answering(session, decline))

@@ -25,6 +25,11 @@ from node.system.clock import wall_ms
 from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import record_problems, type_schema
+lazy from node.app.records.write_again import write_again
+lazy from node.app.submission.submit import submit_record
+lazy from node.app.tables.importing.options import ImportOptions
+lazy from node.cli.commands.import_export.importing import import_file
+lazy from node.cli.commands.write.form import choose_type, new
 
 _TABLE_SUFFIXES: Final = (".csv", ".tsv", ".xlsx", ".xls", ".ods")
 
@@ -66,8 +71,6 @@ def add(
 ) -> int | WriteResult:
     """Write one record, or many from a file. If any of them is invalid, nothing is written."""
     if again is not None:
-        from node.app.records.write_again import write_again  # imported late: it loads the code for reading
-
         if type_ or file or edit:
             raise UsageError("--again takes the type and the fields from the void record; correct them afterwards")
         return write_again(session, again, readers)
@@ -75,8 +78,6 @@ def add(
         fault = translatable("the following arguments are required: {names}", names="type")
         raise UsageError("{fault}; see: {command} --help", fault=fault, command="hamkor add")
     if can_ask() or type_ is None:
-        from node.cli.commands.write.form import choose_type, new  # imported late: scripts call `add` many times
-
         type_, fields = choose_type(type_, fields)
         has_other_input = file or edit or fields == ["-"]
         if not (has_other_input or session.json) and _lacks_fields(session, type_, fields):
@@ -92,8 +93,6 @@ def add(
     records = given_fields(session, empty=False, fields=fields, file=file)
     changes = read_records(session, type_, records, readers)
     if len(changes) == 1 and changes[0].is_sealed:
-        from node.app.submission.submit import submit_record  # imported late: it loads the forms
-
         return submit_record(session, changes[0]).written
     return write_changes(session, changes)
 
@@ -114,9 +113,6 @@ def _is_table(*, fields: list[str], file: str | None) -> bool:
 
 def _add_table(session: TerminalSession, *, type_: str, readers: Readers = None, file: str | None) -> int:
     """Run `add TYPE --file TABLE` as `import TABLE --type TYPE`."""
-    from node.app.tables.importing.options import ImportOptions
-    from node.cli.commands.import_export.importing import import_file  # few files are tables
-
     assert readers is None or isinstance(readers, list), "a command line names its readers"
     return import_file(
         session, file=Path(file or "-"), undo=None, list_=False, options=ImportOptions(type=type_, readers=readers)

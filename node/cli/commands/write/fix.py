@@ -29,6 +29,7 @@ from node.system.clock import wall_ms
 from node.text.i18n import _, translate
 from protocol.codec import Value
 from protocol.schema import type_names
+lazy from node.app.many.actions import fixing
 
 
 def declare(parser: Parser) -> None:
@@ -61,8 +62,6 @@ def fix(
     """Correct records' fields, also with `suspects+=NAME` and `suspects-=NAME`. For one without fields, show a form."""
     named = NamedRecords(session, id_, fields, where, expect)
     if named.is_many:
-        from node.app.many.actions import fixing  # imported late: most commands name one record
-
         if edit or not (named.words or unset):
             raise UsageError("to correct many records, give FIELD=VALUE or --unset FIELD")
         return named.change(fixing(session, settle_amounts(session, named.words), unset or ()))
@@ -158,7 +157,7 @@ def _ask_changes(session: TerminalSession, target: Target) -> dict[str, Value]:
         review(session, questions, answers, show_pending_changes, is_new=False)
         while not _is_accepted(session, target, changed_fields(current_fields, answers.fields(questions))):
             review(session, questions, answers, show_pending_changes, is_new=False)
-    except (KeyboardInterrupt, EOFError):
+    except KeyboardInterrupt, EOFError:
         pending = changed_fields(current_fields, answers.fields(questions))
         with _kept_until_signed(session, target, pending):
             note("")

@@ -157,7 +157,7 @@ def write_form(session: TerminalSession, answers: Answers, *, readers: Readers =
         else:
             _review_until_valid(session, questions, answers, readers)
         return _to_outcome(session, _submit_with_retries(session, questions, answers, readers))
-    except (KeyboardInterrupt, EOFError):
+    except KeyboardInterrupt, EOFError:
         note("")
         if keep(session, answers, readers=readers):
             note(_("Draft saved; to continue: hamkor {command}").format(command=_resume_command(session, answers)))

@@ -7,6 +7,7 @@ from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.parsing.many_records import NamedRecords, add_records
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
+lazy from node.app.many.actions import linking
 
 
 def declare(parser: Parser) -> None:
@@ -38,6 +39,4 @@ def link(
     named = NamedRecords(session, next(iter(words), None), words[1:], where, expect).without_words()
     if not named.is_many:
         return link_records(session, named.ids[0], to, relation, remove=remove)
-    from node.app.many.actions import linking  # imported late: most commands name one record
-
     return named.change(linking(session, to, relation, remove=remove))

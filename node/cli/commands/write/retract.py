@@ -7,6 +7,7 @@ from node.cli.parsing.arguments import Parser, add_key, add_text, add_why, runs
 from node.cli.parsing.many_records import NamedRecords, add_records
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
+lazy from node.app.many.actions import restoring, retracting
 
 
 def declare(parser: Parser) -> None:
@@ -38,8 +39,6 @@ def retract_records(
     named = NamedRecords(session, id_, reason, where, expect, is_text=True)
     if not named.is_many:
         return retract(session, id_=named.ids[0], reason=reason, undo=undo, hide=hide, keep_text=keep_text)
-    from node.app.many.actions import restoring, retracting  # imported late: most commands name one record
-
     if undo:
         return named.change(restoring(session))
     text = " ".join(named.words) or (ask_text(_("Why?")) if can_ask() else "")

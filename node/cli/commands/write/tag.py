@@ -7,6 +7,7 @@ from node.cli.parsing.arguments import Parser, add_key, add_why, list_of, runs
 from node.cli.parsing.many_records import NamedRecords, add_records
 from node.cli.terminal.session import TerminalSession
 from node.text.i18n import _
+lazy from node.app.many.actions import tagging
 
 
 def declare(parser: Parser) -> None:
@@ -35,6 +36,4 @@ def tag(
         raise UsageError("no tags; give words to add, or --remove WORD. One that looks like an id needs --add")
     if not named.is_many:
         return change_tags(session, named.ids[0], add=added, remove=remove or ())
-    from node.app.many.actions import tagging  # imported late: most commands name one record
-
     return named.change(tagging(session, added, remove or ()))

@@ -129,7 +129,7 @@ def list_readings(type_name: str, field: FieldMeaning) -> Iterator[tuple[str, st
         for way in WAYS:
             try:
                 value = way(type_name, field, text)
-            except (UsageError, KeyError):  # or only kept in a seizure's text
+            except UsageError, KeyError:  # or only kept in a seizure's text
                 value = REFUSED
             yield way.__name__, text, value, [meaning] if field.is_list and meaning != REFUSED else meaning
 

@@ -109,7 +109,7 @@ def test_marked_record_needs_a_purpose_and_its_reading_is_logged(town):
 @pytest.mark.ci
 @pytest.mark.live
 def test_following_gives_new_own_records_and_goes_on_after_an_erasure(town, monkeypatch):
-    monkeypatch.setattr("keys.locked_memory.close_to_others", lambda: "")  # it would hold for all other tests
+    monkeypatch.setattr("node.cli.terminal.session.close_to_others", lambda: "")  # it would hold for all other tests
     first = write(town, f"add case title=Termiz {OWN}")
     with running("mia-hq"), unlocked("Karimov"):
         pages = read_changes(TerminalSession(home_option=Path("mia-hq")), "", [], follow=True, with_own=True)

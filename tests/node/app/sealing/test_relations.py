@@ -149,7 +149,7 @@ def test_node_with_sealed_records_starts_without_a_warning_about_its_indexer(tow
 def test_page_decrypts_nothing_itself_even_if_a_newcomer_lacks_the_keys(town: Town, monkeypatch) -> None:
     case = write(town, "add case title=Termiz --to scc-hq")
     town.hire("Nazarova", "scc", "scc-hq")
-    monkeypatch.setattr("keys.locked_memory.close_to_others", lambda: "")  # it would hold for all other tests
+    monkeypatch.setattr("node.cli.terminal.session.close_to_others", lambda: "")  # it would hold for all other tests
     with running("mia-hq"):
         with monkeypatch.context() as patch:
             patch.delattr("node.app.reading.sealed.join_own_records")
