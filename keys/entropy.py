@@ -2,9 +2,8 @@
 
 import os
 from collections.abc import Callable
-from typing import TypeAlias
 
-Entropy: TypeAlias = Callable[[int], bytes]  # takes a size, and returns that many random bytes
+type Entropy = Callable[[int], bytes]  # takes a size, and returns that many random bytes
 
 
 def system_entropy(size: int) -> bytes:

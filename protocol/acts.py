@@ -13,7 +13,7 @@
 """
 
 from dataclasses import dataclass
-from typing import Final, TypeAlias, assert_never
+from typing import Final, assert_never
 
 from keys.errors import FormatError
 from keys.patterns import LazyPattern
@@ -115,7 +115,7 @@ class Threshold:
     threshold: int
 
 
-Change: TypeAlias = Admit | Rekey | Remove | Threshold
+type Change = Admit | Rekey | Remove | Threshold
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,7 +132,7 @@ class Approve:
     proposal: EntryId
 
 
-Act: TypeAlias = Certify | Revoke | Unit | Propose | Approve
+type Act = Certify | Revoke | Unit | Propose | Approve
 # The acts that version 0.1 reads. Each new one needs a capability word in `protocol/version.py`
 _RELEASED: Final = frozenset({"certify", "revoke", "unit", "propose", "approve"})
 _RELEASED_CHANGES: Final = frozenset({"admit", "rekey", "remove", "threshold"})

@@ -17,12 +17,12 @@ A type's `never_matched` names the values, such as the role of a witness, that k
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache, lru_cache
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from protocol.own_fields import OWN
 from protocol.schema import Schema, resolve, step_schemas, type_names, type_schema
 
-FieldKind: TypeAlias = Literal[
+type FieldKind = Literal[
     "person",  # somebody whom the record is about; each element of a list is another person
     "own_name",  # a name of the one person whom the record describes
     "plate",

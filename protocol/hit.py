@@ -9,7 +9,7 @@ for each selector of a target, and its length does not depend on which bits are 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import IntEnum
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 from keys.code_names import POINT_BYTES
 from keys.errors import FormatError
@@ -196,9 +196,8 @@ class OrderBody:
     drop: tuple[EntryId, ...] = ()
 
 
-HitBody: TypeAlias = TargetBody | NamingBody | QuestionBody | AnswerBody | HeardBody | OrderBody
-_Fields: TypeAlias = Mapping[str, Value]
-_Round = TypeVar("_Round", AnswerBody, HeardBody)
+type HitBody = TargetBody | NamingBody | QuestionBody | AnswerBody | HeardBody | OrderBody
+type _Fields = Mapping[str, Value]
 
 
 def hit_kind_of(body: HitBody) -> str:
@@ -219,7 +218,7 @@ def parse_hit(kind: str, body: bytes) -> HitBody:
     return parse(fields)
 
 
-def pad_round(body: _Round, size: int) -> _Round:
+def pad_round[Round: (AnswerBody, HeardBody)](body: Round, size: int) -> Round:
     """Pad a round to exactly `size` bytes. Its rows must leave room for 256 zeros, whose length takes two bytes."""
     size_min = len(encode(_body_to_map(replace(body, fill=bytes(256)))))
     assert size_min <= size < 65_536, "or the size would tell of its rows"

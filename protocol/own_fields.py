@@ -1,12 +1,11 @@
 """An agency's own fields: one map from a label to a text, which hamkor keeps but never interprets (SPEC.md 9.2)."""
 
 from collections.abc import Collection, Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 OWN: Final = "own"
 OWN_PREFIX: Final = "own."  # all that follows it in a field's name is one label, dots and brackets included
 _APOSTROPHES: Final = str.maketrans(dict.fromkeys("`´‘’ʻʼʽ", "'"))
-_Text = TypeVar("_Text")
 
 
 def is_own(name: str) -> bool:
@@ -25,7 +24,7 @@ def fold_label(label: str) -> str:
     return "".join(label.translate(_APOSTROPHES).casefold().split())
 
 
-def with_known_labels(own: Mapping[str, _Text], known: Collection[str] = ()) -> dict[str, _Text]:
+def with_known_labels[Text](own: Mapping[str, Text], known: Collection[str] = ()) -> dict[str, Text]:
     """Return own fields with each label as it is known, or as it first occurs. A new spelling brings the text."""
     spelled = {label: text for label, text in own.items() if label in known}
     for label in (label for label in own if label not in known):

@@ -7,11 +7,11 @@ The library also explains the fault, but takes 0.1 s to load.
 import re
 from collections.abc import Callable, Mapping
 from sys import maxsize
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from protocol.zone import parse_iso
 
-SchemaTest: TypeAlias = Callable[[Any], object]  # returns a true value if its argument fits
+type SchemaTest = Callable[[Any], object]  # returns a true value if its argument fits
 
 _PYTHON_TYPES: Final = {"string": str, "integer": int, "boolean": bool, "array": list, "object": dict}
 _STRING_KEYWORDS: Final = frozenset({"type", "minLength", "maxLength", "pattern"})

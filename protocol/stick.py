@@ -14,7 +14,7 @@ Memory: the boxes, one segment and one part.
 
 from collections.abc import Callable, Collection, Iterator
 from enum import IntEnum
-from typing import BinaryIO, Final, TypeAlias
+from typing import BinaryIO, Final
 
 from keys.entropy import Entropy
 from keys.errors import FormatError
@@ -45,7 +45,7 @@ _TEXT_BYTES: Final = _SEGMENT_BYTES - TAG_BYTES
 _END: Final = bytes(4)
 _PURPOSE: Final = b"hamkor/stick/box/1\x00"
 
-BoxPad: TypeAlias = Callable[[bytes], bytes | None]  # `box_pad` with a node's key and network
+type BoxPad = Callable[[bytes], bytes | None]  # `box_pad` with a node's key and network
 
 
 class PartKind(IntEnum):

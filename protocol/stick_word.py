@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from struct import Struct
-from typing import Final, TypeAlias
+from typing import Final
 
 import zstandard
 
@@ -28,7 +28,7 @@ _PURPOSE: Final = b"hamkor/stick/word/1\x00"
 _PLAIN, _ZSTD = b"\x00", b"\x01"
 _PART_BYTES: Final = 2 * 1024 * 1024  # of words, at which a writer begins another part: zstd looks back so far
 
-Holding: TypeAlias = Mapping[PublicKey, tuple[int, bytes]]  # log -> its size, and the print of its last entry
+type Holding = Mapping[PublicKey, tuple[int, bytes]]  # log -> its size, and the print of its last entry
 
 
 @dataclass(frozen=True, slots=True)

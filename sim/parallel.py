@@ -17,7 +17,7 @@ from typing import Final
 
 from sim.scenario import RunResult, Scenario, run_case
 
-Work = Callable[[Scenario], RunResult]
+type Work = Callable[[Scenario], RunResult]
 STARTS_WITHIN_S: Final = 60.0  # time for a process to start, which does not count against its first case
 _ERROR_CHARS_MAX: Final = 300
 

@@ -17,7 +17,7 @@ RUNS_MAX: Final = 300
 NODES_MIN: Final = 2
 
 # -> the violations; by which minute the first was seen, 0: at the end
-Play = Callable[[Scenario], tuple[list[str], int]]
+type Play = Callable[[Scenario], tuple[list[str], int]]
 
 
 def shrink(case: Scenario, play: Play, tell: Callable[[Scenario], None] = lambda _: None) -> Scenario:

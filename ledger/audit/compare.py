@@ -15,7 +15,6 @@ Cost: a few reads per log. A bundle takes one pass, and about 20 more if any log
 from collections.abc import Callable, Container, Sequence
 from dataclasses import dataclass
 from itertools import combinations
-from typing import TypeAlias
 
 from keys.signing import PublicKey
 from keys.translatable import translatable
@@ -24,8 +23,8 @@ from ledger.audit.state import Audited, VerifiedLog
 from protocol.acts import Cutoff
 from protocol.entry import EntryId
 
-Places: TypeAlias = set[tuple[PublicKey, int]]
-IdsAt: TypeAlias = Callable[[Places], dict[tuple[PublicKey, int], EntryId]]
+type Places = set[tuple[PublicKey, int]]
+type IdsAt = Callable[[Places], dict[tuple[PublicKey, int], EntryId]]
 
 _EMPTY_LOG = VerifiedLog(0, None, None, None)
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import groupby
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.errors import AdmissionError, NetworkMismatchError, UsageError
 from keys.signing import PublicKey
@@ -17,7 +17,7 @@ from protocol.entry import EntryId, NetworkId
 
 ID_DIGITS_MIN: Final = 12  # hexadecimal digits of a checkpoint's id; a shorter prefix could match another checkpoint
 
-CheckpointName: TypeAlias = str | Note  # a hexadecimal prefix of a checkpoint's id, or its signed note
+type CheckpointName = str | Note  # a hexadecimal prefix of a checkpoint's id, or its signed note
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ The absent bodies and the orders to erase are collected in scratch space while t
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cache
 from struct import Struct
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
@@ -21,9 +21,9 @@ _HOLE: Final = Struct(">32sQ32s?Q32s32p")  # its refs follow
 _ORDER: Final = Struct(">32sQI")  # the key that gave it, and the offset and size of its reason
 _ID_BYTES: Final = 32
 
-IsOwner: TypeAlias = Callable[[PublicKey, PublicKey], bool]  # whether a key's agency owns the texts of an author
+type IsOwner = Callable[[PublicKey, PublicKey], bool]  # whether a key's agency owns the texts of an author
 # For those of these ids whose entries count: whether each is a record.
-FindRecords: TypeAlias = Callable[[Collection[EntryId]], Mapping[EntryId, bool]]
+type FindRecords = Callable[[Collection[EntryId]], Mapping[EntryId, bool]]
 
 
 class AbsentBody(NamedTuple):

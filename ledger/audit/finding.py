@@ -5,7 +5,7 @@ The texts of a finding are translatable: English in JSON, the user's language el
 
 from collections.abc import Callable, Container, Mapping
 from dataclasses import dataclass, replace
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from keys.translatable import TranslatableMessage, translatable
 from ledger.audit.reach import AgencyReach
@@ -14,8 +14,8 @@ LISTED_MAX: Final = 10_000  # the most faults that are listed, and the most note
 
 # "altered": it shows that the source was changed after it was signed. "follows": that change may be its only cause.
 # "incomplete": it shows that the source lacks entries. "unchecked": those entries may be its only cause.
-FindingCause: TypeAlias = Literal["altered", "follows", "incomplete", "unchecked"]
-Owners: TypeAlias = "Callable[[bytes | None], tuple[str | None, str | None]]"  # key -> name and agency
+type FindingCause = Literal["altered", "follows", "incomplete", "unchecked"]
+type Owners = Callable[[bytes | None], tuple[str | None, str | None]]  # key -> name and agency
 
 _SHOW_A_LACK: Final = frozenset({"held-back", "gap"})  # the kinds of faults that name entries which the source lacks
 # Findings which rest on what was not found. A certificate could explain the first, and anybody's entry the second.

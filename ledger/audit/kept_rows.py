@@ -6,7 +6,7 @@ step. Space: about 160 bytes per entry, and the bodies of `_WHOLE_KINDS`.
 """
 
 from collections.abc import Iterator, Sequence
-from typing import Final, TypeAlias, cast
+from typing import Final, cast
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
@@ -16,9 +16,9 @@ from protocol.body import Step, parse_step
 from protocol.codec import Value, decode, encode, pack, unpack_row
 from protocol.entry import EntryId, Facts
 
-PlacedRow: TypeAlias = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # key, seq, prev, id, row
-_KeptRun: TypeAlias = tuple[int, EntryId | None, list[EntryId], list[bytes]]  # seq, prev, ids, rows
-_Gist: TypeAlias = tuple[EntryId, str, dict[str, Value], list[EntryId], int | None]  # record, step, claim, acts, time
+type PlacedRow = tuple[PublicKey, int, EntryId | None, EntryId, bytes]  # key, seq, prev, id, row
+type _KeptRun = tuple[int, EntryId | None, list[EntryId], list[bytes]]  # seq, prev, ids, rows
+type _Gist = tuple[EntryId, str, dict[str, Value], list[EntryId], int | None]  # record, step, claim, acts, time
 _WHOLE_KINDS: Final = frozenset({"act", "desk", *SEALING})  # their bodies are about keys and units, or are encrypted
 _CLAIM_FIELDS: Final = ("cause", "for_unit", "after")  # by which a coordinator claims to act for others (SPEC.md 11.6)
 _GIST_MARKS: Final = (pack("acts"), pack("cause"), pack("for_unit"))

@@ -14,13 +14,12 @@ from collections.abc import Callable, Iterator
 from io import FileIO
 from struct import Struct
 from tempfile import TemporaryFile
-from typing import Final, Generic, TypeVar
+from typing import Final
 from weakref import finalize
 
 from keys.errors import LocalError
 from keys.translatable import translatable
 
-_Value = TypeVar("_Value")
 _FIRST_EXTENT_ITEMS: Final = 16
 _OFFSET: Final = Struct(">Q")  # 0 means none
 _LINK: Final = Struct(">QI")  # before each item of a chain: the offset of the next item, and the size of this one
@@ -124,18 +123,18 @@ class ScratchArray:
         return self._extents[extent] + position * self._item_bytes, extent_items - position
 
 
-class ScratchList(Generic[_Value]):
+class ScratchList[Value]:
     """Values in the order in which they were appended. They can be read any number of times."""
 
     __slots__ = ("_count", "_decode", "_encode", "_first", "_last", "_scratch")
 
-    def __init__(self, scratch: Scratch, encode: Callable[[_Value], bytes], decode: Callable[[bytes], _Value]) -> None:
+    def __init__(self, scratch: Scratch, encode: Callable[[Value], bytes], decode: Callable[[bytes], Value]) -> None:
         self._scratch = scratch
         self._encode = encode
         self._decode = decode
         self._first = self._last = self._count = 0
 
-    def append(self, value: _Value) -> None:
+    def append(self, value: Value) -> None:
         item = self._encode(value)
         offset = self._scratch.add(_LINK.pack(0, len(item)) + item)
         if self._last:
@@ -145,14 +144,14 @@ class ScratchList(Generic[_Value]):
         self._last = offset
         self._count += 1
 
-    def filtered(self, is_kept: Callable[[_Value], bool]) -> "ScratchList[_Value]":
+    def filtered(self, is_kept: Callable[[Value], bool]) -> "ScratchList[Value]":
         """Return a new list of the values for which `is_kept` is true."""
         kept_items = ScratchList(self._scratch, self._encode, self._decode)
         for value in filter(is_kept, self):
             kept_items.append(value)
         return kept_items
 
-    def __iter__(self) -> Iterator[_Value]:
+    def __iter__(self) -> Iterator[Value]:
         return map(self._decode, _follow_chain(self._scratch, self._first))
 
     def __len__(self) -> int:

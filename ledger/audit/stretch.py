@@ -17,7 +17,7 @@ Cost per entry: 56 us for the signature, and 4 us for the rest.
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, all_hold
@@ -84,9 +84,9 @@ class CheckedRun(NamedTuple):
     checked: Checked | None
 
 
-Task: TypeAlias = Stretch | bytes  # a stretch of a store, or a frame of a bundle
+type Task = Stretch | bytes  # a stretch of a store, or a frame of a bundle
 # a frame has one result per run; None means that something is wrong
-Result: TypeAlias = Checked | list[CheckedRun] | None
+type Result = Checked | list[CheckedRun] | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -253,7 +253,7 @@ def stretch_of(run: Run) -> Stretch:
     return Stretch(run.key, run.seq, run.prev, run.rows)
 
 
-Spread: TypeAlias = Callable[[Checker, Iterable[Task]], Iterator[tuple[Task, Result]]]
+type Spread = Callable[[Checker, Iterable[Task]], Iterator[tuple[Task, Result]]]
 
 
 def one_by_one(checker: Checker, tasks: Iterable[Task]) -> Iterator[tuple[Task, Result]]:

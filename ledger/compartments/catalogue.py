@@ -12,7 +12,7 @@ under a key must stay readable after its maker's entry becomes void.
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from keys.errors import FormatError
 from keys.sealing import SealingPublic
@@ -25,9 +25,6 @@ from protocol.grant import GRANT, Grant, parse_grant
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import epoch_of
 from protocol.sealed_keys import EPOCH_BYTES, FORKED, Keys, KnownPosition, parse_keys
-
-_K = TypeVar("_K")
-_T = TypeVar("_T")
 
 
 class ReadersChange(NamedTuple):
@@ -202,7 +199,7 @@ def empty_catalogue(network_id: NetworkId, people: People) -> Catalogue:
     return Catalogue(network_id, people, people.last, {}, frozenset(), {}, {}, {}, {})
 
 
-def _merge(existing: Mapping[_K, Sequence[_T]], additions: Mapping[_K, Sequence[_T]]) -> dict[_K, Sequence[_T]]:
+def _merge[K, T](existing: Mapping[K, Sequence[T]], additions: Mapping[K, Sequence[T]]) -> dict[K, Sequence[T]]:
     """Return a copy of `existing` in which each key's sequence is extended by that in `additions`."""
     return {
         **existing,

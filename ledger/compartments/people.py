@@ -8,7 +8,6 @@ own nodes. It excludes the nodes of joint teams, which other agencies use too.
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from keys.signing import PublicKey
 from ledger.authority.council import ActEntry
@@ -18,9 +17,6 @@ from ledger.entries.causal_past import read
 from protocol.compartment import Grantee
 from protocol.entry import EntryId
 from protocol.sealed_keys import KnownPosition
-
-_Key = TypeVar("_Key")
-_Member = TypeVar("_Member")
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,7 +129,7 @@ def people(authority: Authority, acts: Iterable[ActEntry], forks: Mapping[Public
     )
 
 
-def _freeze_sets(sets: Mapping[_Key, set[_Member]]) -> dict[_Key, frozenset[_Member]]:
+def _freeze_sets[Key, Member](sets: Mapping[Key, set[Member]]) -> dict[Key, frozenset[Member]]:
     return {key: frozenset(members) for key, members in sets.items()}
 
 

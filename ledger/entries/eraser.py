@@ -11,7 +11,7 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from hashlib import sha256
-from typing import Final, NamedTuple, TypeAlias, cast
+from typing import Final, NamedTuple, cast
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
@@ -80,7 +80,7 @@ def text_state(reader: Reader, known: bytes, kind: str, refs: Iterable[bytes]) -
     return "closed" if Closed(reader).hides(known, kind, refs) else "kept"
 
 
-_OwnerLookup: TypeAlias = Callable[[PublicKey], frozenset[str]]  # returns the agencies that own what a key wrote
+type _OwnerLookup = Callable[[PublicKey], frozenset[str]]  # returns the agencies that own what a key wrote
 
 
 def emptied(reader: Reader) -> int:

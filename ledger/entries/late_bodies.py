@@ -19,7 +19,7 @@ LOGS_MAX: Final = 64  # logs in one request
 _BYTES_MAX: Final = 256 * 1024  # of bodies, not counting the last, so that the answer usually fits in one frame
 _GAP_ENTRIES_MAX: Final = 16  # complete entries between two missing bodies that are requested along with them
 
-Span = tuple[PublicKey, int, int]  # log, first, end
+type Span = tuple[PublicKey, int, int]  # log, first, end
 
 
 def wanted(ledger: Ledger, start: int) -> tuple[list[Span], int]:

@@ -2,7 +2,7 @@
 
 from bisect import bisect_left
 from collections.abc import Iterable
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from ledger.hits.papers import Circles, HitMessages
 from protocol.codec import encode
@@ -14,7 +14,6 @@ _ROUND_BYTES: Final = 2048
 _ROUND_BYTES_MAX: Final = 16_384
 _TARGET_BYTES: Final = 32  # added to a round for each kept target
 _FRAME_BYTES: Final = 384  # a round's overhead besides its rows: field names, lengths, and the minimum padding
-_Row = TypeVar("_Row", bound=tuple[object, ...])
 
 
 class OutgoingHitMessage(NamedTuple):
@@ -42,7 +41,7 @@ def round_bytes(kept_count: int) -> int:
     return min(_ROUND_BYTES + _TARGET_BYTES * kept_count, _ROUND_BYTES_MAX)
 
 
-def take_fitting_rows(rows: Iterable[_Row], size_bytes: int) -> list[_Row]:
+def take_fitting_rows[Row: tuple[object, ...]](rows: Iterable[Row], size_bytes: int) -> list[Row]:
     """Return the first rows, as many as fit in a round of this size."""
     free_bytes, fitting_rows = size_bytes - _FRAME_BYTES, []
     for row in rows:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from keys.errors import FormatError
 from keys.signing import PublicKey
@@ -39,7 +39,7 @@ from protocol.hit import (
 from protocol.limits import ASKED_MS, KEPT_MS
 from protocol.question import DeskKey
 
-Circles: TypeAlias = tuple[Grantee, ...]  # the readers of a compartment, ascending
+type Circles = tuple[Grantee, ...]  # the readers of a compartment, ascending
 
 
 class HitMessage(NamedTuple):

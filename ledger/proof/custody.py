@@ -19,7 +19,7 @@ from ledger.search.exhibit_state import ExhibitState, trace_custody
 from protocol.codec import Value
 from protocol.entry import EntryId
 
-Row = dict[str, Value]
+type Row = dict[str, Value]
 _STATED_FIELDS: Final = (*CONDITION_FIELDS, *CLAIM_FIELDS, "to", "for_unit", "reason", "remark")
 _OWN_FIELDS: Final = {
     RESULT: ("substance", "substance_as_written", "used_g", "report_no", "purity_pct"),

@@ -26,7 +26,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 from itertools import pairwise
-from typing import Final, TypeVar
+from typing import Final
 
 from keys.errors import FormatError
 from keys.signing import verify
@@ -57,7 +57,6 @@ REASONS: Final = (
     "path",
 )
 PROVEN, UNPROVEN, REFUSED = "proven", "unproven", "refused"
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -299,7 +298,7 @@ def _check_erasures(proof: Proof, authority: ProofActs, entries: list[Entry]) ->
     return erasures
 
 
-def _parse_body(parse: Callable[[bytes], T], body: bytes | None, label: str) -> T:
+def _parse_body[T](parse: Callable[[bytes], T], body: bytes | None, label: str) -> T:
     """Return `parse(body)`, or refuse the proof with a message that calls the entry `label`."""
     try:
         return parse(body or b"")

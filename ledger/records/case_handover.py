@@ -6,7 +6,7 @@ anything, so two agencies that wrote while they were apart come to the same answ
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from ledger.authority.units import Voices
 from ledger.records.case_words import ANSWERS, CONTINUES, RECALL, REJECT, TAKEOVER, TRANSFER, parse_id
@@ -14,11 +14,11 @@ from ledger.records.document import LINK, Document, Operation
 from ledger.records.workflow import speaks_for
 from protocol.entry import EntryId
 
-TransferState: TypeAlias = Literal["waiting", "taken", "lapsed", "rejected", "recalled", "needless"]
+type TransferState = Literal["waiting", "taken", "lapsed", "rejected", "recalled", "needless"]
 # Returns why the case that an agency has named in a takeover does not stand, such as "retracted"; "" if it stands.
-CauseFinder: TypeAlias = Callable[[EntryId, str], str]
+type CauseFinder = Callable[[EntryId, str], str]
 # Returns the standing cases to which a case was handed on, directly or through others that do not stand.
-SuccessorFinder: TypeAlias = Callable[[EntryId], Sequence[EntryId]]
+type SuccessorFinder = Callable[[EntryId], Sequence[EntryId]]
 _NO_ID: Final = EntryId(b"")
 PASSING_CAUSES: Final = ("retracted", "closed", "erased")  # they undo no handover that the case has made
 

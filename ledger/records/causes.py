@@ -14,7 +14,7 @@
 from collections.abc import Mapping
 from typing import Final, Literal
 
-Status = Literal["stands", "ended", "retracted", "gone"]
+type Status = Literal["stands", "ended", "retracted", "gone"]
 _CAUSE_OF_RELATION: Final = {"cancels": "cancelled", "updates": "replaced"}
 ENDING_RELATIONS: Final = tuple(_CAUSE_OF_RELATION)  # of the links by which an alert ends an earlier one
 _STATUS_OF_CAUSE: Final[Mapping[str, Status]] = {

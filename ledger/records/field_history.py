@@ -32,7 +32,7 @@ class FieldStep(NamedTuple):
         return self.seq > last_seen(other.author, other.seq, other.saw, self.author)
 
 
-StepReader = Callable[[EntryId], FieldStep | None]  # returns None for a step that is missing or does not count
+type StepReader = Callable[[EntryId], FieldStep | None]  # returns None for a step that is missing or does not count
 
 
 class Ancestry(NamedTuple):

@@ -23,8 +23,8 @@ _NEVER_SPLIT: Final = frozenset({"position", "point"})  # half of one and half o
 _NEVER_EMPTY: Final = frozenset({ITEMS, "names", "to", "recipients"})
 _REPEAT: Final = EntryId(b"")  # the "step" that removes a copy of an element which only the merge would produce
 
-_Versions = dict[EntryId, bytes | None]  # an element's encoded value by the step that wrote it; None is a removal
-_ListState = dict[ElementId, _Versions]  # in the order of the list
+type _Versions = dict[EntryId, bytes | None]  # an element's encoded value by the step that wrote it; None is a removal
+type _ListState = dict[ElementId, _Versions]  # in the order of the list
 
 
 class _CannotMergeError(Exception):

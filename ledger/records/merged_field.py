@@ -15,7 +15,9 @@ from protocol.limits import BODY_BYTES_MAX
 ITEMS: Final = "items"
 ITEM_WORDS: Final = "items_as_written"  # the words in which each of the `items` was typed, at the same position
 
-ElementPath = tuple[str | int, ...]  # the keys that lead to an element, followed by its position if it is in a list
+type ElementPath = tuple[
+    str | int, ...
+]  # the keys that lead to an element, followed by its position if it is in a list
 
 
 class Option(NamedTuple):
@@ -38,7 +40,7 @@ class Element(NamedTuple):
     options: tuple[Option, ...]
 
 
-Chooser = Callable[[str, tuple[Option, ...]], Option]  # given the name and options of an element in conflict
+type Chooser = Callable[[str, tuple[Option, ...]], Option]  # given the name and options of an element in conflict
 
 
 def choose_number(index: int) -> Chooser:

@@ -7,7 +7,7 @@ the step's `refs`, its `saw` and its own log (SPEC.md 10.1). Where those say not
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from ledger.records.amendments import CONTENT_FIELDS, RESPONSE_STEPS
 from ledger.records.document import Document, Operation, changes, fold
@@ -16,11 +16,11 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 
 # Whether some of these fields name what is asked about. They are the sides of one version of a record, or one step's.
-NameTest: TypeAlias = Callable[[Sequence[Mapping[str, Value]]], bool]
+type NameTest = Callable[[Sequence[Mapping[str, Value]]], bool]
 
 # "known": the writer saw it. "before": certainly not. "removed": the text that they saw had lost it again.
 # Without evidence there is only the date: "dated_before" the first entry that brought it, or else "not_shown".
-Acquaintance: TypeAlias = Literal["known", "not_shown", "removed", "dated_before", "before"]
+type Acquaintance = Literal["known", "not_shown", "removed", "dated_before", "before"]
 _MEMBER_FIELDS: Final = ("tags", "links")  # of a new record; its document keeps them apart from the fields
 
 

@@ -14,7 +14,7 @@ from protocol.codec import Value
 
 # An element's encoding when it was added, and a number that tells equal elements apart. Two officers who add the same
 # element therefore give it the same id.
-ElementId = tuple[bytes, int]
+type ElementId = tuple[bytes, int]
 START: ElementId = (b"", 0)  # stands for the beginning of a list
 _AMOUNT: Final = re.compile(r"[0-9]{1,30}(\.[0-9]{1,30})?")
 _SMALLEST_UNITS: Final = {"kg": ("mg", 1_000_000), "g": ("mg", 1000), "l": ("ml", 1000)}

@@ -5,7 +5,7 @@ nobody decided that. So the agency is asked.
 """
 
 from collections.abc import Sequence
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS
@@ -17,7 +17,7 @@ from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_ends import list_ends
 from protocol.body import last_seen, parse_step
 
-CrossedChange: TypeAlias = Literal["update", "correction", "retraction", "conflict"]
+type CrossedChange = Literal["update", "correction", "retraction", "conflict"]
 
 _DECISIVE_FIELDS: Final = (*CONTENT_FIELDS["alert"], "to")
 

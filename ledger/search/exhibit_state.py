@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from ledger.records.conditions import ConditionComparison, ConditionHistory, CorrectedCondition, came_before
 from ledger.records.custody_alarms import CHANGED, find_alarms, is_alarming
@@ -23,8 +22,6 @@ from ledger.records.holder_statements import CustodyChain, HolderStatement, plac
 from ledger.records.missing_steps import list_missing_ids, list_stray_answers
 from ledger.search.operations import step_operations
 from protocol.entry import EntryId
-
-_Row = TypeVar("_Row")
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +86,7 @@ class ExhibitState:
             yield from (*before.get(give.id, ()), give, *handover.answers, *after.get(give.id, ()))
         yield from before.get(None, ())
 
-    def reorder(self, rows: Sequence[_Row], get_id: Callable[[_Row], str]) -> list[_Row]:
+    def reorder[Row](self, rows: Sequence[Row], get_id: Callable[[Row], str]) -> list[Row]:
         """Return rows of the exhibit's steps with those of `list_steps` in that order. The others stay in place."""
         by_id = {get_id(row): row for row in rows}
         ids = [step.id.hex() for step in self.list_steps() if step.id.hex() in by_id]

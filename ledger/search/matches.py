@@ -20,7 +20,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
-DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
+type DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
 
 class NameVerdict(NamedTuple):

@@ -10,7 +10,7 @@ from ledger.records.handling import document_mark
 from ledger.search.index import Index, SeizureReport
 from ledger.search.likeness import SAME_EVENT
 
-_Pair = tuple[bytes, bytes]
+type _Pair = tuple[bytes, bytes]
 
 
 class SeizureGroups(NamedTuple):

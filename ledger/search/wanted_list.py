@@ -22,7 +22,7 @@ from dataclasses import replace
 from functools import cache, cached_property
 from itertools import takewhile
 from string import ascii_lowercase
-from typing import Final, Literal, NamedTuple, TypeAlias, cast, get_args
+from typing import Final, Literal, NamedTuple, cast, get_args
 
 from keys.patterns import LazyPattern
 from ledger.records.lookalikes import compact_number
@@ -76,7 +76,7 @@ from ledger.search.wanted_net import list_runs
 from protocol.field_meanings import FieldText, texts_holding
 
 # Why something is only possibly wanted. Programs get these words (docs/api.md).
-WantedDoubt: TypeAlias = Literal[Doubt, "text", "similar", "country", "characters", "marked"]
+type WantedDoubt = Literal[Doubt, "text", "similar", "country", "characters", "marked"]
 
 _MAY_HAVE_NUMBER: Final = LazyPattern(r"(?<![\d.])(?!(?:19|20)\d\d(?!\d))\d{3}|CMD")  # three digits that begin no year
 _MAY_HAVE_LONG_NUMBER: Final = LazyPattern(r"\d(?:\W{0,2}\d){6}|[A-Za-z]\d{5}")  # a phone, a passport or a VIN
@@ -114,7 +114,7 @@ class Sought(NamedTuple):
         """Undo `pack`, apart from the doubt. Any other text gives something that matches nothing."""
         kind, _space, rest = packed[:_PACKED_CHARS_MAX].partition(" ")
         born, _space, value = rest.partition(" ")
-        if kind in get_args(NumberKind):
+        if kind in get_args(NumberKind.__value__):
             return cls(cast("NumberKind", kind), compact_number(value) or "0")
         if kind == "runs":
             return cls("runs", " ".join(word for word in value.split() if word.isascii() and word[1:].isalnum()))

@@ -11,7 +11,7 @@ from protocol.limits import QUERIES_MAX, SEQ_MAX
 LIMIT_MAX: Final = 1000
 MATCHES_MAX: Final = 100_000  # of one search; such an answer takes about 100 MB
 
-Request = Mapping[str, Value]  # as it comes from the socket, unchecked
+type Request = Mapping[str, Value]  # as it comes from the socket, unchecked
 
 
 def read_required_text(raw: Value, name: str) -> str:
@@ -46,14 +46,14 @@ def _read_limit(raw: Value, _name: str, limit_max: int = LIMIT_MAX) -> int:
 
 
 # Types for the arguments of request classes. Each names the function that `NodeRequest.parse` reads it with.
-RequiredText = Annotated[str, read_required_text]
-AnyText = Annotated[str, lambda raw, _name: str(raw or "")]  # any other value is converted to text
-SoughtText = Annotated[str, _read_sought_text]  # any text within the limits of a query
-Queries = Annotated[Sequence[str], _read_queries]
-WholeNumber = Annotated[int, _read_whole_number]
-RowLimit = Annotated[int, _read_limit]  # from 1 to LIMIT_MAX
-MatchLimit = Annotated[int, lambda raw, name: _read_limit(raw, name, MATCHES_MAX)]
-Truthy = Annotated[bool, lambda raw, _name: bool(raw)]  # any value but an empty one or 0 means True
+type RequiredText = Annotated[str, read_required_text]
+type AnyText = Annotated[str, lambda raw, _name: str(raw or "")]  # any other value is converted to text
+type SoughtText = Annotated[str, _read_sought_text]  # any text within the limits of a query
+type Queries = Annotated[Sequence[str], _read_queries]
+type WholeNumber = Annotated[int, _read_whole_number]
+type RowLimit = Annotated[int, _read_limit]  # from 1 to LIMIT_MAX
+type MatchLimit = Annotated[int, lambda raw, name: _read_limit(raw, name, MATCHES_MAX)]
+type Truthy = Annotated[bool, lambda raw, _name: bool(raw)]  # any value but an empty one or 0 means True
 
 
 def ids_in(request: Request, name: str) -> list[bytes]:

@@ -1,7 +1,7 @@
 """Reads from the row of an alert what it puts on the wanted list (`ledger/search/wanted_list.py`)."""
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from ledger.records.field_values import names
 from ledger.search.wanted_list import WantedAlert, WantedList
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from node.api.calls.search import SearchMatch
     from node.api.calls.states import StateRow
 
-AlertState: TypeAlias = "StateRow | SearchMatch"
+type AlertState = StateRow | SearchMatch
 
 
 def build_wanted_list(alerts: Iterable[AlertState], *, with_ended: bool = False) -> WantedList:

@@ -6,7 +6,7 @@ Every command imports this package, so the request classes are loaded only when 
 from __future__ import annotations
 
 from time import sleep
-from typing import TYPE_CHECKING, Final, TypeVar, overload
+from typing import TYPE_CHECKING, Final, overload
 
 from keys.errors import BusyError, IndexBehindError
 from keys.translatable import translatable
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from node.client.connection import Node
 
 _POLL_S: Final = 0.25
-_Answer = TypeVar("_Answer", "Page", "Wanted | Unchanged")
 
 
 def status(node: Node) -> StatusAnswer:
@@ -64,9 +63,9 @@ def wanted(node: Node, since: str = "", *, why: str = "", wait_s: float = 0) -> 
     return answer if "targets" in answer else None
 
 
-def _wait(
-    node: Node, ask: Callable[[str], _Answer], cursor: str, wait_s: float, has_news: Callable[[_Answer], bool]
-) -> _Answer:
+def _wait[Answer: ("Page", "Wanted | Unchanged")](
+    node: Node, ask: Callable[[str], Answer], cursor: str, wait_s: float, has_news: Callable[[Answer], bool]
+) -> Answer:
     """Ask until there is news or the time is up. Meanwhile the node may restart, or build its index again."""
     deadline_ns = mono_ns() + wait_s * 10**9
     while True:

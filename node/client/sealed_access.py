@@ -58,7 +58,7 @@ from protocol.entry import Entry, EntryId, NetworkId, open_header, signed_bytes
 from protocol.limits import ITEMS_MAX, SEQ_MAX
 from protocol.sealed_keys import KnownPosition
 
-_RawRow = tuple[int, bool, Entry]  # the arrival, whether the node disputes it, and the entry
+type _RawRow = tuple[int, bool, Entry]  # the arrival, whether the node disputes it, and the entry
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 lazy from concurrent.futures import ThreadPoolExecutor
 
 from keys.entropy import system_entropy
@@ -35,7 +35,7 @@ from protocol.frame import Draft, Run, dated, sign_run
 _TYPED_KINDS: Final = ("record", "step", "sealed")  # these are doubled if a command is repeated
 _ANY_KIND: Final = ""  # no rank is barred from it; the node checks the real kinds when the rows are submitted
 # Called with each batch of drafts and their ids. If it raises, that batch is discarded.
-BeforeSubmit: TypeAlias = Callable[[Node, Sequence[Draft], Sequence[EntryId]], None]
+type BeforeSubmit = Callable[[Node, Sequence[Draft], Sequence[EntryId]], None]
 
 
 def write(

@@ -15,7 +15,7 @@ from math import cos, pi, radians
 from pathlib import Path
 from typing import Final, TypedDict
 
-Point = tuple[float, float]  # longitude and latitude, in degrees
+type Point = tuple[float, float]  # longitude and latitude, in degrees
 
 _DEGREE_KM: Final = 111  # of latitude
 

@@ -40,7 +40,7 @@ from node.text.labels import (
 from node.text.uncounted import reason_text
 from protocol.limits import TIME_MS_MAX
 
-_Row = Mapping[str, Any]
+type _Row = Mapping[str, Any]
 CUSTODY_TITLE: Final = noted("Chain of custody")
 CUSTODY_APART_TITLE: Final = noted("Further steps in the chain of custody: signed, but not attested")
 CUSTODY_LIMIT: Final = noted(

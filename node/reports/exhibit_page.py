@@ -18,7 +18,7 @@ from node.reports.proof_answers import render_sentence
 from node.reports.signers import Translate
 from node.text.labels import value_text
 
-_View = Mapping[str, Any]
+type _View = Mapping[str, Any]
 EXHIBIT_STYLE: Final = """
 h3 { font-size: 1.05rem; margin: 1rem 0 .35rem; break-after: avoid; }
 h1 + p, h3 ~ p, table.chain p, ol.alarms p { margin: 0 0 .2rem; } ol.alarms { margin: 0; padding-left: 1.6rem; }

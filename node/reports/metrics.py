@@ -14,7 +14,7 @@ from node.api.calls.status import StatusAnswer
 
 _LABEL_ESCAPES: Final = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n"})
 _KEY_DIGITS: Final = 12
-_Sample = tuple[Mapping[str, str], float | None]
+type _Sample = tuple[Mapping[str, str], float | None]
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,7 +16,7 @@ from node.text.labels import step_label, value_text
 from node.text.uncounted import reason_text
 from protocol import list_limits
 
-_View = Mapping[str, Any]
+type _View = Mapping[str, Any]
 BY_BOTH: Final = noted("Confirmed by verify_proof.py and by hamkor verify")
 BY_HAMKOR: Final = noted("Worked out from the signed steps: confirmed by hamkor verify, but not by verify_proof.py")
 BY_NEITHER: Final = noted("Stated by the maker of this page: no part of the proof's data, and checked by no program")

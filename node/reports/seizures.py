@@ -40,7 +40,7 @@ _FILL: Final = "#d9975b"
 _DIGITS_MAX: Final = 15  # of a mass in grams: more is not plausible, and would fill the page with zeros
 _UNIT_CHARS_MAX: Final = 32
 _UNITS: Final = (noted("tablet"), noted("plant"), noted("package"), noted("ml"), noted("l"))  # units without a mass
-Translate = Callable[[str], str]
+type Translate = Callable[[str], str]
 
 
 def render_report(report: ReportContent, translate: Translate, lang: str) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
-Translate = Callable[[str], str]
+type Translate = Callable[[str], str]
 SHORT_ID_CHARS: Final = 12  # where the full id is not needed
 
 

@@ -11,7 +11,7 @@ from node.requests.sealed.merge import merge_answer, question
 from protocol.codec import Value
 from protocol.limits import SEQ_MAX
 
-SendItems = Callable[[Sequence[Value]], Awaitable[None]]
+type SendItems = Callable[[Sequence[Value]], Awaitable[None]]
 
 
 class Backend(Protocol):

@@ -2,7 +2,7 @@
 
 import select
 from collections.abc import Iterable
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class HasDescriptor(Protocol):
@@ -12,10 +12,7 @@ class HasDescriptor(Protocol):
         """Return the descriptor."""
 
 
-_Source = TypeVar("_Source", bound=int | HasDescriptor)
-
-
-def wait_readable(sources: Iterable[_Source], wait_s: float | None = None) -> list[_Source]:
+def wait_readable[Source: int | HasDescriptor](sources: Iterable[Source], wait_s: float | None = None) -> list[Source]:
     """Return the sources on which a read would not block: input, its end or an error has come.
 
     Returns an empty list after `wait_s`. With None it waits without a limit.

@@ -2,13 +2,10 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Generic, TypedDict, TypeVar
+from typing import TypedDict
 
 from node.text.i18n import _
 from node.text.notices import Notice
-
-Row_co = TypeVar("Row_co", covariant=True)
-_Row = TypeVar("_Row")
 
 
 class JsonCut(TypedDict):
@@ -20,10 +17,10 @@ class JsonCut(TypedDict):
 
 
 @dataclass(frozen=True)
-class CutList(Generic[Row_co]):
+class CutList[Row]:
     """The rows to show, and how many there are in all. Nothing may be counted or checked in `rows`."""
 
-    rows: Sequence[Row_co]
+    rows: Sequence[Row]
     total: int
     more: str = ""  # the option or command that lists the rest; the page has a link instead
 
@@ -50,12 +47,12 @@ class CutList(Generic[Row_co]):
         return {"cut": JsonCut(shown=len(self.rows), total=self.total, more=self.more)} if self.is_cut else {}
 
 
-def cut_list(rows: Sequence[_Row], rows_max: int | None, more: str = "", *, unlisted: int = 0) -> CutList[_Row]:
+def cut_list[Row](rows: Sequence[Row], rows_max: int | None, more: str = "", *, unlisted: int = 0) -> CutList[Row]:
     """Return the first rows, or all if `rows_max` is None. The node has counted `unlisted` further ones."""
     return CutList(rows[:rows_max], len(rows) + unlisted, more)
 
 
-def cut_by_option(rows: Sequence[_Row], total: int, limit_max: int | None = None) -> CutList[_Row]:
+def cut_by_option[Row](rows: Sequence[Row], total: int, limit_max: int | None = None) -> CutList[Row]:
     """Return the rows of a command whose --limit, which may be at most `limit_max`, lists the rest."""
     limit = min(total, limit_max or total)
     return CutList(rows, total, f"--limit {limit}" if limit > len(rows) else "")

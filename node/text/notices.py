@@ -9,7 +9,7 @@ from node.system.suggested_commands import for_this_node
 from node.text.i18n import translate
 
 # What a program can act on without reading the sentence. docs/api.md says what each means.
-NoticeKind = Literal[
+type NoticeKind = Literal[
     "", "wanted", "known", "second_report", "same_person", "other_name", "proposal", "overlap", "invalid_field",
     "possibly_wanted", "alike", "differs", "custody", "linked", "empty", "lowered_mark", "cannot_read",
     "not_in_force", "still_open", "taken_over", "no_officer", "not_compared", "target", "text_left_out",

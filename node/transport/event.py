@@ -1,7 +1,6 @@
 """The events that a transport reports, and its limits on peers and on unauthenticated connections."""
 
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 from keys.errors import RemoteError
 from keys.signing import PublicKey
@@ -59,7 +58,7 @@ class Refused:
     host: str = field(default="", compare=False)  # where it came from; empty if we dialled
 
 
-Event: TypeAlias = Up | Got | Down | Refused
+type Event = Up | Got | Down | Refused
 
 
 class DialError(RemoteError):

@@ -21,7 +21,7 @@ from protocol.frame import Draft
 from sim.actors.writers import Writers
 from sim.machines.stage import Machine, Stage
 
-Amounts = dict[str, int | None]  # by drug; None means that the item is removed
+type Amounts = dict[str, int | None]  # by drug; None means that the item is removed
 
 
 class ListEditors:

@@ -7,7 +7,7 @@ signer keeps a high-water mark as a real one does (`keys/mark.py`), apart from t
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from keys.errors import MarkError
 from keys.mark import Mark
@@ -23,8 +23,8 @@ from sim.machines.stage import MINUTE, SECOND, Acknowledged, Machine, Stage
 NOWHERE: Final = Path("/nonexistent/mark")  # marks are kept in memory
 ALL: Final = AGENCIES + GUESTS
 
-Spaced: TypeAlias = tuple[str, bytes, Sequence[EntryId], bytes | None]  # a draft with its `space`
-Drafts: TypeAlias = Sequence[Draft] | Sequence[Spaced]
+type Spaced = tuple[str, bytes, Sequence[EntryId], bytes | None]  # a draft with its `space`
+type Drafts = Sequence[Draft] | Sequence[Spaced]
 
 
 class MemoryMark(Mark):

@@ -5,7 +5,7 @@ ever signed, even void and lost ones.
 """
 
 from collections.abc import Collection, Iterable, Mapping
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.signing import PublicKey, SigningKey
 from ledger.audit.authority import AuditedStanding
@@ -33,7 +33,7 @@ ROUNDS: Final = 12  # rounds of key repair, after which nobody may have anything
 _AFTER: Final = 2**64  # greater than the seq of any real entry of a world
 
 
-Described: TypeAlias = Certify | Standing | AuditedStanding  # a certificate, or the standing that it gave
+type Described = Certify | Standing | AuditedStanding  # a certificate, or the standing that it gave
 
 
 def is_(who: Described, reader: Grantee, agency: str) -> bool:

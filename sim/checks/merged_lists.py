@@ -14,7 +14,7 @@ from sim.actors.writers import Written
 from sim.checks.model import Found
 from sim.machines.stage import Machine
 
-_Options = dict[str, set[int | None]]  # the amounts that stand for each drug; None is a removal
+type _Options = dict[str, set[int | None]]  # the amounts that stand for each drug; None is a removal
 
 
 def wrong_merges(

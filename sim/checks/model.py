@@ -13,7 +13,7 @@ proves nothing and counts nowhere.
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.signing import PublicKey
 from ledger.audit.authority import HeldAct, Judgement, judge
@@ -22,7 +22,7 @@ from protocol.entry import EntryId, entry_id
 from sim.actors.writers import Written
 from sim.machines.stage import Machine
 
-_Logs: TypeAlias = dict[PublicKey, dict[EntryId, Written]]
+type _Logs = dict[PublicKey, dict[EntryId, Written]]
 _NOTHING: Final[Mapping[PublicKey, EntryId]] = {}
 
 

@@ -16,7 +16,6 @@ from multiprocessing import get_context
 from multiprocessing.synchronize import Barrier
 from pathlib import Path
 from statistics import median
-from typing import TypeAlias
 
 from nacl.bindings import crypto_sign_open
 
@@ -33,7 +32,7 @@ from protocol.message import Frame
 from tests.bench.table import Row, Table
 from tests.support.cluster import Cluster
 
-Signed: TypeAlias = tuple[bytes, bytes, bytes]  # key, message, signature
+type Signed = tuple[bytes, bytes, bytes]  # key, message, signature
 
 
 def auditing(table: Table, folder: Path, count: int, turns: int = 5) -> None:

@@ -18,7 +18,7 @@ def list_all_fields():
 
 
 def test_every_field_of_every_type_and_step_declares_a_known_kind():
-    assert {field.kind for field in list_all_fields()} == set(get_args(FieldKind))
+    assert {field.kind for field in list_all_fields()} == set(get_args(FieldKind.__value__))
 
 
 @pytest.mark.parametrize(

@@ -153,7 +153,7 @@ def test_garbage_is_refused_with_a_format_error(raw: bytes) -> None:
 
 SCALARS = st.none() | st.booleans() | st.integers(-(2**63), 2**64 - 1) | st.text("ab", max_size=4) | HASHES
 SHAPES = st.recursive(SCALARS, lambda inner: st.lists(inner, max_size=4), max_leaves=12)
-NAMES = st.sampled_from([kind.__name__.lower() for kind in Message.__args__])
+NAMES = st.sampled_from([kind.__name__.lower() for kind in Message.__value__.__args__])
 
 
 @given(NAMES, st.lists(SHAPES, max_size=4))
@@ -178,7 +178,7 @@ def test_a_damaged_message_is_refused_or_says_something_else(message: Message, d
 
 
 def test_every_message_is_tried_here() -> None:
-    assert len(Message.__args__) == 20
+    assert len(Message.__value__.__args__) == 20
 
 
 def test_sizes_are_met_exactly() -> None:

@@ -3,11 +3,11 @@
 import pkgutil
 from collections.abc import Iterator
 from importlib import import_module
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Any, Literal, Union, get_args, get_origin, get_type_hints, is_typeddict
 
 import node.api.calls
-from node.api.request import NodeRequest, StreamRequest
+from node.api.request import NodeRequest, StreamRequest, without_alias
 
 
 def declared_classes() -> list[Any]:
@@ -36,12 +36,13 @@ def type_errors(value: object, expected: Any, path: str = "answer", seen: set[An
     Every TypedDict that a part of the value was checked against is added to `seen`.
     """
     seen = set() if seen is None else seen
+    expected = without_alias(expected)
     origin = get_origin(expected)
     if expected is Any:
         return []
     if origin is Literal:
         return [] if value in get_args(expected) else [f"{path}: {value!r} is none of {get_args(expected)}"]
-    if origin in (Union, UnionType):
+    if origin is Union:
         attempts = []
         for member in get_args(expected):
             seen_in_member: set[Any] = set()

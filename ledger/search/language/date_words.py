@@ -6,7 +6,7 @@ This file knows the phrases. `moments.py` knows the calendar. All words here are
 import re
 from datetime import timedelta
 from functools import cache
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from keys.patterns import LazyPattern
 from ledger.search.language.folding import fold, words_of
@@ -110,7 +110,7 @@ _DAYS_BESIDE_CLOCK: Final = _DAYS | {  # without an hour, 2.5 is an amount, and 
     "slashes, month first": r"(?P<month>\d{1,2})[/-](?P<day>\d{1,2})[/-](?P<year>\d{4})",  # 3/14/2026
 }
 _CHARS_MAX: Final = 120
-_Clock: TypeAlias = tuple[int, int]
+type _Clock = tuple[int, int]
 
 
 class DateParts(NamedTuple):

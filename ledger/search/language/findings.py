@@ -1,12 +1,12 @@
 """Reads the words by which a laboratory says that it has found no drug, or confirms one."""
 
 import re
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from ledger.search.language.folding import fold, words_of
 from ledger.search.language.word_lists import WordPattern, is_listed
 
-Finding: TypeAlias = Literal["named", "none", "unclear"]
+type Finding = Literal["named", "none", "unclear"]
 
 _OTHER_DENIAL: Final = WordPattern(r"\w{3,}ma(?:di|gan|ydi)|@finding.unclear")  # "tekshirilmadi", «неустановлено»
 CATHINONES: Final = ("alpha_pvp", "mephedrone", "mdpv")  # those that are seized under a name of their own

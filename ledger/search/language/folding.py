@@ -7,7 +7,7 @@ from the other alphabet is read as what it looks like: «Саидов» may begi
 
 import re
 from collections.abc import Callable
-from typing import Final, Generic, TypeVar
+from typing import Final
 from unicodedata import normalize
 
 from keys.patterns import LETTER_RUN, LazyPattern
@@ -63,19 +63,15 @@ _COARSE: Final = str.maketrans({"x": "h", "q": "k", "w": "v", "o": "a", "y": "i"
 _DOUBLED: Final = LazyPattern(r"(.)\1+", re.DOTALL)
 
 
-_Word = TypeVar("_Word", bound=str | bytes)
-_Result = TypeVar("_Result")
-
-
-class Remembered(dict[_Word, _Result], Generic[_Word, _Result]):
+class Remembered[Word: str | bytes, Result](dict[Word, Result]):
     """A cache of the results of `find` for short words. It is emptied when it reaches `most`."""
 
-    def __init__(self, find: Callable[[_Word], _Result], most: int) -> None:
+    def __init__(self, find: Callable[[Word], Result], most: int) -> None:
         super().__init__()
         self._compute = find
         self._size_max = most
 
-    def __missing__(self, word: _Word) -> _Result:
+    def __missing__(self, word: Word) -> Result:
         result = self._compute(word)
         if len(word) <= REMEMBERED_MAX:
             if len(self) >= self._size_max:

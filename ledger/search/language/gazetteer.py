@@ -74,7 +74,7 @@ def _normalise_word(word: str) -> str:
     return _KINDS.get(word, word)
 
 
-_Names = dict[str, dict[tuple[str | None, ...], tuple[str, ...]]]  # no name has None in it; a text's forms may
+type _Names = dict[str, dict[tuple[str | None, ...], tuple[str, ...]]]  # no name has None in it; a text's forms may
 
 
 @cache

@@ -3,11 +3,11 @@
 import re
 from collections.abc import Sequence
 from itertools import groupby
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from keys.patterns import LazyPattern
 
-LabelKind: TypeAlias = Literal["phone", "plate", "number", "person", ""]
+type LabelKind = Literal["phone", "plate", "number", "person", ""]
 
 _LABELS: Final[dict[str, str]] = {  # the name of each is a `LabelKind`, or "any" if it does not say what follows
     "phone": r"тел(?:ефон[аи]?)?|моб(?:ильный)?|сот(?:овый)?|tel(?:efoni?|ephone)?|phone|mob(?:ile?)?|cell|msisdn"

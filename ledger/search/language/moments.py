@@ -8,7 +8,7 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 from datetime import date, datetime, timedelta
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 from keys.errors import UsageError
 from keys.patterns import LazyPattern
@@ -32,7 +32,7 @@ _MOMENT: Final = LazyPattern(
     re.IGNORECASE,
 )
 _USUAL: Final = LazyPattern(r"(\d\d)\.(\d\d)\.(\d{4})(?: ((?:[01]\d|2[0-3]):[0-5]\d))?", re.ASCII)
-Tense: TypeAlias = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
+type Tense = Literal["past", "nearest", "future"]  # How to complete a time whose day or year is left out.
 _SECOND: Final = LazyPattern(r":\d\d:\d\d")
 _NEW_YEAR_SLACK: Final = timedelta(days=31)  # a corrected date may cross the new year if it moves no further
 _NAMED_DAY_SLACK: Final = timedelta(days=1)  # after midnight, people mistake the date

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import date, timedelta
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.errors import UsageError
 from ledger.search.language.date_words import date_parts
@@ -21,7 +21,7 @@ from ledger.search.language.word_kinds import count_of
 from ledger.search.language.word_lists import WordPattern, expand, is_listed, meaning_of
 from protocol.zone import local
 
-Days: TypeAlias = tuple[date, date]  # the first day and the last day
+type Days = tuple[date, date]  # the first day and the last day
 
 _UNITS: Final = ("day", "week", "month", "quarter", "half", "year")
 _UNIT: Final = "(?:" + "|".join(f"(?P<{name}>@period_unit.{name})" for name in _UNITS) + r")\.?"  # «кв.»

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from keys.patterns import LazyPattern
 from ledger.records.lookalikes import LOOKALIKES, compact_number
@@ -27,8 +27,8 @@ from ledger.search.language.plate_numbers import move_region, read_plate, read_w
 from ledger.search.language.selectors import numbers, phones, plate_key, plates
 from ledger.search.language.unknown_plates import SHORT_MAKES, find_unknown_plates, is_model
 
-NumberKind: TypeAlias = Literal["plate", "phone", "number"]
-TargetKind: TypeAlias = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
+type NumberKind = Literal["plate", "phone", "number"]
+type TargetKind = Literal["plate", "phone", "name", "other"]  # programs get these words (docs/api.md)
 
 _CLAUSE_END: Final = LazyPattern(r"[,;()]")
 _BETWEEN_NUMBERS: Final = LazyPattern(r"[/\\,;&]| (?:и|va|and|\+) | [-–—] (?=\d* ?[A-Z]{1,3}[ \d])")

@@ -13,7 +13,7 @@ refused, a person may confirm the value, if the record can keep its words and th
 """
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Final, Generic, Literal, NamedTuple, TypeAlias, TypeVar
+from typing import Final, Literal, NamedTuple
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -21,11 +21,10 @@ from ledger.search.language.folding import fold
 from ledger.search.language.uzbek_letters import restore_uzbek_letters
 from ledger.search.language.word_lists import WordPattern, is_listed, meaning_of
 
-ValueKind: TypeAlias = Literal[
+type ValueKind = Literal[
     "amount", "item", "date", "period", "phone", "drug", "remark", "header", "amount header", "names", "question"
 ]
-WordVerdict: TypeAlias = Literal["ignore", "keep", "ask", "refuse"]
-_Value = TypeVar("_Value")
+type WordVerdict = Literal["ignore", "keep", "ask", "refuse"]
 
 _BESIDE_DRUG: Final = (
     "drug_word", "mass_label", "colour", "consistency", "container", "material", "packed", "with.before", "in",
@@ -65,10 +64,10 @@ _UNUSED_RUN_MAX: Final = 3
 _STEM_LETTERS_MIN: Final = 3
 
 
-class WordReading(NamedTuple, Generic[_Value]):
+class WordReading[Value](NamedTuple):
     """A value, and the words of its text that played no part in it, as they were written."""
 
-    value: _Value
+    value: Value
     unused: tuple[str, ...] = ()
 
 
@@ -90,7 +89,7 @@ def judge(unused: Iterable[str], kind: ValueKind) -> WordVerdict:
     return "ask" if verdict == "keep" and any(map(changes_meaning, words)) else verdict
 
 
-def accept_reading(reading: WordReading[_Value], kind: ValueKind, text: str) -> _Value:
+def accept_reading[Value](reading: WordReading[Value], kind: ValueKind, text: str) -> Value:
     """Return the value that was read from `text`. Raises UnusedWordsError unless all unused words are empty."""
     if words := meaningful_words(reading.unused, kind):
         error = UnusedWordsError(
@@ -155,7 +154,7 @@ def multiplier_of(word: str) -> int:
     return int(meaning_of(_bare(word), "multiplier") or 1)
 
 
-def read_among_words(text: str, read: Callable[[str], _Value]) -> WordReading[_Value]:
+def read_among_words[Value](text: str, read: Callable[[str], Value]) -> WordReading[Value]:
     """Read a text with a function that accepts only a whole value, leaving out as few words as that takes.
 
     The value is false if no words can be left out so. Words with digits never are.

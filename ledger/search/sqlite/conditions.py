@@ -5,7 +5,7 @@ import sqlite3
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import cos, isqrt, radians
-from typing import Final, TypeAlias
+from typing import Final
 
 from ledger.records.case_words import HANDED_OVER
 from ledger.records.workflow import distance_m
@@ -15,7 +15,7 @@ from ledger.search.sqlite.current_words import HIDDEN_ENTRIES, IS_STEP_CURRENT
 from ledger.search.sqlite.docs_table import docs_of_entries
 from ledger.search.sqlite.work_rows import IS_SUPERSEDED
 
-Condition: TypeAlias = tuple[str, list[object]]  # an SQL condition and its parameters
+type Condition = tuple[str, list[object]]  # an SQL condition and its parameters
 _MATCHED: Final = (  # a record, if its present fields or one of its remarks match
     "d.arrival IN (SELECT rowid FROM words WHERE words MATCH ? AND rowid NOT IN (SELECT doc FROM rewritten)"  # noqa: S608
     " UNION ALL SELECT rowid FROM current_words WHERE current_words MATCH ?"

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from shutil import disk_usage
-from typing import Final, TypeAlias
+from typing import Final
 from urllib.parse import quote
 from weakref import finalize
 
@@ -14,12 +14,12 @@ from keys.errors import IndexDamagedError, LocalError, StorageError
 from ledger.search.sqlite.process import is_own_process
 
 _DAMAGED: Final = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_CORRUPT_VTAB})
-Connection: TypeAlias = sqlite3.Connection  # so that other modules need not know which database this is
+type Connection = sqlite3.Connection  # so that other modules need not know which database this is
 _SQLITE_MIN: Final = (3, 37)  # the first with STRICT tables
 _FREE_BYTES_MIN: Final = 64 * 1024  # with less free disk space, SQLite fails in various ways
 _IDLE_MAX: Final = 4  # connections kept open: each holds up to 2 MB of the file
 _LOG_BYTES_MAX: Final = 8 * 1024 * 1024  # that the write-ahead log keeps once it is copied into the file
-_File: TypeAlias = tuple[int, int] | None
+type _File = tuple[int, int] | None
 # Garbage collection must not close a connection before the unfinished query that has borrowed it.
 _BORROWED: Final[set[sqlite3.Connection]] = set()
 

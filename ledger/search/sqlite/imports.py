@@ -26,7 +26,7 @@ _ENTRIES: Final = (
     " WHERE d.counts AND a.agency = ?"
 )
 
-ImportRow = tuple[int, str, str, int | None, int | None]
+type ImportRow = tuple[int, str, str, int | None, int | None]
 
 
 class EditionPart(NamedTuple):

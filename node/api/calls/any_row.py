@@ -11,6 +11,6 @@ from node.api.calls.rows import Authored, RecordRow, SealedAccess
 from node.api.calls.search import SearchMatch
 from node.api.calls.writing import UnsentEntryRow
 
-AnyRecordRow = RecordRow | SearchMatch | NewsRow
-AnyTypedRow = RecordRow | ConflictRow | UnsentEntryRow  # it names the type of a record or the kind of an entry
-AnyAuthoredRow = Authored | SealedAccess | VoidAnswer  # in the last two, the author may be unknown
+type AnyRecordRow = RecordRow | SearchMatch | NewsRow
+type AnyTypedRow = RecordRow | ConflictRow | UnsentEntryRow  # it names the type of a record or the kind of an entry
+type AnyAuthoredRow = Authored | SealedAccess | VoidAnswer  # in the last two, the author may be unknown

@@ -8,7 +8,7 @@ from node.api.calls.rows import Author, EntryView, SealedCoverage
 from node.api.request import NodeRequest, StreamRequest
 from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec, SealedScope
 
-_KeyName = Annotated[str, lambda raw, name: read_required_text(raw, name) if raw else None]
+type _KeyName = Annotated[str, lambda raw, name: read_required_text(raw, name) if raw else None]
 
 
 class LogRow(EntryView):

@@ -86,7 +86,7 @@ class ProceduresRequest(NodeRequest[ProceduresAnswer]):
     spec = RequestSpec("rows", answered_in="questions.board", join="rows")
 
 
-WaitingRow = AlertRow | RfiRow | ExhibitRow  # narrow it by a key: "message", "question" or "moves" `in row`
+type WaitingRow = AlertRow | RfiRow | ExhibitRow  # narrow it by a key: "message", "question" or "moves" `in row`
 
 
 class UnlistedWork(TypedDict):

@@ -6,10 +6,12 @@ blanked: a text becomes "", a list or map becomes empty, and a number or flag be
 
 from typing import Any, Final, NotRequired, TypedDict
 
-FieldValue = Any  # the value of a record's own field: any program may have written it, so check it before use
-Fields = dict[str, FieldValue]
-SentenceParts = str | list[Any]  # a sentence that can still be translated: see `keys.translatable.deserialize_message`
-SignedRow = list[bytes | None]  # an entry as it was signed: header, signature, and body (None if it is not here)
+type FieldValue = Any  # the value of a record's own field: any program may have written it, so check it before use
+type Fields = dict[str, FieldValue]
+type SentenceParts = (
+    str | list[Any]
+)  # a sentence that can still be translated: see `keys.translatable.deserialize_message`
+type SignedRow = list[bytes | None]  # an entry as it was signed: header, signature, and body (None if it is not here)
 
 REMARK_STEPS: Final = frozenset({"reply", "refuse", "delay", "comment", "ack", "sighting"})  # a match's "remarks"
 

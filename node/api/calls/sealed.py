@@ -10,7 +10,7 @@ from node.api.request import NodeRequest
 from node.api.table import AS_SIGNED, NO_RECORDS, RequestSpec
 from protocol.codec import Value
 
-LogPosition = list[Any]  # [key, seq]
+type LogPosition = list[Any]  # [key, seq]
 MENTION: Final = Struct(">32sQ")  # the id of an act, and the seq of the first entry of a log that names it
 
 

@@ -37,7 +37,7 @@ class ImportRequest(NodeRequest[ImportAnswer]):
 
 
 # "absent": it is retracted because its row was gone. "undone": its edition was. "sealed": only its readers can tell.
-RecordStatus = Literal["stands", "retracted", "absent", "undone", "closed", "erased", "sealed"]
+type RecordStatus = Literal["stands", "retracted", "absent", "undone", "closed", "erased", "sealed"]
 
 
 class ImportedRecordRow(TypedDict, total=False):

@@ -39,7 +39,7 @@ WAIT_S: Final = 20
 _POLL_S: Final = 0.25
 
 # Returns the words of the command that sets the cutoffs where the logs now end, and does not wait.
-ExplicitCommand = Callable[[Ledger], str]
+type ExplicitCommand = Callable[[Ledger], str]
 
 
 class _MissingEntries(NamedTuple):

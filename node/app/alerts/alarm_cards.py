@@ -1,7 +1,7 @@
 """All of an officer's cards, in the order of precedence. Every screen, ring and program takes them from here."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple, TypeAlias, TypeVar
+from typing import NamedTuple
 
 from ledger.records.signals import rank_precedence
 from node.app.alerts.alert_card_changes import AlertCardChange, load_card_change
@@ -23,8 +23,7 @@ from node.text.field_lines import fields_of
 from node.text.summaries import row_text
 from protocol import list_limits
 
-AlarmCard: TypeAlias = AlertCard | SignalCard
-_Card = TypeVar("_Card", bound=AlarmCard)
+type AlarmCard = AlertCard | SignalCard
 
 
 class AlarmCards(NamedTuple):
@@ -96,7 +95,7 @@ def load_turned_alerts(session: Session, node: Node, unit: str) -> list[AlertCar
     return [card for card in turned if card.cause or card.is_back]
 
 
-def in_order_of_precedence(cards: Iterable[_Card]) -> list[_Card]:
+def in_order_of_precedence[Card: AlarmCard](cards: Iterable[Card]) -> list[Card]:
     """Return the cards with the highest precedence first, and among equals the newest."""
     return sorted(cards, key=lambda card: (-rank_precedence(card.precedence), -card.time_ms))
 

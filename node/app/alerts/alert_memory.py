@@ -40,7 +40,7 @@ class RememberedAlert(NamedTuple):
         return self.waits or self.state in (IN_FORCE, UNKNOWN)
 
 
-AlertMemory = dict[str, RememberedAlert]  # by the alert's id
+type AlertMemory = dict[str, RememberedAlert]  # by the alert's id
 
 
 def read_alert_memory(session: Session) -> AlertMemory:

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from hashlib import sha256
-from typing import Final, TypeAlias
+from typing import Final
 
 from ledger.records.field_values import time_ms
 from ledger.search.wanted_list import WantedList, list_all_sought
@@ -31,7 +31,7 @@ from protocol.schema import happened
 _IMPORT_LAG_MS: Final = 2 * 86_400_000  # a register that feeds the ledger at night reports yesterday's seizures
 _LATE_MS: Final = 31 * 86_400_000  # a team without a link may deliver its seizures weeks after it wrote them
 _PAIR: Final = re.compile("[0-9a-f]{64} [0-9a-f]{64}")
-_Pair: TypeAlias = tuple[str, str]  # the ids of a seizure and of an alert
+type _Pair = tuple[str, str]  # the ids of a seizure and of an alert
 
 
 def hear_seizures(session: Session, listener: Listener, signals: SignalsAnswer, *, has_key: bool) -> list[HeardSignal]:

@@ -232,7 +232,7 @@ def _may_rely_on(listener: Listener, withdrawal: HeardSignal, memory: SignalMemo
         return True  # a look-up shows a stop too, and its sender may have cancelled the alert for it
     if signal is not None:
         return not is_beyond(signal.places, memory.get(_key_of(signal), RememberedSignalCard()).noticed)
-    return any(_key_of(replace(withdrawal, kind=kind)) in memory for kind in get_args(SignalKind))
+    return any(_key_of(replace(withdrawal, kind=kind)) in memory for kind in get_args(SignalKind.__value__))
 
 
 def _group_by_card(

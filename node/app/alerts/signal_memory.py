@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field, replace
 from threading import Lock
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.patterns import LazyPattern
 from node.app.alerts.ring_limit import may_ring
@@ -19,7 +19,7 @@ from protocol.codec import Value
 _NAME: Final = LazyPattern(r"signal ([0-9a-f]{16})((?: [0-9a-f]{16}:[0-9]{1,18})+)")
 _WRITING: Final = Lock()
 
-Places: TypeAlias = Mapping[str, int]  # as in `HeardSignal`
+type Places = Mapping[str, int]  # as in `HeardSignal`
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +42,7 @@ class RememberedSignalCard:
         return replace(card, rung=rung, ring_count=self.ring_count + 1, rang_ms=now_ms, is_ringing=True)
 
 
-SignalMemory: TypeAlias = dict[str, RememberedSignalCard]  # by the card's key, the least recently changed first
+type SignalMemory = dict[str, RememberedSignalCard]  # by the card's key, the least recently changed first
 
 
 def is_beyond(places: Places, known: Places) -> bool:

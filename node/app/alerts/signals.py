@@ -18,7 +18,7 @@ agency may be urgent. Nobody is told of their own entries.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Final, Literal, TypeAlias, cast
+from typing import Final, Literal, cast
 
 from ledger.records.field_values import list_replaced_answers, names, time_ms
 from node.api.calls.alerts import SignalRow, SignalsAnswer, SignalsRequest
@@ -39,7 +39,7 @@ from node.text.summaries import row_text
 lazy from ledger.search.wanted_list import is_still_target
 lazy from node.api.wanted_alerts import list_alert_targets
 
-SignalKind: TypeAlias = Literal[
+type SignalKind = Literal[
     "stopped", "seen", "comment", "seizure", "request", "answer", "sighting", "withdrawn", "called_off"
 ]
 NEWS_MS: Final = 7 * 86_400_000  # for which an answer is new enough for a card

@@ -10,8 +10,8 @@ from node.text.formatting import when
 from node.text.i18n import _
 from node.text.labels import unit_text
 
-Cell = str | int | Decimal
-Lines = list[list[Cell]]  # the first is the header
+type Cell = str | int | Decimal
+type Lines = list[list[Cell]]  # the first is the header
 
 
 def list_tables(table: Breakdown, format_mass: Callable[[Decimal], Cell], mass_title: str) -> Iterator[Lines]:

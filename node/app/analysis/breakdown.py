@@ -38,7 +38,7 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.zone import ZONE_OFFSET_S
 
-_Item = Sequence[Any]  # a row of `StatsAnswer["items"]`
+type _Item = Sequence[Any]  # a row of `StatsAnswer["items"]`
 _RECORD, _AT_MS, _IS_PROTECTED, _MEASURE, _WHOLE, _BILLIONTHS, _FIRST_FIELD = 0, 1, 5, 7, 8, 9, 10
 _DAY_MS: Final = 86_400_000
 _EPOCH: Final = date(1970, 1, 1).toordinal()

@@ -47,7 +47,7 @@ _FACT_FIELDS: Final = {
     "Person": ("names", "aliases", "date_of_birth", "citizenship", "role", "region"),
 }
 
-_Mentions = Mapping[str, Sequence[Mention]]  # by the id of a match
+type _Mentions = Mapping[str, Sequence[Mention]]  # by the id of a match
 
 
 class StatedValue(NamedTuple):

@@ -6,7 +6,7 @@ each passes a function that makes its list. What is found beyond that list is de
 
 import re
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeVar, cast
+from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from keys.patterns import LazyPattern
 from node.api.arguments import MATCHES_MAX
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from node.app.analysis.connections import Connections
     from node.app.subjects.wanted import WantingAlert
 
-_Listing = TypeVar("_Listing")
 # Reading a subject loads the search code, which takes longer than most searches. These patterns often spare that.
 _FILTER: Final = LazyPattern(r"\b(?!plate:|phone:|name:|text:|place:)[a-z]+:\S+", re.IGNORECASE)
 _MAY_BE_NAME: Final = LazyPattern(r"[^\W\d]{2}\W*[\s,].*[^\W\d]{2}")
@@ -38,10 +37,10 @@ _NUMBER_DIGITS_MIN: Final = 3  # of any plate, phone or number that the wanted l
 _TWO_WORDS: Final = LazyPattern(r"[^\W\d]+ [^\W\d]+")
 
 
-class MatchList(NamedTuple, Generic[_Listing]):
+class MatchList[Listing](NamedTuple):
     """The matches of a query, in the form that one front end shows."""
 
-    listing: _Listing
+    listing: Listing
     rows: Sequence[SearchMatch | StateRow]  # the matches that it shows
     all_matches: AllMatches | None = None  # if they are at hand
     search: SearchResult | None = None  # of the typed words, with partial matches
@@ -49,15 +48,15 @@ class MatchList(NamedTuple, Generic[_Listing]):
     empty_query: str = ""  # the query whose lack of matches needs explaining, if there is one
     rows_max: int = MATCHES_MAX  # how many matches it would show
     # Returns the listing with marked alerts at its top, which no words find. Otherwise they are connections.
-    with_alerts: Callable[[Sequence[SearchMatch]], _Listing] | None = None
+    with_alerts: Callable[[Sequence[SearchMatch]], Listing] | None = None
 
 
-class Lookup(NamedTuple, Generic[_Listing]):
+class Lookup[Listing](NamedTuple):
     """All that is known about some words."""
 
     query: str
     phrase_query: str
-    listing: _Listing
+    listing: Listing
     partial_matches: Sequence[SearchMatch]
     older_alerts: Sequence[SearchMatch]  # matching alerts in force that are cut off the list
     why_empty: Sequence[Notice]
@@ -71,14 +70,14 @@ class Lookup(NamedTuple, Generic[_Listing]):
         return any(alert.lead.is_own and not alert.has_doubt for alert in alerts)
 
 
-def look_up(
+def look_up[Listing](
     session: Session,
     node: Node,
     query: str,
-    list_matches: Callable[[Session, Node, str], MatchList[_Listing]],
+    list_matches: Callable[[Session, Node, str], MatchList[Listing]],
     *,
     may_respell: bool = True,
-) -> Lookup[_Listing]:
+) -> Lookup[Listing]:
     """Return the whole answer to a query. Typed words must have gone through `read_search`.
 
     If they match nothing, but are the name of a wanted person, the answer is that for the alert's spelling of it.
@@ -171,7 +170,7 @@ def list_latest(
     )
 
 
-def _list_absent_words(query: str, matches: MatchList[_Listing]) -> list[str]:
+def _list_absent_words[Listing](query: str, matches: MatchList[Listing]) -> list[str]:
     """Return words that no record has, as far as the lack of even a partial match shows. They need no more searches."""
     has_nothing = matches.search is not None and not matches.search.answer["hits"]
     if not has_nothing or matches.phrase_query or not re.fullmatch(r'[^:"]+ [^:"]+', query):
@@ -179,8 +178,8 @@ def _list_absent_words(query: str, matches: MatchList[_Listing]) -> list[str]:
     return list_telling_words(query)
 
 
-def _explain_empty(
-    session: Session, node: Node, matches: MatchList[_Listing], absent_words: Sequence[str]
+def _explain_empty[Listing](
+    session: Session, node: Node, matches: MatchList[Listing], absent_words: Sequence[str]
 ) -> list[Notice]:
     query = matches.empty_query
     if " " not in query or {*absent_words} >= {*query.split()}:
@@ -188,8 +187,8 @@ def _explain_empty(
     return explain_empty_search(session, node, query, limit=matches.rows_max, absent_words=absent_words)
 
 
-def _load_connections(
-    session: Session, node: Node, query: str, matches: MatchList[_Listing], absent_words: Sequence[str]
+def _load_connections[Listing](
+    session: Session, node: Node, query: str, matches: MatchList[Listing], absent_words: Sequence[str]
 ) -> "Connections | None":
     """Return what the subject of either reading of the words leads to. A period may also be a date of birth."""
     if not _may_have_subject(query, matches):
@@ -203,7 +202,7 @@ def _load_connections(
     return None
 
 
-def _may_have_subject(query: str, matches: MatchList[_Listing]) -> bool:
+def _may_have_subject[Listing](query: str, matches: MatchList[Listing]) -> bool:
     """Return False if the words are surely no plate, phone or name, or surely one that no record has."""
     words = _FILTER.sub("", query)
     may_be_name = bool(_MAY_BE_NAME.search(words))

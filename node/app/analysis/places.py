@@ -31,7 +31,7 @@ DAY_MS: Final = 24 * 3_600_000
 _PLACE_FIELDS: Final = ("position", "area", "place", "address", "region")
 _ROUGH_FROM_M: Final = 1000  # a device that is less sure than this has not seen the satellites
 
-MapHappening = Literal["seized", "stopped", "seen", "operation", "other"]
+type MapHappening = Literal["seized", "stopped", "seen", "operation", "other"]
 _HAPPENINGS: Final[Mapping[str, MapHappening]] = {"seizure": "seized", "intel": "seen", "operation": "operation"}
 
 

@@ -24,7 +24,7 @@ from node.client import Node
 from node.text.cut_list import CutList, cut_by_option
 from node.text.notices import Notice
 
-_Mention = Sequence[Any]  # a row of `SelectAnswer["mentions"]`
+type _Mention = Sequence[Any]  # a row of `SelectAnswer["mentions"]`
 _KEY, _TEXT, _BORN, _EVENT, _IS_SEIZURE, _AGENCY, _AT_MS, _PROTECTION = range(8)
 _SEALED: Final = 2
 

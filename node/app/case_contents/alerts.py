@@ -1,7 +1,7 @@
 """Finds the alerts of a case: those in it, those sent from its records, and those that want what they name."""
 
 from collections.abc import Iterator, Sequence
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from ledger.search.wanted_list import list_all_sought
 from node.api.calls.search import FindRequest, SearchMatch
@@ -15,7 +15,7 @@ from node.app.reading.linked import load_linked
 from node.app.subjects.wanted import load_readable_wanted
 from node.client import Node
 
-CaseAlert: TypeAlias = StateRow | SearchMatch
+type CaseAlert = StateRow | SearchMatch
 _BATCH_SIZE: Final = 200  # the ids of one search
 
 

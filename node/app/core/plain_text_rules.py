@@ -1,7 +1,7 @@
 """Decides which records may be written unencrypted, and which are sealed (`node/app/sealing/seal.py`) or refused."""
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -12,7 +12,7 @@ from protocol.codec import Value
 if TYPE_CHECKING:
     from protocol.compartment import Definition
 
-Readers: TypeAlias = "list[str] | Definition | None"  # names as typed after --to, or the readers of an earlier record
+type Readers = list[str] | Definition | None  # names as typed after --to, or the readers of an earlier record
 
 
 def never_plain(fields: Mapping[str, Value]) -> str:

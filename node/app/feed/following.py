@@ -1,7 +1,7 @@
 """Follows the change feed and the wanted list for a command. The officer signs the readings if their key is open."""
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from keys.errors import BusyError, IndexBehindError
 from ledger.search.changes import Selection
@@ -21,7 +21,6 @@ lazy from node.app.feed.own_changes import OwnChanges
 
 _QUIET_S: Final = 10  # how long the node may be away before the person is told
 _OWN_ALERTS_S: Final = 1  # between two looks for alerts that the node cannot read
-_Answer = TypeVar("_Answer")
 
 
 def read_changes(
@@ -105,9 +104,9 @@ def read_wanted(
             yield listed
 
 
-def _wait_for(
-    session: Session, ask: Callable[[Node], _Answer], *, gives_up: bool = False, has_warned: bool = False
-) -> _Answer:
+def _wait_for[Answer](
+    session: Session, ask: Callable[[Node], Answer], *, gives_up: bool = False, has_warned: bool = False
+) -> Answer:
     """Ask the running node until it answers. It may be restarting, so say once that it does not.
 
     With `gives_up`, that is said only after a while, as an alarm, and the node's error is then raised.

@@ -21,7 +21,7 @@ from node.system.clock import wall_ms
 
 _WAIT_S_MAX: Final = 1  # the node does not know when the officer's own records change
 _DIGEST_CHARS: Final = 16
-_CountedAs = dict[bytes, bytes]  # a second report -> the one that counts
+type _CountedAs = dict[bytes, bytes]  # a second report -> the one that counts
 
 
 class OwnChanges:

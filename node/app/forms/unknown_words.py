@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 from difflib import get_close_matches
-from typing import Final, TypeVar
+from typing import Final
 
 from keys.errors import UsageError
 from keys.patterns import LazyPattern
@@ -14,7 +14,6 @@ from ledger.search.language.word_lists import WordPattern
 from node.app.core.interaction import Choose, Unranked
 from node.text.i18n import _
 
-_Value = TypeVar("_Value")
 _OTHER_DAYS: Final = ("vchera", "pozavchera", "zavtra", "kecha", "ertaga", "yesterday")  # they may be misspelt
 _PLACE: Final = LazyPattern(  # or an occasion; folded
     r"^\W*(?:u|pri|vozle|bliz|xode|near|during) "
@@ -32,9 +31,9 @@ _HIDING_PLACE: Final = WordPattern(  # folded
 _CHANGES_AMOUNT: Final = WordPattern(r"\b@with.before @hiding_place|[a-z]\.\d")  # «с рюкзаком», «св.25 г»
 
 
-def confirm_reading(
-    error: UnusedWordsError, text: str, read: Callable[[str], _Value], describe: Callable[[_Value], str], choose: Choose
-) -> _Value:
+def confirm_reading[Value](
+    error: UnusedWordsError, text: str, read: Callable[[str], Value], describe: Callable[[Value], str], choose: Choose
+) -> Value:
     """Return the value of the other words of a text, if the person confirms it. The caller keeps the text as written.
 
     Raises `error` if nobody can be asked, if the person wants to type again, or if the rest would be a guess.

@@ -6,7 +6,7 @@ An action is a step (see `available_steps`), "new-TYPE" for a record that follow
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.keyfile import KeyOwner
 from keys.workplace import workplace_of
@@ -120,7 +120,7 @@ def _is_in_no_case(situation: RecordSituation) -> bool:
     return not is_in_a_case(situation.record)
 
 
-_Rows: TypeAlias = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
+type _Rows = Sequence[tuple[str, Callable[[RecordSituation], bool]]]
 # The main action is the first that is offered and whose condition holds. What is wrong with a record comes first.
 _REPAIRS: Final[_Rows] = (("restore", _always), ("decide", _always))
 _MAIN_ACTIONS: Final[Mapping[str, _Rows]] = {

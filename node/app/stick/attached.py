@@ -1,7 +1,6 @@
 """Finds the files that unencrypted entries attach, and notes which other nodes have them."""
 
 from collections.abc import Iterable, Mapping
-from typing import TypeAlias
 
 from keys.signing import PublicKey
 from ledger.entries.eraser import scan_attachments
@@ -13,7 +12,7 @@ from protocol.limits import STICK_FILES_MAX
 from protocol.stick_word import Word, unpack_hashes
 
 # hash of a file's chunk list -> log and seq of a step that attaches it
-Attached: TypeAlias = Mapping[bytes, tuple[PublicKey, int]]
+type Attached = Mapping[bytes, tuple[PublicKey, int]]
 
 
 def attached_files(ledger: Ledger) -> Attached:

@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
-from typing import TypeAlias
 
 from keys.errors import FormatError, StorageError
 from keys.signing import PublicKey
@@ -11,7 +10,7 @@ from ledger.entries.ledger import Ledger
 from node.app.stick.intake import LAYERS_MAX
 from protocol.stick_word import PRINT_BYTES, Holding, Word
 
-Stretch: TypeAlias = tuple[PublicKey, int, int]  # log, first seq, end
+type Stretch = tuple[PublicKey, int, int]  # log, first seq, end
 
 
 class MissingEntries:

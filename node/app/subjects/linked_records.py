@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 from node.api.calls.rows import EntryView
 from node.api.calls.search import FindRequest, SearchMatch
@@ -22,8 +22,6 @@ from node.text.summaries import alert_title, row_text
 _BATCH_TARGETS: Final = 100  # whose records one search finds
 _EXAMINED_MAX: Final = 2000  # matches of one search. Anybody can enter a common word as a person's name
 _ANY_RECORD: Final = "since:1970"  # a search needs some word or filter
-
-_Row_co = TypeVar("_Row_co", bound=EntryView, covariant=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,10 +60,10 @@ class SubjectLead:
 
 
 @dataclass(frozen=True)
-class LinkedRecord(Generic[_Row_co]):
+class LinkedRecord[Row: EntryView]:
     """A record about the target of a lead."""
 
-    row: _Row_co
+    row: Row
     lead: SubjectLead
     likeness: Likeness  # of the record and the target
     denials: tuple[PersonTie, ...] = ()  # an owner says that this record, their `far`, is not one of the person's
@@ -169,15 +167,15 @@ def find_linked_records(
     return keep_best(records)
 
 
-def keep_best(records: Iterable[LinkedRecord[_Row_co]]) -> list[LinkedRecord[_Row_co]]:
+def keep_best[Row: EntryView](records: Iterable[LinkedRecord[Row]]) -> list[LinkedRecord[Row]]:
     """Return each record once, with its best lead, in the order of `find_linked_records`."""
 
-    def rank(record: LinkedRecord[_Row_co]) -> tuple[bool, bool, bool, bool, int, str, int]:
+    def rank(record: LinkedRecord[Row]) -> tuple[bool, bool, bool, bool, int, str, int]:
         is_wanted_itself = record.lead.is_own and not record.has_doubt
         doubts = not is_wanted_itself, record.is_disputed, record.is_uncertain, not record.is_certain
         return *doubts, -record.row["time_ms"], record.row["id"], -record.likeness
 
-    by_id: dict[str, LinkedRecord[_Row_co]] = {}
+    by_id: dict[str, LinkedRecord[Row]] = {}
     for record in sorted(records, key=rank):
         by_id.setdefault(record.row["id"], record)
     return [*by_id.values()]

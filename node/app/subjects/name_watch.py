@@ -7,7 +7,7 @@ whenever something has happened to any record.
 from collections.abc import Iterator
 from queue import Empty, Queue
 from threading import Thread
-from typing import Final, TypeAlias
+from typing import Final
 
 from node.api.arguments import LIMIT_MAX
 from node.api.calls.news import NewsRequest
@@ -28,7 +28,7 @@ from node.text.notices import Notice
 from protocol.codec import Value
 from protocol.frame import Run
 
-WatchEvent: TypeAlias = SearchMatch | IndexLagItem | LinkedRecord[SearchMatch]
+type WatchEvent = SearchMatch | IndexLagItem | LinkedRecord[SearchMatch]
 _TICK_S: Final = 1
 _TICK: Final[dict[str, Value]] = {"tick": True}
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import Final
 
 from ledger.records.same_person import OTHER_PERSON, PERSON_RELATIONS, SAME_PERSON
 from node.api.calls.records import ShowAnswer, ShowRequest
@@ -16,7 +16,7 @@ from node.app.reading.linked import load_linked
 from node.client import Node
 from node.text.i18n import _
 
-PersonRow: TypeAlias = SearchMatch | StateRow | ShowAnswer  # with its links
+type PersonRow = SearchMatch | StateRow | ShowAnswer  # with its links
 _BATCH_RECORDS: Final = 200  # whose incoming links one search finds
 
 

@@ -12,12 +12,12 @@ from collections.abc import Iterable
 from datetime import datetime
 from decimal import Decimal
 from functools import lru_cache
-from typing import Final, TypeAlias
+from typing import Final
 
 from ledger.search.language.date_words import month_number
 from protocol.own_fields import is_own
 
-Cell: TypeAlias = str | datetime | Decimal
+type Cell = str | datetime | Decimal
 _CHARS_MAX: Final = 32_000  # Excel holds 32,767 units of UTF-16; the rest is room for apostrophes
 UNSPLIT_CHARS_MAX: Final = _CHARS_MAX // 2  # a text up to here fits a cell, whatever its characters
 _FORMULA: Final = re.compile(  # where an apostrophe goes: before anything that starts a formula and is not a number

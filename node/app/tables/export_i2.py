@@ -38,7 +38,7 @@ _COLUMNS: Final = (
 )
 _STATE_COLUMNS: Final = ("State", "Entity 1 identity", "Entity 2 identity")
 _NAMING_FIELDS: Final = {"vehicle": "plate", "phone": "msisdn", "person": "names"}  # by the type of the record
-_LookUp = Callable[[Iterable[str]], Rows]
+type _LookUp = Callable[[Iterable[str]], Rows]
 
 
 class _Point(NamedTuple):

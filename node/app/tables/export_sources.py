@@ -20,7 +20,7 @@ from node.home.layout import is_closed
 from node.system.clock import wall_ms
 
 # Gives the states of records. The flag says whether they are of the selection: only then is marked content shown.
-StateReader = Callable[[Iterable[bytes], bool], Iterable[ExportedState]]
+type StateReader = Callable[[Iterable[bytes], bool], Iterable[ExportedState]]
 
 
 def open_source(session: Session) -> "StoreExport | NodeExport":

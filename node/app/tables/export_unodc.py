@@ -57,7 +57,7 @@ _DRUG_NAMES: Final = {  # where UNODC's name is not just the English one
 }
 _UNIT_NAMES: Final = {"tablet": "tablet/pill", "l": "lt", "package": "unit"}
 _PLACE_CHARS_MAX: Final = 1000
-_Line = list[str | Decimal]
+type _Line = list[str | Decimal]
 
 
 def write_unodc(

@@ -1,7 +1,6 @@
 """Imports rows that a program gives as values, each under its key in the program's own register."""
 
 from collections.abc import Callable, Iterator, Mapping
-from typing import TypeVar
 
 from keys.errors import UsageError
 from node.app.core.session import Session
@@ -15,11 +14,9 @@ from node.text.notices import notice_of
 from protocol.codec import Value
 from protocol.schema import type_schema
 
-_Row = TypeVar("_Row")
 
-
-def import_keyed_rows(
-    session: Session, rows: Mapping[str, _Row], read_fields: Callable[[_Row], dict[str, Value]], options: ImportOptions
+def import_keyed_rows[Row](
+    session: Session, rows: Mapping[str, Row], read_fields: Callable[[Row], dict[str, Value]], options: ImportOptions
 ) -> ImportResult:
     """Do what the import of a table with these keys does. Both give a row the same record, under the same source.
 

@@ -2,9 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 from itertools import islice
-from typing import Final, TypeVar
+from typing import Final
 
-_Element = TypeVar("_Element")
 ROWS_MAX: Final = 1_000_000
 LINES_MAX: Final = ROWS_MAX + 100  # with a title and a header
 COLUMNS_MAX: Final = 5000  # an export of records with the longest lists has about 2,000
@@ -21,7 +20,7 @@ HTML_BYTES_MAX: Final = 64 << 20  # a page is held in memory
 HTML_CELLS_MAX: Final = 3_000_000  # at about 80 bytes each
 
 
-def batches(elements: Iterable[_Element], size: int) -> Iterator[list[_Element]]:
+def batches[Element](elements: Iterable[Element], size: int) -> Iterator[list[Element]]:
     """Yield the elements in lists of at most `size`."""
     rest = iter(elements)
     while batch := list(islice(rest, size)):

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from ledger.records.document import FIELD, REPORTING_STEPS, RETRACTED, Document, Operation, SlotValue, changes
 from node.app.core.plain_text_rules import Readers, is_sealed
@@ -101,7 +101,7 @@ class RecordChange:
 
 
 # `path.write_changes`, for the rules, which that module imports.
-WriteChanges: TypeAlias = Callable[[Session, Sequence[RecordChange]], WriteResult]
+type WriteChanges = Callable[[Session, Sequence[RecordChange]], WriteResult]
 
 
 def apply_step(target: Target, draft: Draft, agency: str, position: str = "") -> RecordChange:

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from keys.errors import UsageError
 from keys.keyfile import KeyOwner
@@ -28,8 +27,6 @@ from node.text.labels import code_label, label
 from node.text.notices import Notice
 from protocol.codec import Value
 
-_Answer = TypeVar("_Answer")
-
 
 def load_exhibit(session: Session, target: Target) -> ExhibitRow:
     """Return an exhibit's row. It is read once for each target, since that is logged if it is marked."""
@@ -48,7 +45,7 @@ def load_moves(session: Session, target: Target) -> list[CustodyMove]:
     return load_exhibit(session, target)["moves"]
 
 
-def _ask_about(session: Session, target: Target, request: NodeRequest[_Answer]) -> _Answer:
+def _ask_about[Answer](session: Session, target: Target, request: NodeRequest[Answer]) -> Answer:
     if target.mine is not None:
         return request.answer_from(target.mine.desk.look_up(request.as_map()))
     with session.node() as node:

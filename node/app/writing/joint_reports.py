@@ -22,7 +22,7 @@ from node.text.notices import Notice, notice_of
 from protocol import list_limits
 from protocol.codec import Value
 
-_Pair = tuple[bytes, bytes]
+type _Pair = tuple[bytes, bytes]
 _RELATIONS: Final = (SAME_EVENT, OTHER_EVENT)
 
 

@@ -4,7 +4,7 @@ import sys
 from argparse import ArgumentParser
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from keys.errors import UsageError
 from node.api.calls.alerts import AlertRow, AlertsAnswer
@@ -48,11 +48,6 @@ from node.text.uncounted import describe_uncounted
 from protocol import list_limits
 from protocol.codec import Value
 
-_Board = TypeVar(
-    "_Board", bound=AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer
-)
-_Row = TypeVar("_Row")
-
 
 @dataclass(frozen=True, slots=True)
 class ShortList:
@@ -71,10 +66,10 @@ def is_shortened(session: TerminalSession, *, all_: bool) -> bool:
     return not all_ and not session.json and sys.stdout.isatty()
 
 
-def print_board(
+def print_board[Board: AlertsAnswer | RfisAnswer | CustodyAnswer | OperationsAnswer | ProceduresAnswer | RecordsAnswer](
     session: TerminalSession,
-    request: NodeRequest[_Board],
-    print_rows: Callable[[_Board], None],
+    request: NodeRequest[Board],
+    print_rows: Callable[[Board], None],
     short: ShortList | None = None,
 ) -> int:
     """Print the answer to `request` as JSON, or with `print_rows` and the usual notices. Return 1 if it is empty."""
@@ -90,14 +85,14 @@ def print_board(
     shown_rows, open_count = choose_urgent(rows, short.urgency_of) if short else (rows, 0)
     if rows:
         count_masked(shown_rows)
-        print_rows(cast("_Board", {**board, "rows": shown_rows}))
+        print_rows(cast("Board", {**board, "rows": shown_rows}))
     print_cut_notice(CutList(shown_rows, board["total"], short.command if short else ""))
     if open_count := open_count + cast("BoardAnswer", board).get("open_unlisted", 0):
         alarm(_("Not shown, although they are still open: {count}").format(count=open_count))
     return 0 if rows else 1
 
 
-def choose_urgent(rows: Sequence[_Row], urgency_of: Callable[[_Row], int | None]) -> tuple[list[_Row], int]:
+def choose_urgent[Row](rows: Sequence[Row], urgency_of: Callable[[Row], int | None]) -> tuple[list[Row], int]:
     """Return the rows that a terminal shows, and how many of the others are still open.
 
     A list that fits stays as it is. Of a longer one, the most urgent rows come first; equals keep their order.
@@ -179,6 +174,6 @@ def print_unauthorised_steps(row: AlertRow | RfiRow) -> None:
         say_row("    " + red(warning))
 
 
-def first_in_sight(rows: list[_Row]) -> list[_Row]:
+def first_in_sight[Row](rows: list[Row]) -> list[Row]:
     """Return rows of about four lines each, reversed if the first would otherwise scroll off the terminal."""
     return rows[::-1] if sys.stdout.isatty() and 4 * len(rows) > screen_height() else rows

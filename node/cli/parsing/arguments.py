@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from shutil import get_terminal_size
-from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 lazy from textwrap import fill
 
 from keys.quoting import quoted_line
@@ -19,7 +19,7 @@ lazy from node.cli.terminal.output import flowing
 if TYPE_CHECKING:
     from node.app.core.results import WriteResult
 
-Commands: TypeAlias = "argparse._SubParsersAction[Parser]"  # noqa: SLF001  # it has no other name
+type Commands = argparse._SubParsersAction[Parser]  # noqa: SLF001  # it has no other name
 
 _COMMAND: Final = "COMMAND"
 _QUOTED: Final = r"""(?<!\w)(['"])(?:\\.|(?!\1).)*\1"""  # a value as argparse quotes it
@@ -106,7 +106,7 @@ def add_parser(commands: Commands, name: str, summary: str) -> Parser:
     return commands.add_parser(name, help=summary, description=summary[0].upper() + summary[1:] + ".")
 
 
-Runner: TypeAlias = Callable[..., "int | WriteResult"]  # returns an exit status, or what it wrote
+type Runner = Callable[..., int | WriteResult]  # returns an exit status, or what it wrote
 
 
 def runs(parser: Parser, run: Runner | str, example: str, *, printing: bool = True) -> None:

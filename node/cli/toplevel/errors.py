@@ -45,7 +45,7 @@ class Chosen(argparse._SubParsersAction):  # type: ignore[type-arg]  # noqa: SLF
 class Front(Parser):
     """The parser of the whole command line. Its help is the short first page."""
 
-    def format_help(self) -> str:
+    def format_help(self, formatter: argparse.HelpFormatter | None = None) -> str:
         return first_page()
 
 

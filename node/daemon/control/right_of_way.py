@@ -7,14 +7,13 @@ that computes, a look-up would take ten times as long. So a request that has run
 import time
 from collections.abc import Callable
 from threading import get_ident
-from typing import Final, TypeVar
+from typing import Final
 
 from node.system.clock import mono_ns
 
 _YOUNG_NS: Final = 150_000_000
 _PAUSE_NS: Final = 50_000_000  # at one place, so that a stream of quick requests starves no slow one
 _POLL_S: Final = 0.002
-_Answer = TypeVar("_Answer")
 
 
 class RightOfWay:
@@ -23,7 +22,7 @@ class RightOfWay:
     def __init__(self) -> None:
         self._started_ns: dict[int, int] = {}
 
-    def run(self, answer: Callable[[], _Answer]) -> _Answer:
+    def run[Answer](self, answer: Callable[[], Answer]) -> Answer:
         self._started_ns[get_ident()] = mono_ns()
         try:
             return answer()

@@ -11,7 +11,7 @@ import socket
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 import trio
 
@@ -32,7 +32,7 @@ from protocol.codec import Value
 _CLIENTS_MAX: Final = 64
 _ACCOUNT: Final = account_name(os.getuid())
 
-Answer: TypeAlias = Callable[[Request, SendItems], Awaitable["Value | Partial"]]  # raises HamkorError
+type Answer = Callable[[Request, SendItems], Awaitable[Value | Partial]]  # raises HamkorError
 
 
 class _ClientGoneError(Exception):

@@ -5,7 +5,7 @@ A peer that supports `pieces` gets smaller pieces on a new or slow link, and non
 
 from collections.abc import Callable
 from itertools import islice
-from typing import Final, Protocol, TypeAlias
+from typing import Final, Protocol
 
 import trio
 
@@ -20,8 +20,8 @@ from protocol.message import Chunk, Piece, encode_message
 _PENDING_MAX: Final = 64  # outstanding chunk requests for one peer; it needs 4, or 16 on a fast link
 _FAST_LINK_PENDING: Final = 4  # a peer that asks for more chunks at a time has a fast link
 _READ_BATCH: Final = 8  # chunks that are read at once for such a peer
-Pieces: TypeAlias = Callable[[PublicKey], SendAllowance]
-CountSent: TypeAlias = Callable[[PublicKey, int], None]
+type Pieces = Callable[[PublicKey], SendAllowance]
+type CountSent = Callable[[PublicKey, int], None]
 
 
 class ChunkLinks(Protocol):

@@ -16,7 +16,7 @@ from protocol.version import Version, troubles_of
 
 log = logging.getLogger("hamkor")
 _ACK_NS: Final = 5 * 10**9  # a frame that is not acknowledged by then may be lost; acks are batched for 2 s
-Sizes = Mapping[PublicKey, int]  # log -> entries
+type Sizes = Mapping[PublicKey, int]  # log -> entries
 
 
 class Fleet:

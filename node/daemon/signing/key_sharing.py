@@ -12,7 +12,7 @@ from node.daemon.signing.node_writer import NodeWriter
 
 log = logging.getLogger("hamkor")
 _GAP_S = 2.0  # between checks of who lacks keys; one costs the indexer about 1 ms for each compartment
-_Keys = Sequence[tuple[str, bytes | None, bytes]]
+type _Keys = Sequence[tuple[str, bytes | None, bytes]]
 
 
 async def share_missing_keys(indexing: Indexing, projection: Projection, own: NodeWriter) -> None:

@@ -2,14 +2,13 @@
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 from hamkor._results import Changed
 from hamkor._values import Fields, Risks, check_text, read_fields, to_corrections
 from node.app.core.session import Session
 from node.app.many import actions
 
-Run: TypeAlias = Callable[[str, Callable[[Session], actions.ManyAction], Risks], Changed]
+type Run = Callable[[str, Callable[[Session], actions.ManyAction], Risks], Changed]
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
 _WHAT_STEPS_SHOW: Final = {"receipt": "received", "read": "read", "ack": "acknowledged"}  # any other: "wrote"
-_SUREST_FIRST: Final = get_args(Acquaintance)
+_SUREST_FIRST: Final = get_args(Acquaintance.__value__)
 
 
 class RecordEvents:

@@ -47,8 +47,8 @@ from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.version import UNKNOWN
 
-Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
-_Logs = Mapping[PublicKey, LogState]
+type Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
+type _Logs = Mapping[PublicKey, LogState]
 _SPAN_ENTRIES: Final = 512
 
 

@@ -25,8 +25,8 @@ if TYPE_CHECKING:
 
 _BATCH_SIZE: Final = 256  # documents that are in memory at once
 
-Absent = Callable[[], list[Value]]
-Programs = Callable[[], Mapping[PublicKey, Version]]
+type Absent = Callable[[], list[Value]]
+type Programs = Callable[[], Mapping[PublicKey, Version]]
 
 
 class Sources:
@@ -92,4 +92,4 @@ class Sources:
         return CheckpointRequests(self.ledger, self.index, self.me, self._held)
 
 
-Handlers = list[tuple[str, Handler[Sources]]]  # each module that answers requests has such a list, as HANDLERS
+type Handlers = list[tuple[str, Handler[Sources]]]  # each module that answers requests has such a list, as HANDLERS

@@ -1,7 +1,7 @@
 """Lets the latest of a node's repeated backups or bundles stand for all of them in a list of readings."""
 
 from collections.abc import Hashable, Iterable
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.logged_exports import read_export, series_of
@@ -9,14 +9,12 @@ from ledger.search.index import Index
 from node.requests.readings.journal_lines import JournalLine
 from protocol.entry import EntryId
 
-_Reading = TypeVar("_Reading")
 
-
-class ReadingSeries(NamedTuple, Generic[_Reading]):
+class ReadingSeries[Reading](NamedTuple):
     """Readings that differ only in their time. Any reading but an export is alone in its series."""
 
-    latest: _Reading
-    first: _Reading
+    latest: Reading
+    first: Reading
     size: int = 1
 
 
@@ -39,8 +37,8 @@ def group_lines(lines: Iterable[JournalLine]) -> list[ReadingSeries[JournalLine]
     return _group((export and series_of(line.read, export), line) for export, line in exports)
 
 
-def _group(readings: Iterable[tuple[Hashable | None, _Reading]]) -> list[ReadingSeries[_Reading]]:
-    groups: dict[Hashable, ReadingSeries[_Reading]] = {}
+def _group[Reading](readings: Iterable[tuple[Hashable | None, Reading]]) -> list[ReadingSeries[Reading]]:
+    groups: dict[Hashable, ReadingSeries[Reading]] = {}
     for number, (series, reading) in enumerate(readings):
         if series in groups:
             groups[series] = groups[series]._replace(first=reading, size=groups[series].size + 1)

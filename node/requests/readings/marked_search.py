@@ -33,9 +33,9 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 
 _BATCH_RECORDS: Final = 50_000  # that makes a request of 2 MB
-Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
-Pair = tuple[bytes, bytes]
-Authors = frozenset[bytes] | None
+type Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
+type Pair = tuple[bytes, bytes]
+type Authors = frozenset[bytes] | None
 
 
 class Searched:

@@ -7,7 +7,7 @@ The rules are in `ledger/records/amendments.py` and `ledger/records/exhibits.py`
 
 from collections.abc import Iterable, Mapping
 from operator import itemgetter
-from typing import TypeVar, cast
+from typing import cast
 
 from ledger.entries.ledger import Ledger
 from ledger.records.amendments import CONTENT_FIELDS, outdated_responses
@@ -25,8 +25,6 @@ from ledger.search.merges import replaced_by_proposals
 from ledger.search.operations import step_operations
 from node.api.calls.rows import Fields, ProposedChange, StepCaveat
 from protocol.ids import EntryId
-
-_Row = TypeVar("_Row", bound=StepCaveat)
 
 
 def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
@@ -67,7 +65,9 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
             row["caveat"] = by_hex_id[row["id"]]
 
 
-def order_steps(ledger: Ledger, index: Index, type_name: str, document: Document, rows: list[_Row]) -> list[_Row]:
+def order_steps[Row: StepCaveat](
+    ledger: Ledger, index: Index, type_name: str, document: Document, rows: list[Row]
+) -> list[Row]:
     """Return the rows of a record's steps, with the handovers of an exhibit in the order that its list has."""
     if type_name != "evidence" or not rows:
         return rows

@@ -40,7 +40,7 @@ from protocol.spoken_words import from_words, to_words
 MODES: Final = {"once": "once", "keep": "keep", "mute": "silent"}
 MASK: Final = "•••"
 
-FindAuthor = Callable[[PublicKey, EntryId], Standing | None]  # as `Ledger.author_of`
+type FindAuthor = Callable[[PublicKey, EntryId], Standing | None]  # as `Ledger.author_of`
 
 
 def hits_view(

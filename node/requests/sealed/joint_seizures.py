@@ -34,9 +34,9 @@ from node.requests.search import seizures
 from node.requests.search.same_event import InPlain, read_same
 from protocol.codec import Value
 
-Below = Callable[[Request], Value]  # answers a request from the indexes below this one; None if it cannot
+type Below = Callable[[Request], Value]  # answers a request from the indexes below this one; None if it cannot
 _DAYS_TOLD: Final = 366  # an officer's program asks for whole blocks, so that the node learns no seizure's day
-_Pair = tuple[bytes, bytes]
+type _Pair = tuple[bytes, bytes]
 
 
 class JointSeizures:

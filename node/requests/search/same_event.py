@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from ledger.search.index import Index
     from node.api.calls.seizures import SameAnswer, SameRequest
 
-Said = dict[tuple[bytes, bytes], set[str]]
+type Said = dict[tuple[bytes, bytes], set[str]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class InPlain:
     groups: Mapping[bytes, bytes] = field(default_factory=dict)  # for each report of a group: the least id in it
 
 
-Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
+type Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
 
 
 def indexed(search: Index, ledger: Ledger | None = None) -> Events:

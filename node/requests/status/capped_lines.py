@@ -7,7 +7,7 @@ from node.text.i18n import _
 from node.text.notices import Notice
 from protocol.limits import ROOT_ENTRIES_MAX
 
-_Lines = Iterator[tuple[str, Notice]]
+type _Lines = Iterator[tuple[str, Notice]]
 
 
 def needs_new_key(answer: StatusAnswer) -> bool:

@@ -24,7 +24,7 @@ _VERDICTS: Final = {
     None: noted("some entries have not arrived"),
 }
 
-_Lines = Iterator[tuple[str, Notice]]  # a label, and a sentence
+type _Lines = Iterator[tuple[str, Notice]]  # a label, and a sentence
 
 
 def verdict_text(checkpoint: CheckpointRow | CheckpointAnswer) -> str:

@@ -26,9 +26,9 @@ from protocol import list_limits
 from protocol.ledger_size import ledger_size
 from protocol.version import OLDEST_PEER, UNKNOWN, is_before
 
-LineKind = Literal["trouble", "lag", "note", "detail"]
-_Lines = Iterator[tuple[str, str | Notice]]  # a label, and a sentence
-_Explanation = Callable[[StatusAnswer], Iterable[tuple[str, str | Notice]]]
+type LineKind = Literal["trouble", "lag", "note", "detail"]
+type _Lines = Iterator[tuple[str, str | Notice]]  # a label, and a sentence
+type _Explanation = Callable[[StatusAnswer], Iterable[tuple[str, str | Notice]]]
 
 _PART_NAMES: Final = {
     "disk": noted("disk"),

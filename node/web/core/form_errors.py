@@ -1,11 +1,8 @@
 """Reads all the fields of a form before it refuses any, so that the officer sees every mistake at once."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeVar
 
 from keys.errors import UsageError
-
-_Value = TypeVar("_Value")
 
 
 class FormErrors(UsageError):  # noqa: N818  # it stands for several
@@ -16,7 +13,7 @@ class FormErrors(UsageError):  # noqa: N818  # it stands for several
         self.errors = errors
 
 
-def read_every(readers: Mapping[str, Callable[[], _Value]]) -> dict[str, _Value]:
+def read_every[Value](readers: Mapping[str, Callable[[], Value]]) -> dict[str, Value]:
     """Return what each function returns, under its name. Raises FormErrors with the errors of all of them."""
     values, errors = {}, []
     for name, read in readers.items():

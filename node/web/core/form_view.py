@@ -45,7 +45,7 @@ _UNFOLDED_FIELDS: Final = {  # what a long form shows at once, what and where fi
     "evidence": ("object", "place", "record", "exhibit_no", "seal_no", "net_mass_g", "narrative"),
     "case": ("title", "region", "narrative", "lead_unit", "deadline"),
 }
-FormLines = Mapping[str, Sequence[FormLine]]
+type FormLines = Mapping[str, Sequence[FormLine]]
 
 
 def render_form(

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import cached_property
-from typing import Any, Final, TypeAlias, cast
+from typing import Any, Final, cast
 from urllib.parse import parse_qsl
 
 from starlette.datastructures import FormData
@@ -420,7 +420,7 @@ class PageCall:
         return self.request.headers.get("accept") == "application/json"
 
 
-Responder: TypeAlias = Callable[[PageCall], Response]
+type Responder = Callable[[PageCall], Response]
 
 
 class _RecordingNode(ReadingNode):

@@ -1,7 +1,7 @@
 """The screen of one plate, phone or person. A search for exactly one of them leads here."""
 
 from collections.abc import Sequence
-from typing import Final, TypeVar
+from typing import Final
 
 from starlette.responses import Response
 
@@ -23,7 +23,6 @@ from node.web.screens.files import listed_files
 from node.web.screens.form import open_form
 from protocol import list_limits
 
-_Row = TypeVar("_Row")
 _GROUPS: Final = ("seizure", "intel")  # the types by which the events can be filtered; the rest are "other"
 
 
@@ -47,7 +46,7 @@ def subject_screen(call: PageCall, words: str) -> Response | None:
     group_sizes = {name or "other": _count_records(rows) for name, rows in groups.items() if rows}
     call.session.coverage.claims(Claim.ALL)  # the screen counts all records of the subject
 
-    def cut(rows: Sequence[_Row], rows_max: int) -> CutList[_Row]:
+    def cut[Row](rows: Sequence[Row], rows_max: int) -> CutList[Row]:
         return cut_list(rows, None if shows_all else rows_max)
 
     def cut_events(rows: Sequence[SubjectEvent]) -> CutList[SubjectEvent]:

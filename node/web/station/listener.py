@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv4Network
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.errors import BusyError, UsageError
 from node.app.station.certificate import is_ip_address
@@ -36,7 +36,7 @@ _OPTIONS: Final = (  # accepted connections inherit them
     (socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 120_000),
 )
 
-_Peer: TypeAlias = tuple[str, int]
+type _Peer = tuple[str, int]
 
 
 def parse_address(text: str) -> tuple[str, int]:

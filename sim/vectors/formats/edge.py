@@ -7,7 +7,7 @@ and refused cases for it.
 
 from collections.abc import Callable
 from hashlib import sha256, sha512
-from typing import Final, TypeAlias
+from typing import Final
 
 from keys.signing import PublicKey
 from protocol.charter import CONTEXT as CHARTER_CONTEXT
@@ -28,7 +28,7 @@ from sim.vectors.fixtures.vector_cast import (
     seeded,
 )
 
-_Cases: TypeAlias = tuple[list[Case], list[Case]]
+type _Cases = tuple[list[Case], list[Case]]
 _ORDER: Final = 2**252 + 27742317777372353535851937790883648493  # The order of Ed25519's group (RFC 8032).
 _NEUTRAL: Final = (1).to_bytes(32, "little")  # The point of order 1. Read as a scalar, it is 1.
 _BASE: Final = bytes.fromhex("58" + "66" * 31)

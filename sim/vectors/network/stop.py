@@ -19,7 +19,7 @@ from sim.vectors.fixtures.story import Story
 from sim.vectors.fixtures.vector_cast import T0, Case, filler
 from sim.vectors.formats.stick import make_unpadded_file, make_word_part
 
-_Part = tuple[int, bytes]
+type _Part = tuple[int, bytes]
 _HOUR_MS = 3_600_000
 _NOW_MS = T0 + 3 * _HOUR_MS
 _SMALL_BYTES = 68_000  # A stick with space for the smallest file, and little more.

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from random import Random
-from typing import TypeAlias
 
 import pytest
 from hypothesis import given, settings
@@ -42,7 +41,7 @@ def told_by_auditor(charter: Charter, acts: Sequence[HeldAct]) -> Told:
     )  # fmt: skip
 
 
-Reader: TypeAlias = "Callable[[Charter, Sequence[HeldAct]], Told]"
+type Reader = Callable[[Charter, Sequence[HeldAct]], Told]
 READERS = pytest.mark.parametrize("told", [told_by_rule, told_by_auditor])
 
 # -- any set of acts ----------------------------------------------------------------------------------

@@ -47,7 +47,7 @@ def unlocked(office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setenv("XDG_RUNTIME_DIR", str(tmp_path))
     monkeypatch.setattr("node.cli.commands.trust.unlock.other_officer", lambda *_: None)  # the keys share a folder
     monkeypatch.setattr("node.cli.commands.trust.unlock.is_swapped", lambda: False)
-    for module in ("node.cli.commands.trust.unlock", "keys.locked_memory"):
+    for module in ("node.cli.commands.trust.unlock", "node.cli.terminal.session"):
         monkeypatch.setattr(f"{module}.close_to_others", lambda: "")  # it would hold for all other tests
     office.ok(1, "unlock", by=2)
     yield

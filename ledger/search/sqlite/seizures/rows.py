@@ -140,7 +140,7 @@ _REPORT: Final = (
     " FROM docs JOIN authors ON number = author WHERE arrival = ? AND type = 'seizure' AND counts"
 )
 
-_Links = dict[tuple[bytes, bytes], set[str]]
+type _Links = dict[tuple[bytes, bytes], set[str]]
 
 
 class _LinkedReport(NamedTuple):
@@ -222,7 +222,8 @@ def _regroup(db: sqlite3.Connection, ledger: Ledger, stale_reports: list[bytes])
 
 def _follow_links(db: sqlite3.Connection, first_records: list[bytes]) -> tuple[set[bytes], _Links]:
     """Return these records and all that `same_event` links connect with them, and the agencies of those links."""
-    records, unvisited, links = set(first_records), list(first_records), _Links()
+    records, unvisited = set(first_records), list(first_records)
+    links: _Links = {}
     while unvisited:
         for source, target, agency in db.execute(_LINKS_OF, (unvisited.pop(),)):
             if source != target:

@@ -13,7 +13,7 @@ from node.app.tables.column_formats import cleaned, is_empty
 from node.app.tables.column_maps import AMOUNT, SUBSTANCE
 from node.app.tables.sheet import Row
 
-Samples = Mapping[int, Sequence[str]]  # some distinct values of each column that has any, by its index
+type Samples = Mapping[int, Sequence[str]]  # some distinct values of each column that has any, by its index
 _ROWS_MAX: Final = 2000
 _VALUES_MAX: Final = 30
 _VALUE_CHARS_MAX: Final = 200

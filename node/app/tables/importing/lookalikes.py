@@ -16,7 +16,7 @@ _SAME_FOR_ALL: Final = frozenset({"counting_agency", "handling", "kind", "status
 _DAY_CHARS: Final = 10
 _DOTTED_DAY: Final = re.compile(r"\b(\d\d)\.(\d\d)\.(\d{4})\b")
 
-_Cells = dict[str, str]
+type _Cells = dict[str, str]
 
 
 class Lookalikes:

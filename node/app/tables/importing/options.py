@@ -12,7 +12,7 @@ from node.app.tables.rows.row_sorter import SortedRow
 from node.text.i18n import _
 from node.text.notices import Notice
 
-RowReason = Literal["erased", "closed", "retracted", "changed", "disputed", "outdated", "new", "gone"]
+type RowReason = Literal["erased", "closed", "retracted", "changed", "disputed", "outdated", "new", "gone"]
 
 
 @dataclass(frozen=True)

@@ -214,7 +214,9 @@ class PreviewBuilder:
         units = {unit.source.value for _amount, _substance, unit in table.columns.items}
         notes = (row for row in headings if row.kind == "note")
         heading_doubts += [(row.line, text) for row in notes for text in doubt_unit_in_note(row.text, units)]
-        left_out_counts = [(kind, kinds[kind]) for kind in get_args(RowKind) if kinds[kind] and kind != "unclear"]
+        left_out_counts = [
+            (kind, kinds[kind]) for kind in get_args(RowKind.__value__) if kinds[kind] and kind != "unclear"
+        ]
         fields = [self._ranges.get(source.field, _Range("", "")).preview(source) for source in table.map.sources]
         hidden_names = [cell_at(table.names, index) or f"#{index + 1}" for index in hidden]
         return replace(

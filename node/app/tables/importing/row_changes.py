@@ -24,7 +24,7 @@ lazy from node.client.sealed_threads import complete_threads, fetch_threads, ref
 
 _STEPS_AT_ONCE: Final = 1000  # between two displays of the progress
 
-Step = tuple[bytes, str, Mapping[str, Value]]  # a record, the name of a step on it, and that step's fields
+type Step = tuple[bytes, str, Mapping[str, Value]]  # a record, the name of a step on it, and that step's fields
 
 
 def to_record(new: NewRow, readers: list[str]) -> RecordChange:

@@ -3,23 +3,22 @@
 import marshal
 from collections.abc import Callable, Iterator
 from tempfile import TemporaryFile
-from typing import IO, Any, Final, Generic, TypeVar
+from typing import IO, Any, Final
 
 from keys.errors import LocalError
 
-_Element = TypeVar("_Element", bound=tuple[Any, ...])
 _IN_MEMORY_MAX: Final = 12_000  # about 40 MB of rows
 
 
-class Spool(Generic[_Element]):
+class Spool[Element: tuple[Any, ...]]:
     """Named tuples of plain values, in the order in which they were added. The file has no name.
 
     `restore` turns the plain tuple that comes back from the file into an element again.
     """
 
-    def __init__(self, restore: Callable[[Any], _Element]) -> None:
+    def __init__(self, restore: Callable[[Any], Element]) -> None:
         self._restore = restore
-        self._latest: list[_Element] = []
+        self._latest: list[Element] = []
         self._file: IO[bytes] | None = None
         self._part_sizes: list[int] = []
 
@@ -30,7 +29,7 @@ class Spool(Generic[_Element]):
         if self._file is not None:
             self._file.close()
 
-    def append(self, element: _Element) -> None:
+    def append(self, element: Element) -> None:
         """Add an element, but not during an iteration. Raises LocalError if the disk is full."""
         if len(self._latest) == _IN_MEMORY_MAX:
             try:
@@ -44,7 +43,7 @@ class Spool(Generic[_Element]):
             self._latest = []
         self._latest.append(element)
 
-    def __iter__(self) -> Iterator[_Element]:
+    def __iter__(self) -> Iterator[Element]:
         if self._file is not None:
             self._file.seek(0)
             for size in self._part_sizes:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final, Literal, NamedTuple, TypeAlias, TypeVar
+from typing import Final, Literal, NamedTuple
 
 from ledger.search.language.selectors import phones, plates
 from node.app.forms.plates import plate_written
@@ -15,10 +15,11 @@ from node.app.tables.rows.row_shapes import RowShape, texts_of
 from node.app.tables.rows.row_sums import Amount, RunningSums, SumComparison
 from node.app.tables.rows.shown_cells import ShownRow
 
-RowKind = Literal["title", "header", "numbers", "heading", "data", "subtotal", "total", "signature", "note", "unclear"]
+type RowKind = Literal[
+    "title", "header", "numbers", "heading", "data", "subtotal", "total", "signature", "note", "unclear"
+]
 TEXT_CHARS_MAX: Final = 200  # so much of a text is looked at
 _LONG_WORD: Final = re.compile(r"[^\W\d]{4}")
-_Row = TypeVar("_Row")
 
 
 class StatedTotal(NamedTuple):
@@ -28,10 +29,10 @@ class StatedTotal(NamedTuple):
     comparison: SumComparison | None  # None if it has no numbers, or no rows stand above it
 
 
-Verdict: TypeAlias = RowKind | StatedTotal
+type Verdict = RowKind | StatedTotal
 
 
-def first_verdict(rules: Iterable[Callable[[_Row], Verdict | None]], row: _Row) -> Verdict:
+def first_verdict[Row](rules: Iterable[Callable[[Row], Verdict | None]], row: Row) -> Verdict:
     """Return the verdict of the first rule that has one. A row about which no rule has any is data."""
     for rule in rules:
         if (verdict := rule(row)) is not None:

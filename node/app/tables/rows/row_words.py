@@ -11,7 +11,7 @@ from ledger.search.language.unused_words import multiplier_of
 from node.app.forms.amounts import read_unit, split_words
 from node.app.forms.regions import find_regions
 
-SuggestedKind = Literal["signature", "note", "heading"]
+type SuggestedKind = Literal["signature", "note", "heading"]
 _APOSTROPHE: Final = "['‘’ʻʼ`]?"
 _TOTALS: Final = (
     "(?:под|пром\\. ?)?итого?|и т о г о|всего|в с е г о|жами|[хҳ]аммаси"

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from keys.errors import UsageError
 from keys.translatable import translatable
@@ -43,8 +43,6 @@ if TYPE_CHECKING:  # reading a whole case takes much code, which few changes nee
     from node.app.case_contents.contents import CaseContents
     from node.app.writing.takeover import TakeoverPlan
     from node.client import Node
-
-_Item = TypeVar("_Item")
 
 
 class CaseRules(Rules):
@@ -206,9 +204,9 @@ class CaseRules(Rules):
             self._cases[case.record] = row
         return self._cases[case.record]
 
-    def _read_contents(
-        self, case: Target, select: "Callable[[Session, Node, CaseContents], list[_Item]]"
-    ) -> tuple[list[_Item], list[Notice]]:
+    def _read_contents[Item](
+        self, case: Target, select: "Callable[[Session, Node, CaseContents], list[Item]]"
+    ) -> tuple[list[Item], list[Notice]]:
         """Return what `select` finds in a case, unless that is masked, and the reasons to doubt that this is all."""
         reading = copy(self.session)
         reading.coverage = Coverage()  # what it leaves out is said now, to a program too, and not after signing

@@ -38,7 +38,7 @@ _HEADING_CHARS_MAX: Final = 60
 _NAME: Final = "names[0].name"
 _BIRTH: Final = "date_of_birth"
 _SHORT_DATE: Final = re.compile(r"\d\d?[./-]\d\d?[./-]\d\d")
-_Targets = list[list[int]]  # for each target in a row: the columns whose cells are read as one text
+type _Targets = list[list[int]]  # for each target in a row: the columns whose cells are read as one text
 
 
 def read_selector_file(path: Path, column: str | None, sheet_name: str | None = None) -> list[Selector]:

@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from textwrap import wrap
-from typing import Final, TypeVar
+from typing import Final
 
 from keys.errors import HamkorError, KeyFileError, UsageError, is_kept
 from node.app.core.draft_cipher import can_decrypt_unasked
@@ -45,7 +45,6 @@ from node.text.i18n import _, translate
 from node.text.labels import type_label
 from protocol.schema import record_problems, type_names
 
-_Result = TypeVar("_Result")
 _COMMON_TYPES: Final = (
     "intel",
     "seizure",
@@ -214,7 +213,7 @@ def _submit_with_retries(
         raise
 
 
-def _retry_key(action: Callable[[], _Result]) -> _Result:
+def _retry_key[Result](action: Callable[[], Result]) -> Result:
     """Run an action until the key opens. Raises KeyboardInterrupt if the officer gives up."""
     while True:
         try:
