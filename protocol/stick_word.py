@@ -7,18 +7,18 @@ nodes what to put on a stick.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
+from compression import zstd
 from dataclasses import dataclass
 from hashlib import sha256
 from struct import Struct
 from typing import Final
-
-import zstandard
 
 from keys.errors import FormatError
 from keys.signing import SIGNATURE_BYTES, PublicKey, SigningKey, verify
 from protocol.codec import Value, decode, encode
 from protocol.limits import SEQ_MAX, STICK_FILES_MAX, STICK_SPANS_MAX, STICK_WORDS_BYTES_MAX, TIME_MS_MAX
 from protocol.shape import mapping, number, public_key
+from protocol.zstd_frame import decompress, read_header
 
 PRINT_BYTES: Final = 8  # of the id of a log's last entry
 _HEAD: Final = Struct(">32sQ8s")
@@ -132,11 +132,11 @@ def pack_words(words: Iterable[SignedWord]) -> Iterator[bytes]:
     uncompressed = b""
     for word in words:
         if uncompressed and len(uncompressed) + len(word.raw) > _PART_BYTES:
-            yield _ZSTD + zstandard.compress(uncompressed)
+            yield _ZSTD + zstd.compress(uncompressed)
             uncompressed = b""
         uncompressed += len(word.raw).to_bytes(4, "big") + word.raw
     if uncompressed:
-        yield _ZSTD + zstandard.compress(uncompressed)
+        yield _ZSTD + zstd.compress(uncompressed)
 
 
 def unpack_words(content: bytes) -> Iterator[SignedWord]:
@@ -156,20 +156,11 @@ def _decompress(content: bytes) -> bytes:
         return content
     try:
         if flag == _ZSTD:
-            size = zstandard.get_frame_parameters(content).content_size
-            if 0 < size <= STICK_WORDS_BYTES_MAX:
-                return zstandard.ZstdDecompressor().decompress(content, allow_extra_data=False)
-            if size == 0 and _is_empty_frame(content):
-                return b""
-    except zstandard.ZstdError as error:
+            size = read_header(content).size_bytes
+            if size is not None and size <= STICK_WORDS_BYTES_MAX:
+                return decompress(content, size)
+    except zstd.ZstdError as error:
         raise FormatError("the compressed node summaries are damaged: {error}", error=error) from None
     raise FormatError(
         "node summaries must be uncompressed or zstd, and at most {most} bytes", most=STICK_WORDS_BYTES_MAX
     )
-
-
-def _is_empty_frame(content: bytes) -> bool:
-    """Return whether a zstd frame that states 0 bytes is really empty. The library's `decompress` does not check."""
-    reader = zstandard.ZstdDecompressor().decompressobj()
-    is_empty = content.startswith(zstandard.FRAME_HEADER) and not reader.decompress(content)
-    return is_empty and reader.eof and not reader.unused_data

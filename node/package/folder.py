@@ -30,7 +30,6 @@ _UNUSED: Final = (  # what wheels bring along and nothing imports
     "*-stubs",
     "Crypto/SelfTest",
     "*/tests",
-    "zstandard/_cffi.*",
 )
 
 

@@ -5,11 +5,11 @@ stands before the value (a file's first line, a frame's flag, a request's length
 msgpack themselves (rows in runs, headers in proofs, frames in messages) are gone into.
 """
 
+from compression import zstd
 from random import Random
 from typing import Any, Final
 
 import msgpack
-import zstandard
 
 from protocol.bundle import MAGIC as BUNDLE_MAGIC
 from protocol.limits import FRAME_BYTES_MAX
@@ -49,13 +49,13 @@ def _value(raw: bytes, random: Random) -> bytes | None:
 
 def _zstd(raw: bytes, random: Random) -> bytes | None:
     try:
-        if not 0 < zstandard.get_frame_parameters(raw[1:]).content_size <= FRAME_BYTES_MAX:
+        if not 0 < (zstd.get_frame_info(raw[1:]).decompressed_size or 0) <= FRAME_BYTES_MAX:
             return None
-        plain = zstandard.ZstdDecompressor().decompress(raw[1:])
-    except zstandard.ZstdError:
+        plain = zstd.decompress(raw[1:])
+    except zstd.ZstdError:
         return None
     found = _value(plain, random)
-    return None if found is None else zstandard.ZstdCompressor(level=1).compress(found)
+    return None if found is None else zstd.compress(found, level=1)
 
 
 def _bundle(raw: bytes, random: Random) -> bytes | None:

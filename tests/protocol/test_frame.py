@@ -1,10 +1,10 @@
 """Frames: what is packed comes out, and what comes from anywhere costs bounded memory and one kind of error."""
 
 import tracemalloc
+from compression import zstd
 from random import Random
 
 import pytest
-import zstandard
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -79,11 +79,7 @@ def test_a_damaged_compressed_frame_is_refused_or_well_formed(runs: tuple[Run, .
 
 def bomb(size: int, *, stated: bool) -> bytes:
     """A compressed frame that unpacks to `size` zero bytes."""
-    compressor = zstandard.ZstdCompressor(level=1, write_content_size=stated)
-    if stated:
-        return b"\x01" + compressor.compress(bytes(size))
-    stream = compressor.compressobj()
-    return b"\x01" + stream.compress(bytes(size)) + stream.flush()
+    return b"\x01" + zstd.compress(bytes(size), options={zstd.CompressionParameter.content_size_flag: stated})
 
 
 @pytest.mark.parametrize("stated", [True, False])
@@ -101,16 +97,15 @@ def test_a_zip_bomb_is_refused_before_it_unpacks(stated: bool) -> None:
 
 def test_a_frame_that_states_less_than_it_holds_is_refused() -> None:
     payload = encode_frame([Run(PublicKey(bytes(32)), 0, None, (bytes(5000),))], compress=False)[1:]
-    raw = bytearray(b"\x01" + zstandard.ZstdCompressor(level=1).compress(payload))
-    parameters = zstandard.get_frame_parameters(bytes(raw[1:]))
-    at = bytes(raw).index((parameters.content_size - 256).to_bytes(2, "little"))
+    raw = bytearray(b"\x01" + zstd.compress(payload, level=1))
+    at = bytes(raw).index((len(payload) - 256).to_bytes(2, "little"))
     raw[at : at + 2] = (100).to_bytes(2, "little")
     with pytest.raises(FormatError, match="the compressed frame is damaged"):
         decode_frame(bytes(raw))
 
 
 def test_a_skippable_zstd_frame_is_refused() -> None:
-    with pytest.raises(FormatError, match=r"the compressed frame is damaged|not msgpack"):  # older zstd skips it
+    with pytest.raises(FormatError, match="the compressed frame is damaged: it is a skippable frame"):
         decode_frame(b"\x01" + bytes.fromhex("502a4d18") + (8).to_bytes(4, "little") + bytes(8))
 
 

@@ -1,11 +1,11 @@
 """The file on a stick and the words in it, apart from any node."""
 
+from compression import zstd
 from functools import partial
 from io import BytesIO
 from random import Random
 
 import pytest
-import zstandard
 
 from keys.errors import FormatError
 from keys.signing import SigningKey
@@ -52,7 +52,7 @@ def test_each_reader_and_nobody_else_gets_the_parts(size: int) -> None:
 def test_a_small_file_tells_neither_how_much_it_holds_nor_for_how_many() -> None:
     files = [sealed([]), sealed([(2, bytes(50_000))], readers=9)]
     assert {len(raw) for raw in files} == {STICK_BYTES_MIN}
-    assert all(len(zstandard.compress(raw, 19)) > len(raw) for raw in files)
+    assert all(len(zstd.compress(raw, 19)) > len(raw) for raw in files)
 
 
 @pytest.mark.parametrize("room", [65_536, 67_583, 67_584, 131_072, 200_000, 1_048_575])
@@ -82,4 +82,4 @@ def test_damage_is_noticed_and_what_stands_before_it_is_read() -> None:
 
 def test_words_that_unpack_to_too_much_are_refused_unread() -> None:
     with pytest.raises(FormatError, match="at most 8388608 bytes"):
-        list(unpack_words(b"\x01" + zstandard.compress(bytes(STICK_WORDS_BYTES_MAX + 1))))
+        list(unpack_words(b"\x01" + zstd.compress(bytes(STICK_WORDS_BYTES_MAX + 1))))

@@ -1,12 +1,12 @@
 """Looks for a marked word in all files of a folder, also where nothing would read it."""
 
 from collections.abc import Iterator
+from compression import zstd
 from contextlib import suppress
 from pathlib import Path
 
-import zstandard
-
 from ledger.search.language.folding import coarse
+from protocol.zstd_frame import MAGIC
 
 MARK = "markerword77"
 PARTS = [form[at : at + 7].encode() for form in (MARK, coarse(MARK)) for at in range(len(form) - 6)]
@@ -15,15 +15,15 @@ _PART = 4096  # bytes unpacked at once: what follows may be damaged
 
 def unpacked(raw: bytes) -> Iterator[bytes]:
     """All that was packed and begins anywhere in a file, in use or not, as far as it can still be read."""
-    at = raw.find(zstandard.FRAME_HEADER)
+    at = raw.find(MAGIC)
     while at >= 0:
-        unpack = zstandard.ZstdDecompressor().decompressobj()
-        with suppress(zstandard.ZstdError):
+        unpack = zstd.ZstdDecompressor()
+        with suppress(zstd.ZstdError):
             for start in range(at, len(raw), _PART):
                 yield unpack.decompress(raw[start : start + _PART])
                 if unpack.eof:
                     break
-        at = raw.find(zstandard.FRAME_HEADER, at + 1)
+        at = raw.find(MAGIC, at + 1)
 
 
 def marked(folder: Path) -> set[str]:

@@ -10,11 +10,10 @@ from hypothesis import strategies as st
 
 from keys.errors import DamagedError
 from ledger.storage import Writer
-from ledger.storage.packed_table import ROWS, PackedReader, PackedWriter, Shape, Zstd
+from ledger.storage.packed_table import ROWS, PackedReader, PackedWriter, Shape
 from protocol.codec import unpack_row
 from sim.machines.disk import MemoryStorage
 
-ZSTD = Zstd()
 SMALL = Shape(group_bytes=1, open_bytes=50, block_bytes=30, full_bytes=45)
 KEYS = st.binary(min_size=1, max_size=3)
 STEPS = st.lists(
@@ -29,7 +28,7 @@ BOUNDS = st.tuples(st.one_of(st.just(b""), KEYS), st.one_of(st.none(), KEYS))
 
 
 def packed(txn: Writer) -> PackedWriter:
-    return PackedWriter(txn, "rows", ZSTD, SMALL)
+    return PackedWriter(txn, "rows", SMALL)
 
 
 def agrees(table: PackedReader, model: dict[bytes, bytes], start: bytes, stop: bytes | None) -> None:
@@ -72,7 +71,7 @@ def test_it_holds_what_a_dictionary_holds(
 def filled(count: int, size: int) -> Iterator[tuple[Writer, PackedWriter, dict[bytes, bytes]]]:
     """Rows of three logs in blocks of their real size."""
     with MemoryStorage().write() as txn:
-        table = PackedWriter(txn, "rows", ZSTD)
+        table = PackedWriter(txn, "rows")
         rows = {
             (number % 3).to_bytes(4, "big") + number.to_bytes(8, "big"): Random(number).randbytes(size)
             for number in range(count)
@@ -94,7 +93,7 @@ def test_rows_of_one_log_share_blocks_and_those_of_two_never() -> None:
 
 def test_rows_that_come_one_by_one_fill_pages() -> None:
     with MemoryStorage().write() as txn:
-        table = PackedWriter(txn, "rows", ZSTD)
+        table = PackedWriter(txn, "rows")
         for number in range(200):
             table.put_many([(bytes(4) + number.to_bytes(8, "big"), Random(number).randbytes(150) + bytes(250))])
         sizes = [len(value) for _, value in txn.scan("rows")]
@@ -110,6 +109,6 @@ def test_no_bit_of_a_damaged_block_is_taken_for_another() -> None:
             for damaged in (good[:position], good[:position] + bytes([good[position] ^ 1 << rng.randrange(8)])):
                 txn.put("rows", first, damaged + good[len(damaged) :] if len(damaged) > position else damaged)
                 with pytest.raises(DamagedError) as caught:
-                    list(PackedReader(txn, "rows", ZSTD).scan(first, first[:4] + b"\xff" * 8))
+                    list(PackedReader(txn, "rows").scan(first, first[:4] + b"\xff" * 8))
                 assert caught.value.first == first
                 assert caught.value.beyond == min(key for key in rows if key[:4] != first[:4])

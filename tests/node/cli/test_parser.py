@@ -18,7 +18,17 @@ from node.text.i18n import LANGUAGES, use
 from tests.support.command_table import leaves
 from tests.support.paths import ROOT
 
-HEAVY = ("libp2p", "trio", "nacl", "lmdb", "sqlite3", "msgpack", "zstandard", "node.engine", "importlib.metadata")
+HEAVY = (
+    "libp2p",
+    "trio",
+    "nacl",
+    "lmdb",
+    "sqlite3",
+    "msgpack",
+    "compression.zstd",
+    "node.engine",
+    "importlib.metadata",
+)
 
 
 COMMANDS = dict(leaves(build_parser()))
@@ -251,7 +261,7 @@ def test_find_loads_neither_the_ledger_nor_its_index() -> None:
         "ledger.authority.evaluate",
         "protocol.acts",
         "protocol.body",
-        "zstandard",
+        "compression.zstd",
     }
     heavy |= {"protocol.charter", "protocol.entry"}
     code = f"import sys, node.cli.commands.read.find; print({heavy} & set(sys.modules))"

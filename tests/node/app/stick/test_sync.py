@@ -5,6 +5,7 @@ import os
 import re
 import shutil
 from collections.abc import Collection
+from compression import zstd
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
@@ -13,7 +14,6 @@ from typing import Any
 from unittest.mock import patch
 
 import pytest
-import zstandard
 
 from keys.keyfile import load_key_file
 from node.app.core.store import open_reader
@@ -66,7 +66,7 @@ def test_a_round_takes_one_command_a_stop_and_the_file_has_no_text_name_or_key(r
         names.add(name)
         assert re.fullmatch(r"[0-9a-f]{16}\.bin", name)
         assert not [word for word in telling if word in raw]
-        assert len(zstandard.compress(raw)) > len(raw)
+        assert len(zstd.compress(raw)) > len(raw)
         assert readable(ring.file(), ring.cluster.officers[0], network_of(ring)) is None
         assert b"node-2" in (readable(ring.file(), ring.nodes[0].key, network_of(ring)) or b"")
     assert ring.agree()
