@@ -26,8 +26,8 @@ _ISO_TIME: Final = LazyPattern(
 def parse_iso(text: str) -> datetime:
     """Parse an ISO 8601 day or time, with or without a zone. Raises ValueError for any other text.
 
-    What `datetime.fromisoformat` accepts depends on Python's version: 3.11 takes "21,15" for 21:00:00.15, and 3.14
-    alone reads "24:00". So it is given only what all versions read alike.
+    What `datetime.fromisoformat` accepts changes with Python's version, as for "21,15" and "24:00". Nodes must agree,
+    so it is given only what all versions read alike.
     """
     match = _ISO_TIME.fullmatch(text)
     if match is None:

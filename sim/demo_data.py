@@ -25,7 +25,7 @@ def seizures(path: Path | None) -> tuple[str, list[tuple[str, dict[str, object]]
         lines = [json.loads(line) for line in scenario_text("seizures.jsonl").splitlines()]
         return "a shipped scenario", [(line["unit"], line["fields"]) for line in lines]
     try:
-        rows = json.loads(path.read_text(encoding="utf-8"))
+        rows = json.loads(path.read_text())
         return "Colombian open data, 2018", [("", _from_colombia(row)) for row in rows]
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise DemoError("{path} cannot be read as seizures: {error}", path=path, error=error) from None
@@ -51,7 +51,7 @@ def _from_colombia(row: dict[str, str]) -> dict[str, object]:
 
 def scenario_text(name: str) -> str:
     """Return the text of a file in the folder `scenarios`."""
-    return resources.files("sim").joinpath("scenarios", name).read_text(encoding="utf-8")
+    return resources.files("sim").joinpath("scenarios", name).read_text()
 
 
 def is_on_disk(home: Path, word: str) -> bool:

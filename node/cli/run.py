@@ -1,7 +1,6 @@
 """The process of the `hamkor` command: from the words of its command line to its exit status."""
 
 import atexit
-import codecs
 import errno
 import gc
 import io
@@ -33,7 +32,6 @@ _HOUR: Final = LazyPattern(r"\d\d:\d\d(?::\d\d)?")
 def main(argv: Sequence[str] | None = None) -> int:
     """Run one command and return its exit status."""
     if argv is None:
-        _restart_in_utf8_mode()
         claim_process()
     _prepare_output()
     if argv is None and (word := command_in(sys.argv[1:])) not in ("run", "demo", "sim"):
@@ -64,26 +62,6 @@ def _reduce_garbage_collection() -> None:
     """Collect garbage less often, and not at exit, since a command's objects are mostly the code that it has loaded."""
     gc.set_threshold(_GC_OBJECTS)
     atexit.register(gc.freeze)
-
-
-def _restart_in_utf8_mode() -> None:
-    """Restart in UTF-8 mode if the command line is UTF-8 and the locale is not.
-
-    This happens with LANG=uz_UZ, which is Latin-1, in a terminal that only knows UTF-8.
-    """
-    if sys.flags.utf8_mode or codecs.lookup(sys.getfilesystemencoding()).name == "utf-8":
-        return
-    words = b" ".join(map(os.fsencode, sys.argv[1:]))
-    if not words.isascii() and _is_utf8(words):
-        os.execve(sys.executable, [*map(os.fsencode, sys.orig_argv)], {**os.environ, "PYTHONUTF8": "1"})  # noqa: S606
-
-
-def _is_utf8(words: bytes) -> bool:
-    try:
-        words.decode()
-    except UnicodeDecodeError:
-        return False
-    return True
 
 
 def _prepare_output() -> None:

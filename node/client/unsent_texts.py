@@ -70,6 +70,6 @@ def _is_any_erased(node: Node, prefixes: Sequence[str]) -> bool:
 def _read(path: Path) -> str:
     """Return a file's text, or "" if it is missing."""
     try:
-        return path.read_text(encoding="utf-8", errors="replace")
+        return path.read_text(errors="replace")
     except FileNotFoundError:
         return ""

@@ -13,7 +13,7 @@ from protocol.codec import Value
 def load_unlinked(home: Home) -> frozenset[str]:
     """Return the codes of the blocked agencies. An unreadable file raises LocalError, so that no block is missed."""
     try:
-        codes = json.loads(home.unlinked_path.read_text(encoding="utf-8"))
+        codes = json.loads(home.unlinked_path.read_text())
     except FileNotFoundError:
         return frozenset()
     except (OSError, ValueError) as error:

@@ -19,7 +19,7 @@ _CUT_OFF_MS: Final = 86_400_000  # a team may be out of reach for a shift, or a 
 def load_heard(home: Home) -> dict[PublicKey, int]:
     """Return when each node was last heard, in milliseconds. A missing or unreadable file gives an empty result."""
     try:
-        saved = json.loads(home.heard_path.read_text(encoding="utf-8"))
+        saved = json.loads(home.heard_path.read_text())
         return {PublicKey(bytes.fromhex(key)): int(time_ms) for key, time_ms in saved.items()}
     except OSError, ValueError, AttributeError, TypeError:
         return {}  # the nodes are then shown as never heard

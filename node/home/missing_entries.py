@@ -15,7 +15,7 @@ HOLDINGS_FILE: Final = "missing.json"
 def load_holdings(home: Home) -> list[PeerHolding]:
     """Return what was saved. A missing or unreadable file gives an empty list; the next link tells it again."""
     try:
-        rows = json.loads((home.path / HOLDINGS_FILE).read_text(encoding="utf-8"))
+        rows = json.loads((home.path / HOLDINGS_FILE).read_text())
         return [PeerHolding(_key(source), None if log is None else _key(log), int(size)) for source, log, size in rows]
     except OSError, ValueError, TypeError, OverflowError, RecursionError:
         return []

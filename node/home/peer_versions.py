@@ -35,7 +35,7 @@ def programs(ledger: Ledger, hellos: Mapping[PublicKey, LastHello]) -> dict[Publ
 def load_hellos(home: Home) -> dict[PublicKey, LastHello]:
     """Return the saved hellos. A missing or unreadable file gives none, and then only the logs are used."""
     try:
-        saved = json.loads(home.hellos_path.read_text(encoding="utf-8"))
+        saved = json.loads(home.hellos_path.read_text())
         return {PublicKey(bytes.fromhex(key)): LastHello(*map(version_of, pair)) for key, pair in saved.items()}
     except OSError, ValueError, AttributeError, TypeError, FormatError:
         return {}

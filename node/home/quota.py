@@ -166,7 +166,7 @@ def save_held(home: Home, quota: DiskQuota) -> None:
 def _load_held(home: Home) -> dict[PublicKey, HeldRun]:
     """Return what was saved. A missing or unreadable file gives nothing; the next link tells it again."""
     try:
-        rows = json.loads((home.path / _FILE_NAME).read_text(encoding="utf-8"))
+        rows = json.loads((home.path / _FILE_NAME).read_text())
         runs = [HeldRun(PublicKey(bytes.fromhex(key)), *map(int, numbers)) for key, *numbers in rows]
     except OSError, ValueError, TypeError, OverflowError, RecursionError:
         return {}

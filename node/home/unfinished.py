@@ -46,7 +46,7 @@ def _list_leftovers(home: Home) -> list[Path]:
     if home.settings_path.exists():
         return [home.key_path, home.mark_path, home.settings_path] if is_cut_short(home) else []
     if marker.exists():
-        names = marker.read_text(encoding="utf-8", errors="replace").splitlines()
+        names = marker.read_text(errors="replace").splitlines()
         return [*(part for part in parts if _name_in(home, part) in names), marker]
     return [*parts, old_marker] if old_marker.exists() else []
 

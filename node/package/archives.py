@@ -54,8 +54,8 @@ def write_deb(folder: Path, out: Path, version: str, machine: str) -> Path:
         for name in (*_SCRIPTS, "triggers"):
             _put(_DEBIAN / name, root / "DEBIAN" / name, 0o755 if name in _SCRIPTS else 0o644)
         size_kib = sum(-(-file.stat().st_size // 1024) for file in files)
-        (root / "DEBIAN/control").write_text(control(version, machine, size_kib), "utf-8")
-        (root / "DEBIAN/md5sums").write_text("".join(_sum_line(file, root) for file in files), "utf-8")
+        (root / "DEBIAN/control").write_text(control(version, machine, size_kib))
+        (root / "DEBIAN/md5sums").write_text("".join(_sum_line(file, root) for file in files))
         for directory in (root, *filter(Path.is_dir, root.rglob("*"))):
             directory.chmod(0o755)
         for name in ("control", "md5sums"):
@@ -69,7 +69,7 @@ def control(version: str, machine: str, size_kib: int) -> str:
     major, minor = PYTHONS[-1].split(".")
     return (
         (_DEBIAN / "control")
-        .read_text("utf-8")
+        .read_text()
         .format(
             version=version,
             maintainer=_maintainer(),

@@ -50,8 +50,8 @@ def make_folder(source: Path, folder: Path, machine: str) -> None:
         origin.unlink()
     for record in lib.glob("*.dist-info/RECORD"):  # lists the files for one Python only
         record.unlink()
-    command = Path(__file__).with_name("hamkor").read_text("utf-8")
-    (folder / "hamkor").write_text(command.replace("@PYTHONS@", " ".join(PYTHONS)), "utf-8")
+    command = Path(__file__).with_name("hamkor").read_text()
+    (folder / "hamkor").write_text(command.replace("@PYTHONS@", " ".join(PYTHONS)))
     copyfile(source / "LICENSE", folder / "LICENSE")
     write_share(source, folder / "share", Path(sys.executable).with_name("hamkor"), lib)
     for path in (folder, *folder.rglob("*")):
@@ -81,7 +81,7 @@ def copy_source(source: Path, copy: Path) -> Path:
         copytree(source / name, copy / name, ignore=ignore_patterns("__pycache__"))
     for name in ("pyproject.toml", "setup.py", "README.md", "LICENSE"):
         copyfile(source / name, copy / name)
-    (copy / "PKG-INFO").write_text(f"Version: {build_version(source)}\n", "utf-8")  # as in an sdist: it has no .git
+    (copy / "PKG-INFO").write_text(f"Version: {build_version(source)}\n")  # as in an sdist: it has no .git
     return copy
 
 

@@ -33,8 +33,8 @@ def write_share(source: Path, share: Path, command: Path, lib: Path) -> None:
         copyfile(path, _with_parents(share / DOCS / path.relative_to(source)))
     _with_parents(share / MAN_PAGE).write_bytes(gzip.compress((source / "docs/hamkor.1").read_bytes(), mtime=0))
     for shell, name in COMPLETIONS.items():
-        _with_parents(share / name).write_text(_completion_script(command, shell), "utf-8")
-    (share / NOTICES).write_text(licence_notices(lib), "utf-8")
+        _with_parents(share / name).write_text(_completion_script(command, shell))
+    (share / NOTICES).write_text(licence_notices(lib))
 
 
 def _with_parents(path: Path) -> Path:

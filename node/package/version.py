@@ -44,7 +44,7 @@ def _git(root: Path, *arguments: str) -> str:
 
 def _version_from_metadata(root: Path) -> str | None:
     for path in (*root.glob("PKG-INFO"), *root.glob("hamkor-*.dist-info/METADATA")):
-        for line in path.read_text("utf-8").splitlines():
+        for line in path.read_text().splitlines():
             if line.startswith(f"Version: {RELEASE}+"):
                 return line.removeprefix("Version: ")
     return None

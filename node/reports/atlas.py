@@ -52,7 +52,7 @@ class AtlasFile(TypedDict):
 
 @cache
 def load_atlas() -> AtlasFile:
-    atlas: AtlasFile = json.loads(Path(__file__).with_name("atlas.json").read_text("utf-8"))
+    atlas: AtlasFile = json.loads(Path(__file__).with_name("atlas.json").read_text())
     return atlas
 
 

@@ -242,7 +242,7 @@ def convert_case(args: argparse.Namespace) -> int:
     _refuse_existing(args.output)
     text, left_out, dropped = convert(read_raw(args.file), args.file.name)
     parse_case(text.encode(), args.output.name)
-    args.output.write_text(text, encoding="utf-8")
+    args.output.write_text(text)
     if args.json:
         print_json({"file": str(args.output), "left_out": left_out, "dropped": dropped})
         return 0
@@ -382,7 +382,7 @@ def _report_debrief(args: argparse.Namespace, report: "Debrief", language_code: 
     """Print the debrief, and write its page if asked. Return 0 for full points and a sound ledger, else 1."""
     use(language_code)  # the commands that ran meanwhile set the language from the environment
     if args.html is not None:
-        args.html.write_text(render_debrief(report, language_code), encoding="utf-8")
+        args.html.write_text(render_debrief(report, language_code))
     scored, most, _states = judged(report)
     sound = report.audit.get("verdict") == "sound"
     if args.json:

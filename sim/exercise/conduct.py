@@ -171,7 +171,7 @@ class Conductor:
     def _write(self, officer: str, fields: Mapping[str, Any], *words: object) -> str:
         """Run a writing command as `officer` with `fields` in a temporary file, and return the entry's id."""
         path = self.network.folder / "fields.json"
-        path.write_text(json.dumps(fields, ensure_ascii=False), encoding="utf-8")
+        path.write_text(json.dumps(fields, ensure_ascii=False))
         try:
             return self.network.write(officer, *words, "--file", path)
         finally:

@@ -125,7 +125,7 @@ def _spread_seizures(
         lines_by_officer.setdefault(officer, []).append(line)
     path, last_ids = network.folder / "seizures.jsonl", []
     for officer, lines in lines_by_officer.items():
-        path.write_text("\n".join(lines) + "\n", encoding="utf-8")
+        path.write_text("\n".join(lines) + "\n")
         last_ids.append(network.write(officer, "add", "seizure", "--file", path))
     path.unlink(missing_ok=True)
     if _reach_every_node(network, last_ids, narrator):

@@ -23,9 +23,9 @@ def list_literals():
     """Return every short line of text in the tests, and each cell of those that are tables."""
     texts = set()
     for path in (ROOT / "tests").rglob("*.py"):
-        nodes = ast.walk(ast.parse(path.read_text("utf-8")))
+        nodes = ast.walk(ast.parse(path.read_text()))
         texts.update(node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str))
-    texts.update(path.read_text("utf-8") for path in (ROOT / "tests" / "bench" / "wording_values").iterdir())
+    texts.update(path.read_text() for path in (ROOT / "tests" / "bench" / "wording_values").iterdir())
     lines = {cell.strip() for text in texts for line in text.splitlines() for cell in (line, *line.split(" | "))}
     return sorted(line for line in lines if 0 < len(line) <= _CHARS_MAX and line.isprintable())
 
@@ -38,7 +38,7 @@ def list_entries(table):
 
 
 def generate_phrases(count, seed):
-    files = [tomllib.loads(path.read_text("utf-8")) for path in sorted(WORDS.glob("*.toml"))]
+    files = [tomllib.loads(path.read_text()) for path in sorted(WORDS.glob("*.toml"))]
     groups = [list_entries(group) for file in files for group in file.values()]
     dice = random.Random(seed)
 

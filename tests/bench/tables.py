@@ -105,9 +105,9 @@ def _library_s(source: Path, target: Path) -> float:
 
 
 def _write_table(folder: Path, size: int) -> None:
-    with (folder / "table.csv").open("w", encoding="utf-8", newline="") as file:
+    with (folder / "table.csv").open("w", newline="") as file:
         csv.writer(file, delimiter=";").writerows(table_rows(size))
-    (folder / "map.toml").write_text(MAP, encoding="utf-8")
+    (folder / "map.toml").write_text(MAP)
 
 
 def _import_s(folder: Path, turn: int) -> float:

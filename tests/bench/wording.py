@@ -24,7 +24,7 @@ class WordingResult(NamedTuple):
 
 
 def read_half(half: str) -> Iterator[WordingResult]:
-    for line in (Path(__file__).with_name("wording_values") / f"{half}.txt").read_text("utf-8").splitlines():
+    for line in (Path(__file__).with_name("wording_values") / f"{half}.txt").read_text().splitlines():
         field, rest = line.split(" | ", 1)
         text, answer = rest.rsplit(" | ", 1)
         try:

@@ -29,7 +29,7 @@ def releases_since(first):
 def frozen(request, tmp_path):
     """Unpack a release's data on the day after it was made, and return what the release said of it."""
     subprocess.run(["tar", "-xf", FOLDER / f"{request.param}.tar.xz", "-C", tmp_path], check=True)
-    said = json.loads((FOLDER / f"{request.param}.json").read_text("utf-8"))
+    said = json.loads((FOLDER / f"{request.param}.json").read_text())
     for path in tmp_path.rglob("*.key.mark"):  # a key that was copied signs nothing until its mark is renewed
         mark = Mark.open(path, read_owner(path.with_suffix("")).public)
         mark.adopt(0 if mark.seq is None else mark.seq + 1, mark.id)

@@ -87,7 +87,7 @@ class Weeks:
         self.corrected = set()  # the numbers of the rows whose shelf an officer has corrected
         options = "[options]\n" + 'key = "Код"\n' * self.has_key
         options += 'own = { "Полка" = "Полка" }\n' if self.kind.type == "seizure" else ""
-        Path("map.toml").write_text(ADDRESS * (self.kind.type == "alert") + options, "utf-8")
+        Path("map.toml").write_text(ADDRESS * (self.kind.type == "alert") + options)
 
     def new_row(self):
         draw, self.next_number = self.draw, self.next_number + 1
@@ -111,7 +111,7 @@ class Weeks:
         lines = [
             f"{at};{f'K{row.number};' * self.has_key}{self.kind.cells(row)}" for at, row in enumerate(self.rows, 1)
         ]
-        Path(name).write_text("\n".join([f"№;{key}{self.kind.header}", *lines, ""]), "utf-8")
+        Path(name).write_text("\n".join([f"№;{key}{self.kind.header}", *lines, ""]))
         line = f"import '{name}' --type {self.kind.type} --map map.toml {'--to scc-hq' * self.is_sealed}"
         self.log += [line, *lines]
         if self.is_person:

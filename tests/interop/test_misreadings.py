@@ -120,14 +120,11 @@ def check_handshake(case: Any) -> None:
         "accept": handshakes.test_what_a_node_accepts, "dial": handshakes.test_what_a_dialler_offers,
         "second": handshakes.test_which_connection_is_the_link,
     }.get(case["is"])  # fmt: skip
-    failure = None
     try:
         if play is not None:  # the others are tried in Node.js
             trio.run(play, case)
     except* (AssertionError, HamkorError) as errors:
-        failure = errors  # Debian's Python 3.11.2 would wrap in a group what is raised here
-    if failure is not None:
-        raise AssertionError(case["name"]) from failure
+        raise AssertionError(case["name"]) from errors
 
 
 def on_disk(*checks: Callable[[Any, Path], None]) -> tuple[Callable[[Any], None], ...]:

@@ -36,9 +36,9 @@ def test_deletions_are_found_however_they_are_written() -> None:
 def test_every_deletion_is_durable_or_listed_as_harmless() -> None:
     found = set()
     for path in (path for layer in LAYERS for path in (ROOT / layer).rglob("*.py")):
-        source = path.read_text(encoding="utf-8")
+        source = path.read_text()
         if _WORDS.search(source) and path.parent.name != "package":  # the installers handle no records
             found |= {(str(path.relative_to(ROOT)), name) for name in find_deleting_functions(source)}
-    lines = Path(__file__).with_name("harmless_deletions.txt").read_text(encoding="utf-8").splitlines()
+    lines = Path(__file__).with_name("harmless_deletions.txt").read_text().splitlines()
     rows = [line.split(maxsplit=2) for line in lines if line and not line.startswith("#")]
     assert found == {(file, function) for file, function, _reason in rows}

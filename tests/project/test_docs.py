@@ -101,7 +101,7 @@ def test_named_make_targets_exist() -> None:
 def words_of_the_manual() -> dict[str, int]:
     """Return the length of each page as `wc -w` counts it. The design decisions are not part of the manual."""
     pages = [page for page in PAGES if re.fullmatch(r"(README|CHANGELOG|docs/[^/]+)\.md", page)]
-    return {page: len((ROOT / page).read_text("utf-8").split()) for page in pages}
+    return {page: len((ROOT / page).read_text().split()) for page in pages}
 
 
 def test_manual_stays_within_its_budget() -> None:
@@ -117,7 +117,7 @@ def test_no_guide_is_too_long() -> None:
 
 
 def test_every_page_is_linked_from_the_readme() -> None:
-    linked = set(map("".join, LINK.findall((ROOT / "README.md").read_text("utf-8"))))
+    linked = set(map("".join, LINK.findall((ROOT / "README.md").read_text())))
     assert set(words_of_the_manual()) - linked == {"README.md"}
 
 
@@ -135,7 +135,7 @@ def labels_of_the_product() -> set[str]:
 
 
 def test_table_of_labels_explains_every_label_of_the_product_and_no_other() -> None:
-    page = (ROOT / "docs/labels.md").read_text("utf-8")
+    page = (ROOT / "docs/labels.md").read_text()
     first_cells_of_full_rows = re.findall(r"^\| (.+) \| .+ \| .+ \|$", page, re.MULTILINE)
     assert labels_in("\n".join(first_cells_of_full_rows)) == labels_of_the_product()
 

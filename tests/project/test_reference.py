@@ -31,7 +31,7 @@ from tests.support.reference import (
 
 
 def stale_files() -> list[str]:
-    return [name for name, text in generate().items() if (DOCS / name).read_text("utf-8") != text]
+    return [name for name, text in generate().items() if (DOCS / name).read_text() != text]
 
 
 def test_committed_files_are_up_to_date() -> None:
@@ -64,7 +64,7 @@ def test_every_command_has_a_section_with_an_example() -> None:
 
 
 def test_common_arguments_and_fields_are_described_once() -> None:
-    commands, types = ((DOCS / name).read_text("utf-8") for name in ("reference.md", "record-types.md"))
+    commands, types = ((DOCS / name).read_text() for name in ("reference.md", "record-types.md"))
     for option, meaning in (("--json", "print JSON\n"), ("--clock-is-right", "sign with")):
         assert commands.count(f"\n- `{option}`: {meaning}") == 1
     assert "[--clock-is-right]" in commands, "usage lines still show who accepts it"
@@ -74,7 +74,7 @@ def test_common_arguments_and_fields_are_described_once() -> None:
 
 
 def test_every_field_of_every_type_is_named() -> None:
-    common, *sections = (DOCS / "record-types.md").read_text("utf-8").split("\n### Type ")
+    common, *sections = (DOCS / "record-types.md").read_text().split("\n### Type ")
     common = common.partition("## Fields of several types")[0]
     for name, section in zip(type_names(), sections, strict=True):
         named = set(re.findall(r"`(\w+)\*?`", common + section))
@@ -92,7 +92,7 @@ def test_every_exit_status_is_described() -> None:
 
 def test_every_variable_that_hamkor_defines_is_described() -> None:
     pattern = re.compile(r'environ(?:\.get\(|\[)"(HAMKOR_\w+)"')
-    in_source = {name for path in SOURCES for name in pattern.findall(path.read_text("utf-8"))}
+    in_source = {name for path in SOURCES for name in pattern.findall(path.read_text())}
     assert {name for name in ENVIRONMENT if name.startswith("HAMKOR_")} == in_source
 
 

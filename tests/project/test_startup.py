@@ -24,9 +24,7 @@ def test_daily_commands_load_few_modules_and_compile_few_patterns():
 def test_every_lazy_pattern_compiles():
     files = [file for folder in ("keys", "protocol", "ledger", "node") for file in (ROOT / folder).rglob("*.py")]
     users = [
-        file.relative_to(ROOT).with_suffix("")
-        for file in files
-        if re.search("(Lazy|Word)Pattern", file.read_text("utf-8"))
+        file.relative_to(ROOT).with_suffix("") for file in files if re.search("(Lazy|Word)Pattern", file.read_text())
     ]
     modules = ", ".join(".".join(user.parts).removesuffix(".__init__") for user in users)
     code = f"import {modules}; print(len(keys.patterns.compile_patterns()))"

@@ -45,7 +45,7 @@ def test_field_that_names_somebody_or_something_means_the_same_wherever_its_name
 
 
 def test_desks_match_exactly_the_fields_that_the_specification_lists():
-    text = (ROOT / "protocol" / "SPEC.md").read_text("utf-8")
+    text = (ROOT / "protocol" / "SPEC.md").read_text()
     listed = re.search(r"declared `matched`: (.*?)\. An ", text)[1]
     assert {field.name for field in list_all_fields() if field.is_matched} == set(re.findall(r"`(\w+)`", listed))
 

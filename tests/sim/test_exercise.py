@@ -92,14 +92,14 @@ def test_demonstration_is_told_as_an_exercise_and_fits_no_real_ledger(
         written_ms = next(one["time_ms"] for one in told["expected"] if one["name"] == "second-seizure")
         # The link is due back a minute after the report. The clock also runs while the report is written.
         assert written_ms + 30_000 <= could_ms < read_ms < acted_ms
-        assert page.read_text("utf-8").count("EXERCISE Joint seizure") >= 3  # above, below, and who played
+        assert page.read_text().count("EXERCISE Joint seizure") >= 3  # above, below, and who played
 
         assert not opened(kept).has("oct", "0" * 64)
 
         control = ["--home", str(kept / "control")]
         for form in ("bundle", "csv", "i2"):
             assert main([*control, "export", str(tmp_path / form), "--format", form, "--why", "test"]) == 0
-        head, *rows = (tmp_path / "csv").read_text("utf-8").splitlines()
+        head, *rows = (tmp_path / "csv").read_text().splitlines()
         at = head.split(",").index("exercise")
         assert rows
         assert all("EXERCISE Joint seizure" in row for row in rows), at

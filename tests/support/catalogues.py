@@ -68,7 +68,7 @@ def parse_parts(source: str, pattern: str) -> ast.Module:
 @cache
 def parsed(path: Path, pattern: str = "") -> ast.Module:
     """A source file's syntax tree, or that of its parts with `pattern`. Tests share it, so none may change it."""
-    tree = parse_parts(path.read_text("utf-8"), pattern)
+    tree = parse_parts(path.read_text(), pattern)
     gc.collect()
     gc.freeze()  # or every later collection of garbage would walk over millions of nodes
     return tree
@@ -117,21 +117,17 @@ def extracted() -> Catalog:
         for message in messages(parsed_for_messages(path), whole=path in SAID):
             catalogue.add(message)
     for path in sorted((ROOT / "protocol" / "types").glob("*.json")):
-        for description in descriptions(json.loads(path.read_text("utf-8"))):
+        for description in descriptions(json.loads(path.read_text())):
             catalogue.add(description)
     for path in sorted((ROOT / "node" / "web" / "templates").glob("*.html")):
-        for _line, _function, message in extract_from_ast(Environment().parse(path.read_text("utf-8")), ["_"]):
+        for _line, _function, message in extract_from_ast(Environment().parse(path.read_text()), ["_"]):
             if message:
                 catalogue.add(message)
     return catalogue
 
 
 def messages(source: ast.AST, *, whole: bool) -> list[str]:
-    """What is handed to KEYWORDS as plain text, wherever it stands in the code; whole: every sentence in it.
-
-    Read from the syntax tree, the same in every Python: Babel reads tokens, and since 3.12 those show what is called
-    inside an f-string, which until then was one token.
-    """
+    """What is handed to KEYWORDS as plain text, wherever it stands in the code; whole: every sentence in it."""
     found = []
     for node in walked(source):
         if isinstance(node, ast.Call):

@@ -22,7 +22,7 @@ class Term:
 
 @cache
 def terms() -> list[Term]:
-    lines = (ROOT / "docs" / "glossary.md").read_text("utf-8").partition("## Translations")[2].splitlines()
+    lines = (ROOT / "docs" / "glossary.md").read_text().partition("## Translations")[2].splitlines()
     rows = [line.strip("| ").split(" | ") for line in lines if line.startswith("| ")]
     return [_parse_term(*row) for row in rows[1:]]
 

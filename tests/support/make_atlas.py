@@ -38,7 +38,7 @@ NEIGHBOURS = ("KZ", "KG", "TJ", "AF", "TM")
 MAIN_ROAD_RANK = 4  # Natural Earth ranks roads from 3, the most important, to 10
 SAME_PLACE_M = 3000
 SAME_NAME_M = 40_000  # GeoNames often lists a town twice, and the two may be this far apart
-PLACES = json.loads((ROOT / "ledger/search/language/gazetteer.json").read_text("utf-8"))["places"]
+PLACES = json.loads((ROOT / "ledger/search/language/gazetteer.json").read_text())["places"]
 KIND = re.compile(r" (shahri|shahar|shaharchasi|qishlog.i|tumani)$|^город ", re.IGNORECASE)
 RESPELLINGS = {"’": "‘", "'": "‘", "ŭ": "o‘", "Ŭ": "O‘", "gh": "g‘", "w": "v"}
 LATIN = "o‘ g‘ dzh zh sh ch ky zy yo yu ya ye a b d e f g h i j k l m n o p q r s t u v x y z"
@@ -64,7 +64,7 @@ def main(folder: Path) -> None:
         "towns": list_towns([place for place in places if place["countrycode"] == COUNTRY], codes),
         "foreign_towns": list_foreign_towns(places),
     }
-    (ROOT / "node/reports/atlas.json").write_text(format_atlas(atlas), "utf-8")
+    (ROOT / "node/reports/atlas.json").write_text(format_atlas(atlas))
 
 
 def read(folder: Path, name: str) -> list[tuple[Row, Geometry]]:
@@ -165,7 +165,7 @@ def degrees(point: Point) -> list[float]:
 
 def list_towns(places: list[Row], codes: dict[str, str]) -> list[Row]:
     """Return the main towns and the places that GeoNames adds to them, the most populous first."""
-    towns = json.loads(Path(__file__).with_name("main_towns.json").read_text("utf-8"))
+    towns = json.loads(Path(__file__).with_name("main_towns.json").read_text())
     towns = [town | {"is_main": True, "population": 0} for town in towns]
     for place in places:
         region = codes[place["admin1code"]]

@@ -272,7 +272,7 @@ def _text_of(cell: Cell) -> str:
 
 def _write_csv(path: Path, grid: Grid) -> None:
     width = max(map(len, grid.rows))
-    with path.open("w", encoding="utf-8", newline="") as file:
+    with path.open("w", newline="") as file:
         csv.writer(file, delimiter=";").writerows(
             [*map(_text_of, row), *[""] * (width - len(row))] for row in grid.rows
         )
@@ -315,4 +315,4 @@ def _write_html(path: Path, grid: Grid) -> None:
         )
         for row, cells in enumerate(grid.rows)
     ]
-    path.write_text('<html><meta charset="utf-8"><table>\n' + "\n".join(lines) + "</table></html>", "utf-8")
+    path.write_text('<html><meta charset="utf-8"><table>\n' + "\n".join(lines) + "</table></html>")

@@ -312,7 +312,7 @@ def setting_rows() -> Iterator[Row]:
     with tempfile.TemporaryDirectory() as folder:
         home = Home(Path(folder))
         write_settings(home)
-        _title, *sections = home.settings_path.read_text("utf-8").strip().split("\n\n")
+        _title, *sections = home.settings_path.read_text().strip().split("\n\n")
     for section in sections:
         *comments, assignment = section.splitlines()
         name, _equals, value = assignment.removeprefix("# ").partition(" = ")
@@ -478,7 +478,7 @@ def main() -> None:
     """Write the generated files."""
     DOCS.mkdir(exist_ok=True)
     for name, text in generate().items():
-        (DOCS / name).write_text(text, encoding="utf-8")
+        (DOCS / name).write_text(text)
 
 
 if __name__ == "__main__":

@@ -50,7 +50,7 @@ def released_program(folder: Path, commit: str = LAST_RELEASE) -> Path:
         pytest.skip("git is not here, and with it the released program")
     if done.returncode:
         pytest.skip(f"the history has no commit {commit}, the released program: {done.stderr.decode().strip()}")
-    with zipfile.ZipFile(io.BytesIO(done.stdout)) as archive:  # Python 3.11.2 has no filter for unpacking tar files
+    with zipfile.ZipFile(io.BytesIO(done.stdout)) as archive:
         archive.extractall(unpacked := program.with_suffix(f".{os.getpid()}"))
     with suppress(OSError):  # another worker was quicker
         unpacked.rename(program)

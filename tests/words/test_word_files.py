@@ -63,7 +63,7 @@ def test_each_group_has_a_sentence_and_an_example_with_one_of_its_words():
 
 
 def test_source_and_files_name_the_same_groups():
-    texts = [path.read_text("utf-8") for folder in ("ledger", "node") for path in (ROOT / folder).rglob("*.py")]
+    texts = [path.read_text() for folder in ("ledger", "node") for path in (ROOT / folder).rglob("*.py")]
     source = "\n".join(text for text in texts if "word_lists import" in text)
     groups = "|".join(list_groups())
     names = set(re.findall(rf'(?:[@%]|"(?=[a-z_.:]+"))((?:{groups})\b(?:\.[a-z_]+)?(?::[a-z][a-z]\b)?)', source))
@@ -100,7 +100,7 @@ def digest_effects(reader, folder):
     """Return a digest of those answers of a reader that would be others if the word files had no words."""
     for path in FOLDER.iterdir():
         without_words = re.sub(r'= ("""[^"]*"""|"[^"]*")', '= "qqqq"', path.read_text("utf-8-sig"))
-        (folder / path.name).write_text(without_words, "utf-8")
+        (folder / path.name).write_text(without_words)
     command = [sys.executable, "-m", "tests.words.effects", reader]
     answers = json.loads(subprocess.check_output(command, cwd=ROOT))
     without = json.loads(subprocess.check_output([*command, folder], input=json.dumps([*answers]).encode(), cwd=ROOT))

@@ -51,7 +51,7 @@ _PLACE_ENDING: Final = LazyPattern(r"(?:in|i)?sk(?:ii?|aia|ai?|aga)?$|[aeiu]+$")
 
 @cache
 def _load_tables() -> dict[str, dict[str, Any]]:
-    text = Path(__file__).with_name("gazetteer.json").read_text("utf-8")
+    text = Path(__file__).with_name("gazetteer.json").read_text()
     tables: dict[str, dict[str, Any]] = json.loads(text)
     return tables
 

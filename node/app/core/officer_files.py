@@ -46,7 +46,7 @@ def own_file(session: Session, what: str) -> Path:
 def read_own(path: Path) -> dict[str, Value]:
     """Return the JSON object in such a file, or {} if it is missing or unreadable."""
     try:
-        content = json.loads(path.read_text(encoding="utf-8"))
+        content = json.loads(path.read_text())
     except OSError, ValueError:
         return {}
     return content if isinstance(content, dict) else {}
@@ -126,7 +126,7 @@ def keep_unopened(session: Session, node: str, arrivals: set[int]) -> None:
 def saved_searches(home: Home) -> dict[str, str]:
     """Return the home's saved searches, as name -> query. Raises LocalError."""
     try:
-        content = json.loads(home.searches_path.read_text(encoding="utf-8"))
+        content = json.loads(home.searches_path.read_text())
     except FileNotFoundError:
         return {}
     except (OSError, ValueError) as error:

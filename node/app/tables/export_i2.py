@@ -89,7 +89,7 @@ class _Chart:
     def links(self, rows: Rows, folder: Path, look_up: _LookUp | None) -> Iterator[list[str]]:
         """Yield the cells of each link. A link may come before its end, so the rows are read twice."""
         linked_ids = set[str]()
-        with tempfile.TemporaryFile("w+", encoding="utf-8", dir=folder) as buffer:
+        with tempfile.TemporaryFile("w+", dir=folder) as buffer:
             for row in rows:
                 self.retracted += bool(row["retracted"])
                 if not row["retracted"]:

@@ -150,8 +150,7 @@ def list_of(
     parser: argparse.ArgumentParser, name: str, kind: type, metavar: str, *, nargs: str = "+", text: str | None = None
 ) -> None:
     """Add a positional list of values of type `kind`. Options may stand between the values; `parse` collects them."""
-    action = parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
-    action.required = nargs == "+"  # before Python 3.12, an error names even an optional list as missing
+    parser.add_argument(name, nargs=nargs, type=kind, metavar=metavar, help=text)
     parser.set_defaults(more=(name, kind))
 
 

@@ -46,7 +46,7 @@ class Typed:
             try:
                 replace_file(path, text.encode())
                 status = subprocess.run([*shlex.split(editor), str(path)], check=False).returncode
-                edited_text = path.read_text(encoding="utf-8")
+                edited_text = path.read_text()
             except UnicodeDecodeError:
                 raise LocalError("{path} is not UTF-8 text", path=path) from None
             except OSError as error:
@@ -104,7 +104,7 @@ def _ending_orderly() -> Iterator[None]:
 
 def _read_text(path: Path, *, errors: str) -> str:
     """Return a file's text, or "" if it cannot be read."""
-    with suppress(OSError, UnicodeDecodeError), path.open(encoding="utf-8", errors=errors) as file:
+    with suppress(OSError, UnicodeDecodeError), path.open(errors=errors) as file:
         return file.read(_BYTES_MAX)
     return ""
 

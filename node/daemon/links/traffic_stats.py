@@ -69,7 +69,7 @@ class LinkUsage:
         self._unsaved_bytes = 0
         self._saved_s = float("-inf")
         with suppress(OSError, ValueError, LookupError, TypeError, AttributeError, OverflowError, RecursionError):
-            saved = json.loads(path.read_text(encoding="utf-8"))
+            saved = json.loads(path.read_text())
             self._month, self._usage = (
                 str(saved["month"]),
                 {

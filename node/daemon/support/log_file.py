@@ -21,9 +21,7 @@ def configure_log(home: Home) -> None:
     """Send this process's log to the home. The file is rotated at 16 MiB, and three old ones are kept."""
     with suppress(OSError):  # any problem is reported when the file is opened
         owned_file(home.log_path)
-    handlers: list[logging.Handler] = [
-        RotatingFileHandler(home.log_path, maxBytes=_BYTES_MAX, backupCount=3, encoding="utf-8")
-    ]
+    handlers: list[logging.Handler] = [RotatingFileHandler(home.log_path, maxBytes=_BYTES_MAX, backupCount=3)]
     handlers[0].setFormatter(_JsonLines())
     if is_logging_to_journal():
         handlers.append(logging.StreamHandler(sys.stderr))

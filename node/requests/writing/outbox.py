@@ -41,7 +41,7 @@ class UnsentEntries:
         self._path = home.path / "outbox.json"
         self._ledger = ledger
         try:
-            stored = json.loads(self._path.read_text(encoding="utf-8"))
+            stored = json.loads(self._path.read_text())
             self._confirmed = {PublicKey(bytes.fromhex(key)): max(0, int(size)) for key, size in stored.items()}
         except OSError, ValueError, AttributeError, TypeError, OverflowError:
             self._confirmed = {}  # counting starts again with the next entry

@@ -83,14 +83,14 @@ def test_table_of_exhibits_leaves_out_a_withdrawn_result(town):
     town.ok("export before.csv type:evidence", "Karimov")
     town.ok(f"retract {result} wrong", "Karimov")
     town.ok("export after.csv type:evidence", "Karimov")
-    assert ["zebra7" in Path(name).read_text("utf-8") for name in ("before.csv", "after.csv")] == [True, False]
+    assert ["zebra7" in Path(name).read_text() for name in ("before.csv", "after.csv")] == [True, False]
 
 
 def test_table_of_alerts_says_that_one_was_replaced(town):
     alert = town.ok("alert send --to scc-hq --target 01A702AA Stop", "Karimov").split()[0]
     town.ok(f"alert send --update {alert} 'Stop at once'", "Karimov")
     town.ok("export alerts.csv type:alert", "Karimov")
-    assert "replaced" in Path("alerts.csv").read_text("utf-8")
+    assert "replaced" in Path("alerts.csv").read_text()
 
 
 def test_correction_of_a_marked_seizure_quotes_none_of_its_lots_without_a_purpose(town):
@@ -157,7 +157,7 @@ def test_table_says_that_a_plain_alert_was_replaced_by_a_sealed_one(town):
     alert = add_alert(targets=["01A703AA"])
     add_update(alert, readers=["mia-hq"])
     town.ok("export alerts.csv type:alert --sealed", "Karimov")
-    [row] = [line for line in Path("alerts.csv").read_text("utf-8").splitlines() if line.startswith(alert)]
+    [row] = [line for line in Path("alerts.csv").read_text().splitlines() if line.startswith(alert)]
     assert "replaced" in row
 
 

@@ -23,7 +23,7 @@ def test_few_towns_lie_outside_their_region_and_none_far() -> None:
 
 
 def test_main_towns_keep_their_names_and_centres() -> None:
-    expected = json.loads((ROOT / "tests/support/main_towns.json").read_text("utf-8"))
+    expected = json.loads((ROOT / "tests/support/main_towns.json").read_text())
     main_towns = [[town.region, town.latitude, town.longitude, town.names] for town in list_towns() if town.is_main]
     assert sorted(main_towns) == sorted([*town.values()] for town in expected)
 

@@ -29,7 +29,7 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> Path:
     regions = {code: {"name": code, "count": 2, "mass_g": mass} for code, mass in MASSES.items()}
     rows = [row | {"short": f"{at:07}", "summary": "12.4 kg"} for at, row in enumerate(REPORT["records"] * 60)]
     report = REPORT | {"regions": regions, "records": rows, "records_total": 60}
-    path.write_text(render_report(report, lambda message: message, "en"), encoding="utf-8")
+    path.write_text(render_report(report, lambda message: message, "en"))
     return path
 
 

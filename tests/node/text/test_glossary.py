@@ -33,7 +33,7 @@ def test_translations_use_each_term_and_no_rejected_word(code: str) -> None:
 
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_exercises_use_no_rejected_word(code: str) -> None:
-    files = [tomllib.loads(path.read_text("utf-8")) for path in (ROOT / "sim" / "exercise" / "cases").glob("*.toml")]
+    files = [tomllib.loads(path.read_text()) for path in (ROOT / "sim" / "exercise" / "cases").glob("*.toml")]
     pairs = list(exercise_texts(files, code))
     assert pairs
     assert {text: words for english, text in pairs if (words := rejected_words(english, text))} == {}

@@ -128,7 +128,7 @@ def _other_stems(field: str) -> tuple[str, ...]:
 def known_headers() -> Mapping[str, Mapping[str, Sequence[str]]]:
     """Return the usual column names by type and field, the commonest first."""
     headers: Mapping[str, Mapping[str, Sequence[str]]] = json.loads(
-        resources.files("node.app.tables").joinpath("headers.json").read_text("utf-8")
+        resources.files("node.app.tables").joinpath("headers.json").read_text()
     )
     return headers
 

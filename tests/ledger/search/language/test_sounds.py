@@ -14,7 +14,7 @@ from tests.support.paths import ROOT
 def spelled() -> dict[str, list[list[str]]]:
     """Kind of name -> for each name its spellings."""
     kinds: dict[str, list[list[str]]] = {}
-    for line in (ROOT / "tests/support/names_spelled.txt").read_text("utf-8").splitlines():
+    for line in (ROOT / "tests/support/names_spelled.txt").read_text().splitlines():
         if line.startswith("["):
             kinds[line.strip("[]")] = []
         elif line and not line.startswith("#"):

@@ -37,7 +37,7 @@ def test_a_mass_follows_its_amount_even_if_an_earlier_release_left_it(town: Town
     assert ["mass_g" in town.json(f"show {id_}")["fields"]["items"][0] for id_ in (old, new)] == [True, False]
     assert totals(town) == [("0", {"plant": "106"})]
     town.ok("export all.csv type:seizure")
-    assert "35000" not in Path("all.csv").read_text("utf-8")
+    assert "35000" not in Path("all.csv").read_text()
     weighed = seize(town, "трамадол 500 таблеток")
     town.ok(f"fix {weighed} items[0].mass_g=120", "Karimov")
     assert "still count the mass that was stated" in town.ok(f"fix {weighed} items[0].amount=400", "Karimov")
@@ -53,7 +53,7 @@ def test_an_untouched_export_is_unchanged_in_every_format(town: Town) -> None:
         town.ok(f"export {name} since:2020")
         answer = town.json(f"import {name} --yes", "Karimov")
         assert (answer["known"], answer["changed"], answer["refused"]) == (3, [], 0), name
-    Path("all.csv").write_text(Path("all.csv").read_text("utf-8").replace("+70002334455", "+70002334466"), "utf-8")
+    Path("all.csv").write_text(Path("all.csv").read_text().replace("+70002334455", "+70002334466"))
     assert "kept as written" in "".join(town.run("import all.csv --yes --dry-run", "Karimov")[1:])
 
 
@@ -70,7 +70,7 @@ def test_a_correction_of_the_second_report_is_offered_to_the_one_that_counts(tow
         "stats"
     )
     town.ok("report -o paper.html")
-    assert "but its other report says heroin 4100 g" in Path("paper.html").read_text("utf-8")
+    assert "but its other report says heroin 4100 g" in Path("paper.html").read_text()
     with answering("yes", "yes") as questions:
         town.ok(f"fix {second} items[0].amount=4200", "Tosheva")
     assert questions == ["Propose this correction to mia?", "Is this right?"]
@@ -147,7 +147,7 @@ def test_an_import_beside_many_similar_names_still_finds_the_wanted_one(
     seize(town, "героин 5 г порошок", more="suspects='Каримов Олим; Алиев Вали'")
     town.ok("alert send 'Рахимов Азиз' --to mia-hq --yes", "Karimov")
     rows = (f"14.03.2025;Навои;опий;5;{name}" for name in ("Каримов Олим", "Алиев Вали", "Рахимов Азиз"))
-    Path("t.csv").write_text("\n".join(["Дата;Область;Вид;Вес, г;ФИО", *rows]), "utf-8")
+    Path("t.csv").write_text("\n".join(["Дата;Область;Вид;Вес, г;ФИО", *rows]))
     said = town.ok("import t.csv --yes", "Karimov")
     assert "Каримов Олим is also known" in said
     assert "Алиев Вали is" not in said

@@ -31,7 +31,7 @@ def test_a_qualifier_is_shown_and_counted_until_it_is_corrected(town: Town) -> N
     assert "10:00 (approximate)" in town.ok(f"show {record}")
     assert "2000 g weighed with packaging" in town.ok("stats")
     town.ok("report since:2026-03 -o report.html")
-    report = Path("report.html").read_text("utf-8")
+    report = Path("report.html").read_text()
     assert "2000 g of a drug that is only suspected" in report
     assert "(suspected, gross)" in report
     town.ok(f"fix {record} items[1].form=powder", "Karimov")
@@ -47,7 +47,7 @@ def test_sealed_amounts_add_to_the_qualified_part_for_their_readers(town: Town) 
     seize(town, "трамадол примерно 30 шт", "--to mia", when="2026-01-10 10:00")
     assert qualified(town, by="Karimov") == {"tramadol": {"approximate": {"tablet": "230"}}}
     town.ok("report since:2026 -o plain.html")  # it leaves sealed records out
-    assert "includes 200 tablets stated approximately" in Path("plain.html").read_text("utf-8")
+    assert "includes 200 tablets stated approximately" in Path("plain.html").read_text()
 
 
 def test_a_seizure_hours_in_the_future_is_asked_about(town: Town) -> None:

@@ -33,7 +33,7 @@ def add_exhibit(town):
 
 
 def add_table(*lines):
-    Path("t.csv").write_text("\n".join([*lines, ""]), "utf-8")
+    Path("t.csv").write_text("\n".join([*lines, ""]))
     return "import t.csv"
 
 
@@ -50,7 +50,7 @@ def strike_out(_town):
 def cut_off_last_line(town):
     line = f"{add_table(HEADER, '04.02.2026;Бухара;героин;127')} --source journal"
     town.ok(f"{line} --yes", "Karimov")
-    Path("t.csv").write_text(f"{HEADER}\n04.02.2026;Бухара;героин;12", "utf-8")
+    Path("t.csv").write_text(f"{HEADER}\n04.02.2026;Бухара;героин;12")
     return line
 
 

@@ -100,7 +100,7 @@ def test_the_wording_of_press_releases_is_read_and_never_wrongly(half: str) -> N
 
 def test_the_name_of_a_column_qualifies_its_amounts(tmp_path: Path) -> None:
     header = ["Дата", "Область", "Вид", "Вес брутто, г"]
-    (tmp_path / "t.csv").write_text(";".join(header) + "\n14.03.2025;Навои;opium;около 20\n", "utf-8")
+    (tmp_path / "t.csv").write_text(";".join(header) + "\n14.03.2025;Навои;opium;около 20\n")
     proposal = likeliest(header, "", {})[0]
     (row,) = Table(sheet_of(tmp_path / "t.csv", "t.csv"), proposal.map, proposal.type)
     assert shown("items", row.fields["items"]) == "opium 20 g (approximate, gross)"

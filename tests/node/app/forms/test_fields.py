@@ -105,7 +105,7 @@ def test_fields_given_as_json_come_back(fields: dict[str, Value]) -> None:
 
 def test_json_lines_are_one_record_each(tmp_path: Path) -> None:
     path = tmp_path / "records.jsonl"
-    path.write_text('{"place": "Denov"}\n\n{"place": "Termiz\u2028bozori", "amount": 2.50}\n', encoding="utf-8")
+    path.write_text('{"place": "Denov"}\n\n{"place": "Termiz\u2028bozori", "amount": 2.50}\n')
     assert read([], str(path)) == [{"place": "Denov"}, {"place": "Termiz\u2028bozori", "amount": "2.50"}]
 
 

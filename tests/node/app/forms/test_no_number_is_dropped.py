@@ -845,7 +845,7 @@ def test_number_of_a_year_or_month_is_no_length_of_time(text):
     "{} nazorat-o‘tkazish punkti",
 ])  # fmt: skip
 def test_every_post_lies_in_its_own_region_however_it_is_called(style):
-    places = json.loads(files("ledger.search.language").joinpath("gazetteer.json").read_text("utf-8"))["places"]
+    places = json.loads(files("ledger.search.language").joinpath("gazetteer.json").read_text())["places"]
     posts = {code: names for code, names in places.items() if code.startswith("UZ") and code.endswith("posti")}
     assert len(posts) > 10
     for code, names in posts.items():

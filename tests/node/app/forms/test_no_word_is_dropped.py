@@ -30,7 +30,7 @@ from protocol.country import LANGUAGES
 from protocol.schema import record_problems, type_schema
 from tests.support.typed_seizure import NOW, OWNER
 
-LISTS = json.loads(resources.files("ledger.search.language").joinpath("gazetteer.json").read_text("utf-8"))
+LISTS = json.loads(resources.files("ledger.search.language").joinpath("gazetteer.json").read_text())
 INSERTED = (
     "до", "кроме", "тыс.", "не", "около", "более", "после", "not", "except", "over", "before", "ming", "emas",
     "tashqari", "gacha", ">", "xyzzy", "брумба",
@@ -65,7 +65,7 @@ def typed_fields(**parts: str) -> dict[str, Any]:
 
 def imported(folder: Path, *lines: str) -> list[dict[str, Any]]:
     """The records of a table. Raises UsageError like `signed`, also if a column is a guess or is left out."""
-    (folder / "t.csv").write_text("\n".join(lines), "utf-8")
+    (folder / "t.csv").write_text("\n".join(lines))
     sheet = with_one_header(sheet_of(folder / "t.csv", "t.csv"))
     header = find_header(sheet, "")
     proposal = likeliest(header.cells, "", sample_columns(sheet.rows(), header))[0]

@@ -36,7 +36,7 @@ def test_unodc_table_keeps_its_qualifiers(town, region):
 @pytest.mark.slow
 @pytest.mark.ci
 def test_usual_headers_of_a_list_of_people(town):
-    Path("t.csv").write_text("ФИО;birthday;Автомашина\nНоров Умид;09.11.1982 г.р.;01 A 123 BC\n", "utf-8")
+    Path("t.csv").write_text("ФИО;birthday;Автомашина\nНоров Умид;09.11.1982 г.р.;01 A 123 BC\n")
     town.ok("import t.csv --yes", "Karimov")
     fields = town.json("find type:person")["hits"][0]["fields"]
     assert (fields["date_of_birth"], fields["vehicles"]) == ("1982-11-09", ["01A123BC"])
@@ -47,7 +47,7 @@ def test_usual_headers_of_a_list_of_people(town):
 @pytest.mark.ci
 def test_column_of_times_shows_whether_it_has_ranges(town, other, expected):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("10-11", other))
-    Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}", "utf-8")
+    Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}")
     said = town.run("import t.csv --yes", "Karimov")
     assert expected in " ".join(f"{said} {town.run('find type:seizure --json')}".split())
 
@@ -81,8 +81,8 @@ def test_item_is_not_mistaken_for_one_that_differs_only_in_a_qualifier(town):
 @pytest.mark.slow
 @pytest.mark.ci
 def test_header_gives_the_unit_of_a_field_in_grams(town):
-    Path("e.csv").write_text("n;o;Масса, кг\nB1;пакет;1,25\n", "utf-8")
-    Path("m.toml").write_text('[fields]\nexhibit_no="n"\nobject="o"\nnet_mass_g="Масса, кг"\n', "utf-8")
+    Path("e.csv").write_text("n;o;Масса, кг\nB1;пакет;1,25\n")
+    Path("m.toml").write_text('[fields]\nexhibit_no="n"\nobject="o"\nnet_mass_g="Масса, кг"\n')
     town.ok("import e.csv --type evidence --map m.toml --yes", "Karimov")
     assert town.json("evidence list --all")["rows"][0]["net_mass_g"] == "1250"
 
@@ -90,7 +90,7 @@ def test_header_gives_the_unit_of_a_field_in_grams(town):
 @pytest.mark.slow
 @pytest.mark.ci
 def test_deadline_in_a_cell_lasts_to_the_end_of_its_day(town):
-    Path("c.csv").write_text("title;deadline\nBurgut;15.02.2031\n", "utf-8")
+    Path("c.csv").write_text("title;deadline\nBurgut;15.02.2031\n")
     town.ok("import c.csv --type case --yes", "Karimov")
     assert town.json("find type:case")["hits"][0]["fields"]["deadline"] == "2031-02-15T23:59:00+05:00"
 
@@ -120,9 +120,9 @@ def test_words_beside_a_drug_are_understood_or_get_a_filter(town):
 @pytest.mark.ci
 def test_script_imports_a_gross_mass_but_not_that_of_the_packaging(town):
     table = "Дата;Область;Вид;{}\n14.03.2026;Навои;опий;5\n"
-    Path("t.csv").write_text(table.format("Вес упаковки (г)"), "utf-8")
+    Path("t.csv").write_text(table.format("Вес упаковки (г)"))
     assert "something else" in town.refused("import t.csv --yes", "Karimov")
-    Path("t.csv").write_text(table.format("Вес с упаковкой (г)"), "utf-8")
+    Path("t.csv").write_text(table.format("Вес с упаковкой (г)"))
     town.ok("import t.csv --yes", "Karimov")
     assert "gross" in town.ok("find type:seizure")
 
@@ -131,7 +131,7 @@ def test_script_imports_a_gross_mass_but_not_that_of_the_packaging(town):
 @pytest.mark.ci
 def test_column_with_times_in_several_styles_may_have_a_range(town):
     rows = "".join(f"14.03.2026;{time};Навои;опий;5\n" for time in ("14-16", "14-45", "9.05"))
-    Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}", "utf-8")
+    Path("t.csv").write_text(f"Дата;Время;Область;Вид;Вес, г\n{rows}")
     assert "with a colon" in " ".join(str(town.run("import t.csv --dry-run", "Karimov")).split())
 
 
@@ -149,7 +149,7 @@ def test_column_with_times_in_several_styles_may_have_a_range(town):
     ("Вид;Упаковок;Масса, г", "героин;6;0,3", "1 would be written"),
 ])  # fmt: skip
 def test_import_says_what_stands_in_the_wrong_cell(town, columns, cells, expected):
-    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n")
     assert expected in " ".join(" ".join(town.run("import t.csv --dry-run", "Karimov")[1:]).split())
 
 
@@ -177,7 +177,7 @@ def test_correction_stops_at_a_place_outside_the_region(town):
     [("Вид;Примерный вес, г", "approximate"), ("Вещество (предположительно);Вес, г", "suspected")],
 )
 def test_script_imports_the_qualifier_in_a_header(town, columns, qualifier):
-    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;опий;5\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;опий;5\n")
     town.ok("import t.csv --yes", "Karimov")
     assert {*town.json("stats")["rows"][0]["qualified"]} == {qualifier}
 
@@ -196,6 +196,6 @@ def test_search_reads_an_abbreviated_region(town):
     ("Героин, г;Героин, г", "42;42"),
 ])  # fmt: skip
 def test_script_signs_nothing_under_a_header_that_leaves_the_amount_unclear(town, columns, cells):
-    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n")
     said = town.run("import t.csv --yes", "Karimov")
     assert not town.json("find type:seizure")["hits"], said

@@ -110,7 +110,7 @@ def by_form(type_name: str, field: FieldMeaning, text: str) -> Any:
 
 
 def by_cell(type_name: str, field: FieldMeaning, text: str) -> Any:
-    with Path("cell.csv").open("w", encoding="utf-8", newline="") as file:
+    with Path("cell.csv").open("w", newline="") as file:
         csv.writer(file).writerows([["value", "other"], [text, "2025-03-14"]])
     column_map = Map((FieldSource(field.path, ("value",)),), {"data_lines": [2]})
     (row,) = Table(sheet_of(Path("cell.csv"), "cell.csv"), column_map, type_name)

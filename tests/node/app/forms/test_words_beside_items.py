@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 
 def write_table(columns, cells):
-    Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;{columns}\n14.03.2026;Навои;героин;50;{cells}\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;{columns}\n14.03.2026;Навои;героин;50;{cells}\n")
 
 
 def test_script_stops_at_an_unread_column_that_changes_the_item(town):
@@ -74,7 +74,7 @@ def test_messages_name_a_zero_a_span_and_blotters(town):
     ("Гашиш, г;Всего каннабис, г", "5;5", {}),
 ])  # fmt: skip
 def test_qualifier_anywhere_in_a_table_is_kept_or_stops_the_row(town, columns, cells, expected):
-    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n")
     said = town.run("import t.csv --yes", "Karimov")
     assert {row["key"]: [*row["qualified"]] for row in town.json("stats")["rows"]} == expected, said
 
@@ -88,7 +88,7 @@ def test_coming_day_is_not_moved_into_the_past_in_silence(capsys):
 
 def test_title_that_qualifies_the_rows_stops_a_script(town):
     title = "Изъятия за январь (вес брутто)"
-    Path("t.csv").write_text(f"{title}\nДата;Область;Вид;Вес, г\n14.01.2026;Навои;героин;50\n", "utf-8")
+    Path("t.csv").write_text(f"{title}\nДата;Область;Вид;Вес, г\n14.01.2026;Навои;героин;50\n")
     assert f"{title}: this is not applied" in town.refused("import t.csv --yes", "Karimov")
 
 
@@ -105,7 +105,7 @@ def test_search_for_a_day_finds_no_other_day(town):
 
 def write_rows(columns, *rows):
     lines = [f"Дата;Область;Вид;{columns}", *(f"14.03.2026;Навои;героин;{cells}" for cells in rows)]
-    Path("t.csv").write_text("\n".join(lines), "utf-8")
+    Path("t.csv").write_text("\n".join(lines))
 
 
 def test_gross_and_net_rows_of_one_seizure_are_warned_of(town):
@@ -154,7 +154,7 @@ def test_unit_that_does_not_suit_its_drug_is_named_in_any_layout(town):
         ("Кукнар, туп", "40", "not counted in plants"), ("Героин, капсул", "9", "are packages"),
         ("Вид;Кол-во;Ед. изм.", "героин;73;капсулы", "are packages"), ("Вид;Кол-во", "Лирика;300 мг", "the strength"),
     ]:  # fmt: skip
-        Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n", "utf-8")
+        Path("t.csv").write_text(f"Дата;Область;{columns}\n14.03.2026;Навои;{cells}\n")
         assert message in town.refused("import t.csv", "Karimov"), columns
 
 
@@ -168,7 +168,7 @@ def test_cell_that_a_person_may_mean_otherwise_is_warned_of(town):
 def test_count_that_may_be_in_thousands_is_not_signed_as_a_fraction(town):
     def preview(columns, *rows):
         lines = [f"Дата;Область;Вид;{columns}", *(f"14.03.2026;Навои;трамадол;{cells}" for cells in rows)]
-        Path("t.csv").write_text("\n".join(lines), "utf-8")
+        Path("t.csv").write_text("\n".join(lines))
         return " ".join("".join(town.run("import t.csv --yes --dry-run", "Karimov")[1:]).split())
 
     for table in [("Количество, таб.", "12.000", "850"), ("Кол-во;Ед. изм.", "1.200;шт", "2.350;кг")]:

@@ -29,7 +29,7 @@ def list_readings(town, by=""):
 
 
 def import_seizure():
-    Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;Госномер\n04.02.2026;Бухара;героин;127;{PLATE}\n", "utf-8")
+    Path("t.csv").write_text(f"Дата;Область;Вид;Вес, г;Госномер\n04.02.2026;Бухара;героин;127;{PLATE}\n")
     return "import t.csv --yes"
 
 

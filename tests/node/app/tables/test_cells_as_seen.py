@@ -33,7 +33,7 @@ def test_formula_without_a_stored_result_refuses_its_row(town):
 )
 def test_hidden_text_of_a_page_is_not_read(town, cell):
     rows = ("".join(f"<td>{text}</td>" for text in row) for row in (HEADER, [*ROW, cell]))
-    Path("t.xls").write_text(f"<html><table><tr>{'</tr><tr>'.join(rows)}</tr></table></html>", "utf-8")
+    Path("t.xls").write_text(f"<html><table><tr>{'</tr><tr>'.join(rows)}</tr></table></html>")
     town.ok("import t.xls --yes", "Karimov")
     assert [fields["items"][0]["mass_g"] for fields in list_fields(town)] == ["12"]
 
@@ -45,7 +45,7 @@ def test_own_field_keeps_its_zeros_and_its_percent_sign(town):
         sheet.write_row(1, 0, [*ROW, 5])
         sheet.write(1, 4, 45, book.add_format({"num_format": "000000"}))
         sheet.write(1, 5, 0.35, book.add_format({"num_format": "0%"}))
-    Path("m.toml").write_text('[options]\nown = { "КУСП" = "КУСП", "Доля" = "Доля" }\n', "utf-8")
+    Path("m.toml").write_text('[options]\nown = { "КУСП" = "КУСП", "Доля" = "Доля" }\n')
     town.ok("import t.xlsx --map m.toml --yes", "Karimov")
     assert [fields["own"] for fields in list_fields(town)] == [{"КУСП": "000045", "Доля": "35%"}]
 

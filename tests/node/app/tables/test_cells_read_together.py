@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.ci]
 
 
 def preview(town, header, *rows):
-    Path("t.csv").write_text("\n".join([header, *rows]), "utf-8")
+    Path("t.csv").write_text("\n".join([header, *rows]))
     return " ".join("".join(town.run("import t.csv --yes --dry-run --allow column", "Karimov")[1:]).split())
 
 

@@ -23,7 +23,7 @@ ADDRESS = '[fields]\nto = { value = "scc-hq" }\ninstruction = { value = "Detain"
 
 
 def save(name, rows, header=HEADER, end="\n"):
-    Path(name).write_text("\n".join([header, *(rows.values() if isinstance(rows, dict) else rows)]) + end, "utf-8")
+    Path(name).write_text("\n".join([header, *(rows.values() if isinstance(rows, dict) else rows)]) + end)
     return f"import {name}"
 
 
@@ -50,7 +50,7 @@ def list_wanted(town):
 
 
 def save_list(name, header, *rows, options=""):
-    Path("map.toml").write_text(ADDRESS + options, "utf-8")
+    Path("map.toml").write_text(ADDRESS + options)
     return f"{save(name, rows, header)} --type alert --map map.toml"
 
 
@@ -204,7 +204,7 @@ def test_edited_tags_are_applied_and_taken_back(town):
 def test_row_that_was_refused_and_fixed_is_missed_when_it_leaves_the_list(town):
     header, rows = "Ф.И.О.;Розыск до", [f"{name} Олим;" for name in NAMES]
     take(town, f"{save_list('a.csv', header, *rows, 'Ким Артур;33.01.2031')} --refused r.csv", status=1)
-    Path("r.csv").write_text(Path("r.csv").read_text("utf-8").replace('"=""33.01.2031"""', ""), "utf-8")
+    Path("r.csv").write_text(Path("r.csv").read_text().replace('"=""33.01.2031"""', ""))
     take(town, "import r.csv --type alert --map map.toml")
     assert "Ким Артур" in take(town, save_list("b.csv", header, *rows), status=1)["gone"][0]["summary"]
 

@@ -21,7 +21,7 @@ ROW = "02.02.2025;Бухара;героин;12"
 
 def preview(*lines: str, name: str = "t.csv") -> ImportPreview:
     if lines:
-        Path(name).write_text("\n".join(lines), "utf-8")
+        Path(name).write_text("\n".join(lines))
     with listening():
         return preview_import(KARIMOV.start_session(), Path(name), name, ImportOptions())
 
@@ -91,8 +91,8 @@ def test_a_bad_or_doubtful_cell_concerns_only_its_row_and_its_line_is_named() ->
     cells = ["Nexia 01 A 123 BC;;", "MAN;;", ";+998 96 490 15 42;", ";;Interpol"]
     columns = 'seized_at = "Дата"\nregion = "Область"\nvehicles = "Авто"\nphones = "Тел"'
     columns += '\nparticipating_agencies = "С кем"'
-    Path("t.toml").write_text(f'[fields]\n{columns}\nitems = {{ value = "heroin 5 g powder" }}', "utf-8")
-    Path("t.csv").write_text("\n".join([f"{SEIZURE};Авто;Тел;С кем", *(f"{ROW};{rest}" for rest in cells)]), "utf-8")
+    Path("t.toml").write_text(f'[fields]\n{columns}\nitems = {{ value = "heroin 5 g powder" }}')
+    Path("t.csv").write_text("\n".join([f"{SEIZURE};Авто;Тел;С кем", *(f"{ROW};{rest}" for rest in cells)]))
     options = ImportOptions(type="seizure", map=Path("t.toml"))
     described = preview_import(KARIMOV.start_session(), Path("t.csv"), "t.csv", options)
     assert (described.counts.new, [line for line, _reason in described.problems]) == (3, [5])
@@ -115,5 +115,5 @@ def test_own_tables_are_recognised(town: Town) -> None:
         counts = preview(name=name).counts
         assert (counts.known, counts.changed, counts.new) == (3, 0, 0)
     assert "on record already: 6. If so, they are counted twice" in warnings(preview(name="un.csv"))
-    other_year = Path("un.csv").read_text("utf-8").replace("2024", "2023")
+    other_year = Path("un.csv").read_text().replace("2024", "2023")
     assert "counted twice" not in warnings(preview(other_year, name="other.csv"))

@@ -53,7 +53,7 @@ def session(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Iterator[Sess
     office = Office(tmp_path, nodes=1)
     session = Session(command="import", home_option=office.nodes[0].home.path, key_option=office.keys[0])
     session.memory.unlocked[office.keys[0]] = load_key_file(office.keys[0], SECRET)
-    (tmp_path / "table").write_text(TABLE, "utf-8")
+    (tmp_path / "table").write_text(TABLE)
     i18n.use("en")
     yield session
     assert capsys.readouterr() == ("", "")
@@ -91,7 +91,7 @@ def test_nothing_is_signed_when_the_person_stops_at_the_proposed_map(session: Se
 
 
 def test_unknown_columns_are_reported_with_the_option_as_advice(session: Session, tmp_path: Path) -> None:
-    (tmp_path / "table").write_text("foo;bar\n1;2\n", "utf-8")
+    (tmp_path / "table").write_text("foo;bar\n1;2\n")
     with pytest.raises(UsageError) as raised:
         import_records(session, tmp_path / "table", "t.csv", ImportOptions())
     assert notice_of(raised.value) == Notice(

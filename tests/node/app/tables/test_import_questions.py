@@ -16,7 +16,7 @@ HEAD = "No;Date;Place;Substance;Weight, g;Whose\n"
 
 def write(*places: str) -> None:
     rows = [f"{at};0{at}.02.2025;{place};heroin;{at}0;Rahimov {at}\n" for at, place in enumerate(places, 1)]
-    Path("t.csv").write_text(HEAD + "".join(rows), "utf-8")
+    Path("t.csv").write_text(HEAD + "".join(rows))
 
 
 def written(office: Town, field: str) -> dict[str, object]:
@@ -62,7 +62,7 @@ def test_a_person_says_where_it_was_and_what_a_column_holds(town: Town) -> None:
 @pytest.mark.ci
 def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(town: Town) -> None:  # noqa: F811
     rows = "01.02.2025;Termez;heroin;10\n02.02.2025;Qorasuv ko‘chasi;heroin;20\n"
-    Path("t.csv").write_text("Date;Place;Substance;Amount\n" + rows, "utf-8")
+    Path("t.csv").write_text("Date;Place;Substance;Amount\n" + rows)
     with saying("mg", "Andijan", "yes"):
         town.ok("import t.csv", "Karimov")
     assert written(town, "region") == {"Termez": "UZ-SU", "Qorasuv ko‘chasi": "UZ-AN"}
@@ -71,7 +71,7 @@ def test_an_unclear_place_is_asked_about_after_an_answer_has_changed_the_map(tow
 @pytest.mark.slow
 @pytest.mark.ci
 def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) -> None:  # noqa: F811
-    Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n", "utf-8")
+    Path("t.csv").write_text(HEAD + "1;soon;Termez;heroin;10;Rahimov\n")
     with saying("leave it out", "yes"):
         assert "--refused refused.xlsx" in town.refused("import t.csv", "Karimov")
     with saying("no", "none: stop"):
@@ -84,7 +84,7 @@ def test_a_reading_that_refused_rows_is_shown_again_and_can_be_left(town: Town) 
 @pytest.mark.ci
 def test_unknown_columns_are_asked_about_and_errors_are_told_once(town: Town) -> None:  # noqa: F811
     rows = "10.03.2026,Termez,heroin,120 g,75 A 111 AA,Aliyev Vali\n13.03,Boysun,marihuana,300,,\n"
-    Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows, "utf-8")
+    Path("t.csv").write_text("Date,Place,Drug,Weight,Car,Name\n" + rows)
     assert "left out: Car, Name" in town.refused("import t.csv --yes --dry-run", "Karimov")
     with saying("it is one of", "vehicles", "leave it out", "yes"):
         screen = town.refused("import t.csv", "Karimov")
@@ -99,7 +99,7 @@ def test_refused_rows_name_their_columns_before_the_question(town: Town) -> None
         "14.03.2025;Buxoro;geroin;2;kg", "soon;Buxoro;geroin;2;kg", "14.03.2025;Buxoro;opiy;much;kg",
         ";Buxoro;opiy;3;kg", "14.03.2025;Buxoro;;3;kg", "14.03.2025;Buxoro;opiy;;kg",
     ]  # fmt: skip
-    Path("t.csv").write_text("\n".join(["Sana;Viloyat;Modda;Miqdor;Birlik", *rows]), "utf-8")
+    Path("t.csv").write_text("\n".join(["Sana;Viloyat;Modda;Miqdor;Birlik", *rows]))
     with saying("yes"):
         screen = town.refused("import t.csv", "Karimov")
     before, _readers, after = screen.partition("Every agency will read it.")

@@ -48,16 +48,16 @@ def test_own_texts_are_shown_and_compared_as_they_are():
 
 
 def test_nothing_is_kept_without_an_answer_and_an_answer_is_remembered(town):  # noqa: F811
-    Path("t.csv").write_text(JOURNAL, "utf-8")
+    Path("t.csv").write_text(JOURNAL)
     town.ok("import t.csv --yes", "Karimov")
     assert "own" not in only_fields(town)
-    Path("t.csv").write_text(JOURNAL + "03.02.2025;Термез;опий;7;0046;Саидов\n", "utf-8")
+    Path("t.csv").write_text(JOURNAL + "03.02.2025;Термез;опий;7;0046;Саидов\n")
     with saying("keep it", "leave it out", "yes", "correct their records"):
         screen = town.ok("import t.csv", "Karimov")
     assert "corrected: 1" in screen
     assert only_fields(town, "0045")["own"] == {"КУСП": "0045"}
     assert only_fields(town, "0046")["own"] == {"КУСП": "0046"}
-    Path("u.csv").write_text(JOURNAL.splitlines()[0] + "\n09.03.2025;Навои;гашиш;9;0047;Алиев\n", "utf-8")
+    Path("u.csv").write_text(JOURNAL.splitlines()[0] + "\n09.03.2025;Навои;гашиш;9;0047;Алиев\n")
     with saying():
         town.ok("import u.csv", "Karimov")
     assert only_fields(town, "0047")["own"] == {"КУСП": "0047"}
@@ -76,14 +76,14 @@ def test_own_fields_are_corrected_by_label_and_survive_an_export(town, file):  #
 
 
 def test_dialogue_reads_a_drug_and_its_amount_from_one_cell(town):  # noqa: F811
-    Path("t.csv").write_text("Дата;Место;Находка\n02.02.2025;Термез;героин 12 г\n", "utf-8")
+    Path("t.csv").write_text("Дата;Место;Находка\n02.02.2025;Термез;героин 12 г\n")
     with saying("it is one of", "drug and amount", "yes"):
         town.ok("import t.csv", "Karimov")
     assert [(drug["substance"], drug["amount"]) for drug in only_fields(town)["items"]] == [("heroin", "12")]
 
 
 def test_book_without_any_known_column_is_no_dead_end(town):  # noqa: F811
-    Path("t.csv").write_text("Шифр;Что принято;Стеллаж\nВД-17;телефон Nokia;4\n", "utf-8")
+    Path("t.csv").write_text("Шифр;Что принято;Стеллаж\nВД-17;телефон Nokia;4\n")
     with saying("exhibit", "it is one of", "exhibit number", "it is one of", "object", "keep it", "yes"):
         town.ok("import t.csv", "Karimov")
     fields = only_fields(town, "type:evidence")
@@ -103,16 +103,16 @@ def test_conditional_format_that_strikes_text_out_gets_one_warning(town):  # noq
 
 def test_source_corrects_an_own_field_and_keeps_one_whose_column_is_gone(town):  # noqa: F811
     for own, row in (('"Пост" = "Пост", "Смена" = "Смена"', "Айритом,ночь"), ('"Пост" = "Пост"', "Яллама,день")):
-        Path("m.toml").write_text(f'[fields]\nplate = "plate"\n[options]\nkey = "no"\nown = {{ {own} }}\n', "utf-8")
-        Path("t.csv").write_text(f"no,plate,Пост,Смена\nB1,01A555BC,{row}\n", "utf-8")
+        Path("m.toml").write_text(f'[fields]\nplate = "plate"\n[options]\nkey = "no"\nown = {{ {own} }}\n')
+        Path("t.csv").write_text(f"no,plate,Пост,Смена\nB1,01A555BC,{row}\n")
         town.ok("import t.csv --type vehicle --map m.toml --source register --yes", "Karimov")
     assert only_fields(town, "type:vehicle")["own"] == {"Пост": "Яллама", "Смена": "ночь"}
 
 
 def test_row_that_differs_only_in_its_own_fields_is_not_taken_for_known(town):  # noqa: F811
-    Path("m.toml").write_text('[options]\nown = { "КУСП" = "КУСП" }\n', "utf-8")
+    Path("m.toml").write_text('[options]\nown = { "КУСП" = "КУСП" }\n')
     for number in ("0045", "0046"):
-        Path("t.csv").write_text(JOURNAL.replace("0045", number), "utf-8")
+        Path("t.csv").write_text(JOURNAL.replace("0045", number))
         answer = town.json("import t.csv --map m.toml --yes", "Karimov")
     assert answer["known"] == 0
 
@@ -126,7 +126,7 @@ def test_own_text_is_printed_proven_sealed_and_erased_with_its_record(town):  # 
     sealed = town.ok("add vehicle plate=01A124BC own.КУСП=pangolin --to Karimov --yes", "Karimov").split()[0]
     assert "КУСП: zebrafish" in town.ok(f"show {case}", "Karimov")  # the lines of the printed case file
     town.run(f"prove {plain} --partial -o proof.html", "Karimov")
-    assert "zebrafish" in Path("proof.html").read_text("utf-8")
+    assert "zebrafish" in Path("proof.html").read_text()
     town.carry("mia-hq", "scc-hq")
     assert town.json("find pangolin", "Karimov")["hits"][0]["id"].startswith(sealed)
     assert "pangolin" not in town.run(f"show {sealed}", "Tosheva", "scc-hq")[1]

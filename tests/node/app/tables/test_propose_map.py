@@ -16,7 +16,7 @@ from node.app.tables.table_rows import Table
 
 def read(folder: Path, *lines: str) -> tuple[Proposal, dict[str, Any]]:
     """The proposal for a table, and the fields of its first row."""
-    (folder / "t.csv").write_text("\n".join(lines), "utf-8")
+    (folder / "t.csv").write_text("\n".join(lines))
     sheet = with_one_header(sheet_of(folder / "t.csv", "t.csv"))
     header = find_header(sheet, "")
     (proposal,) = likeliest(header.cells, "", sample_columns(sheet.rows(), header))

@@ -36,7 +36,7 @@ def town(town_folder: Path) -> Iterator[Town]:
 
 def table_in(path: Path, content: str | None = None) -> Table:
     if content is not None:
-        path.write_text(content, "utf-8")
+        path.write_text(content)
     sheet = with_one_header(sheet_of(path, path.name))
     header = find_header(sheet, "")
     proposal = likeliest(header.cells, samples=sample_columns(sheet.rows(), header))[0]
@@ -233,7 +233,7 @@ def test_garbled_web_page_is_read_or_refused(tmp_path: Path) -> None:
         text = PAGE[: rng.choice((None, 200))]
         for at in rng.sample(range(6, len(text)), 3):
             text = text[:at] + rng.choice(pieces) + text[at:]
-        (tmp_path / "t").write_text(text, "utf-8")
+        (tmp_path / "t").write_text(text)
         try:
             outcomes.add(bool(list(sheet_of(tmp_path / "t", "t").rows())))
         except HamkorError:
@@ -250,7 +250,7 @@ def test_document_without_a_table_gets_no_advice_on_maps(town: Town, content: st
 
 @pytest.mark.usefixtures("store_stays_open")
 def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: Town) -> None:
-    Path("w.csv").write_text(f"Список\n{PERSONS}Особо опасные;\nJohn Smith;\nВсего: 3 человека;\n", "utf-8")
+    Path("w.csv").write_text(f"Список\n{PERSONS}Особо опасные;\nJohn Smith;\nВсего: 3 человека;\n")
     answer: dict[str, Any] = town.json("import w.csv --yes --refused bad.csv", "Karimov")
     assert (answer["written"], [problem["line"] for problem in answer["problems"]]) == (2, [5, 6])
     assert answer["left_out_counts"] == {"title": 1, "total": 1}
@@ -264,9 +264,9 @@ def test_unclear_row_is_refused_in_a_script_and_asked_about_at_a_terminal(town: 
 @pytest.mark.slow
 @pytest.mark.ci
 def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
-    Path("u.csv").write_text(TWO + "Дата;Область;Вид;Вес, кг\nскоро;Бухара;героин;2\n", "utf-8")
+    Path("u.csv").write_text(TWO + "Дата;Область;Вид;Вес, кг\nскоро;Бухара;героин;2\n")
     assert "line 5: seized_at" in town.refused("import u.csv --yes --refused fix.csv", "Karimov")
-    Path("fix.csv").write_text(Path("fix.csv").read_text("utf-8").replace(";скоро;", ";02.03.2026;"), "utf-8")
+    Path("fix.csv").write_text(Path("fix.csv").read_text().replace(";скоро;", ";02.03.2026;"))
     assert "heroin 2 kg (1)" in town.ok("import fix.csv --dry-run", "Karimov")
 
 
@@ -275,7 +275,7 @@ def test_refused_row_keeps_the_unit_of_its_own_header(town: Town) -> None:
 @pytest.mark.ci
 def test_unit_that_was_given_for_one_file_is_only_mentioned_for_the_next(town: Town) -> None:
     for name, row in (("customs", "героин;2,5"), ("police", "гашиш;350")):
-        Path(f"{name}.csv").write_text(f"Дата;Область;Вид;Вес\n03.04.2025;Бухара;{row}\n", "utf-8")
+        Path(f"{name}.csv").write_text(f"Дата;Область;Вид;Вес\n03.04.2025;Бухара;{row}\n")
     with saying("kg", "yes"):
         town.ok("import customs.csv", "Karimov")
     assert "has no unit" in town.refused("import police.csv --dry-run", "Karimov")

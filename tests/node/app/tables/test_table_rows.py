@@ -323,10 +323,10 @@ def test_a_table_that_is_too_long_is_refused_before_anything_is_made_of_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(importing, "ROWS_MAX", 1000)
-    (tmp_path / "t.csv").write_text(ROWS + "a;b;c;d\n" * 1200, "utf-8")
+    (tmp_path / "t.csv").write_text(ROWS + "a;b;c;d\n" * 1200)
     with pytest.raises(UsageError, match="over 1000 rows"):
         importing.check_rows(sheet_of(tmp_path / "t.csv", "t.csv"))
-    (tmp_path / "t.csv").write_text(ROWS, "utf-8")
+    (tmp_path / "t.csv").write_text(ROWS)
     importing.check_rows(sheet_of(tmp_path / "t.csv", "t.csv"))
 
 

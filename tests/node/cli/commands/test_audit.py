@@ -200,7 +200,7 @@ def test_summary_table_and_page_tell_the_same(folder: Path, capsys: pytest.Captu
         ("time", "fault"), ("uncertified", "fault"), ("held-back", "fault"),
     }  # fmt: skip
     assert {row["owner"][:2] for row in rows if row["kind"] == "time"} == {"'="}
-    page = (folder / "page.html").read_text("utf-8")
+    page = (folder / "page.html").read_text()
     assert "<script" not in page
     assert "&lt;script&gt;" in page
     tags: list[str] = []
@@ -223,7 +223,7 @@ def test_page_and_summary_speak_the_readers_language(
     written(folder, "b", sound_world())
     assert main(["--lang", lang, "audit", "b", "--charter", "charter", "--html", "page.html"]) == 0
     assert "SOUND" not in capsys.readouterr().out
-    assert f'lang="{lang}"' in (folder / "page.html").read_text("utf-8")
+    assert f'lang="{lang}"' in (folder / "page.html").read_text()
     assert main(["--lang", "en", "audit", "b", "--charter", "charter"]) == 0
 
 

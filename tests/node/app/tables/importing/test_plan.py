@@ -40,7 +40,7 @@ class Feed:
         return self.take("no,plate,make,owner\n" + "".join(lines), f"--map key.toml {options}", status)
 
     def take(self, table: str, options: str = "", status: int = 0) -> dict[str, Any]:
-        Path(self.file).write_text(table, "utf-8")
+        Path(self.file).write_text(table)
         actual, out, err = self.town.run(f"import {self.file} --yes --json {options}", "Karimov")
         assert actual == status, (out, err)
         return json.loads(out)
@@ -260,7 +260,7 @@ def test_plan_that_is_kept_in_a_file_is_the_same(feed: Feed, monkeypatch: pytest
     monkeypatch.setattr(spool, "_IN_MEMORY_MAX", 2)
     rows = dict.fromkeys(range(1, 6), "Olimov")
     answer = feed.vehicles(f"{feed.source} --refused bad.csv", rows | dict.fromkeys(range(6, 9), "?limov"), status=1)
-    assert (answer["written"], len(Path("bad.csv").read_text("utf-8").splitlines())) == (5, 4)
+    assert (answer["written"], len(Path("bad.csv").read_text().splitlines())) == (5, 4)
     assert feed.vehicles(feed.source, dict.fromkeys(rows, "Aliyev"))["corrected"] == 5
 
 
@@ -471,7 +471,7 @@ def test_edited_export_corrects_only_to_values_that_the_record_never_had(feed: F
     record = feed.record(name)["id"]
     feed.file = f"e{feed.number}.{suffix}"
     feed.town.ok(f"export {feed.file} {name}", "Karimov")
-    exported = Path(feed.file).read_text("utf-8")
+    exported = Path(feed.file).read_text()
     assert (feed.take(exported)["known"], feed.take(exported)["warnings"]) == (1, [])
     feed.town.ok(f"fix {record} 'items+=opiy 2 kg kukun' region=Navoiy place=Karmana", "Karimov")
     stale = feed.take(exported)

@@ -43,7 +43,7 @@ def town(town_folder: Path) -> Iterator[Town]:
 @pytest.mark.ci
 def test_table_laid_out_like_unodcs_goes_in_whole(town: Town) -> None:
     rng, grams = Random(1), Counter[str]()
-    with Path("ids.csv").open("w", encoding="utf-8", newline="") as file:
+    with Path("ids.csv").open("w", newline="") as file:
         writer = csv.writer(file, delimiter=";")
         writer.writerow(UNODC.split(";"))
         for at in range(200):
@@ -91,7 +91,7 @@ def test_preview_is_a_value_that_asks_and_writes_nothing(town: Town) -> None:
 
 
 def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) -> None:
-    Path("g.csv").write_text("Дата рождения;Дата протокола;Вид;Вес, г\n04.03.1985;02.02.2024;героин;250\n", "utf-8")
+    Path("g.csv").write_text("Дата рождения;Дата протокола;Вид;Вес, г\n04.03.1985;02.02.2024;героин;250\n")
     assert "several columns may be the field seized_at" in town.refused("import g.csv --yes", "Karimov")
     with saying("Дата протокола", "leave it out", "yes"):
         screen = town.ok("import g.csv", "Karimov")
@@ -101,7 +101,7 @@ def test_guess_stops_a_script_and_is_a_question_after_the_preview(town: Town) ->
 
 
 def test_partial_match_stops_a_script_and_is_asked_at_a_terminal(town: Town) -> None:
-    Path("w.csv").write_text("Дата регистрации;Вид;Вес, г\n02.02.2023;героин;250\n", "utf-8")
+    Path("w.csv").write_text("Дата регистрации;Вид;Вес, г\n02.02.2023;героин;250\n")
     for line in ("import w.csv --yes", "import w.csv"):
         assert "matches only partly" in town.refused(line, "Karimov")
     with saying("yes", "yes") as questions:
@@ -120,5 +120,5 @@ def test_hidden_rows_are_left_out_until_somebody_wants_them(town: Town) -> None:
 
 def test_numbers_in_json_keep_their_value_beside_texts(town: Town) -> None:
     rows = ", ".join(f'{{"Дата": "02.02.2022", "Вид": "опий", "Вес, кг": {amount}}}' for amount in ("2.345", '"0,5"'))
-    Path("n.json").write_text(f"[{rows}]", "utf-8")
+    Path("n.json").write_text(f"[{rows}]")
     assert "opium 2 kg 845 g (2)" in town.ok("import n.json --dry-run", "Karimov")
