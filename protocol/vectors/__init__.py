@@ -1,1 +1,1 @@
-"""The test vectors (`*.json`) that another implementation of SPEC.md must pass. `sim.vectors` makes them."""
+"""The test vectors (`*.json`) that another implementation of SPEC.md must pass. `tests.vectors` makes them."""

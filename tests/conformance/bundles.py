@@ -15,8 +15,8 @@ from protocol.entry import Entry, open_row
 from protocol.frame import Run, decode_frame
 from protocol.message import Frame
 from sim.machines.disk import MemoryStorage
-from sim.vectors import make_vectors
-from sim.vectors.fixtures import vector_cast
+from tests.vectors import make_vectors
+from tests.vectors.fixtures import vector_cast
 
 CHARTER = vector_cast.founded().charter
 CHARTER_FILE = encode_charter_file(vector_cast.founded())

@@ -41,9 +41,9 @@ from protocol.hit import (
     parse_hit,
 )
 from protocol.question import proof_of_hit
-from sim.vectors import make_vectors
-from sim.vectors.fixtures.vector_cast import Case
 from tests.support.hit_world import AGENCIES, DAY_MS, Desks, key
+from tests.vectors import make_vectors
+from tests.vectors.fixtures.vector_cast import Case
 
 FILE = make_vectors.FOLDER / "desk.json"
 ABOUT = (

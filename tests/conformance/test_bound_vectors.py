@@ -42,11 +42,11 @@ from protocol.stick_word import unpack_words
 from protocol.verify_proof import check
 from protocol.visit import open_answer
 from sim.machines.disk import MemoryStorage
-from sim.vectors.fixtures.vector_cast import NETWORK, T0, seeded
 from tests.conformance.bundles import CHARTER, CHARTER_FILE, Case, entries_in, imported
 from tests.support.vector_cases import FOLDER
 from tests.support.vector_homes import new_home, take_in
 from tests.support.vector_operations import operation
+from tests.vectors.fixtures.vector_cast import NETWORK, T0, seeded
 
 VECTORS = json.loads((FOLDER / "bound.json").read_text())
 

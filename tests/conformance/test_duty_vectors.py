@@ -29,9 +29,9 @@ from protocol import version
 from protocol.codec import decode
 from protocol.frame import Run
 from sim.machines.disk import MemoryStorage
-from sim.vectors.fixtures.ledger import signer
-from sim.vectors.fixtures.vector_cast import T0
 from tests.conformance.bundles import CHARTER_FILE, Case, runs_in, valid
+from tests.vectors.fixtures.ledger import signer
+from tests.vectors.fixtures.vector_cast import T0
 
 NODE = signer("N")
 LONG = pytest.mark.slow, pytest.mark.ci

@@ -10,9 +10,9 @@ from keys.mark import Mark
 from keys.signing import PublicKey
 from node.app.admin.bundle_files import read_heads
 from protocol.sealed_file import open_piece
-from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER
 from tests.support.vector_cases import reason_for
 from tests.support.vector_files import Case, cases
+from tests.vectors.fixtures.vector_cast import NETWORK, OFFICER
 
 
 def written(case: Case, folder: Path) -> Path:

@@ -29,8 +29,8 @@ from node.transport.libp2p_patches.noise import GatedNoise, Secured
 from node.transport.libp2p_patches.raw_stream import FlowMeter, RawStream
 from node.transport.libp2p_patches.yamux import BoundedYamux, Stream
 from sim.machines.disk import MemoryStorage
-from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import CHARTER_FILE, Case, name_of, runs_in, valid
+from tests.vectors.fixtures.ledger import signer
 
 NODE = signer("N")
 SMALLER, GREATER = (pick(map(signer, ascii_letters), key=lambda key: key.public) for pick in (min, max))

@@ -13,8 +13,8 @@ from ledger.audit.source import BundleSource
 from ledger.audit.state import Options
 from ledger.compartments.teams import voices
 from protocol.checkpoint import read_note
-from sim.vectors.fixtures.vector_cast import ROOTS, founded
 from tests.conformance.bundles import CHARTER, Case, imported, name_of, synced, valid
+from tests.vectors.fixtures.vector_cast import ROOTS, founded
 
 
 @pytest.mark.parametrize("case", valid("ledger"), ids=name_of)

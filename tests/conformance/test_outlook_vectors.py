@@ -24,8 +24,8 @@ from protocol.body import encode_record, encode_step
 from protocol.codec import decode
 from protocol.entry import open_row
 from protocol.frame import Run
-from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import Case, imported, name_of, valid
+from tests.vectors.fixtures.ledger import signer
 
 NODE = signer("N").public
 

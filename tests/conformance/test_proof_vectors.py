@@ -14,8 +14,8 @@ from protocol.charter import decode_charter_file, verify_charter
 from protocol.checkpoint import CheckpointChain, check_note, note_key, parse_checkpoint, read_note, render_note
 from protocol.entry import NetworkId
 from protocol.verify_proof import check
-from sim.vectors import make_vectors
 from tests.support.vector_cases import reason_for
+from tests.vectors import make_vectors
 
 Case = dict[str, Any]
 FOLDER = make_vectors.FOLDER

@@ -11,9 +11,9 @@ from keys.errors import FormatError
 from keys.signing import SigningKey
 from protocol.stick import box_pad, open_stick
 from protocol.stick_word import unpack_words
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.vector_cases import reason_for
 from tests.support.vector_files import Case, cases
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 
 def read(case: Case) -> list[Any]:

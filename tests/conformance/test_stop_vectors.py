@@ -21,9 +21,9 @@ from node.home import Home
 from protocol.frame import decode_frame
 from protocol.stick import UNFINISHED, OpenedStick, PartKind, box_pad, open_stick
 from protocol.stick_word import Word, unpack_hashes, unpack_words
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.conformance.bundles import Case, first_by_default, name_of
 from tests.support.vector_homes import new_home, take_in
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 pytestmark = pytest.mark.usefixtures("_in_2026")
 unhex = bytes.fromhex

@@ -11,10 +11,10 @@ from node.requests.sealed.open_records import DecryptedRecords
 from protocol.body import encode_record, encode_step
 from protocol.compartment import Definition, Grantee, definition
 from protocol.entry import EntryId
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support import ledgers
 from tests.support.compartment_world import World, person
 from tests.support.vector_compartments import Case, cases
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS
 
 RECORD = EntryId(bytes(32))
 

@@ -20,8 +20,8 @@ from node.requests.status.handler import ledger_status
 from node.text.i18n import use
 from protocol.version import Version, encode_version
 from sim.machines.disk import MemoryStorage
-from sim.vectors.fixtures.ledger import signer
 from tests.conformance.bundles import CHARTER_FILE, Case, name_of, runs_in, valid
+from tests.vectors.fixtures.ledger import signer
 
 ALI = signer("ali").public
 

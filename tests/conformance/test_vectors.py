@@ -31,9 +31,9 @@ from protocol.reading_signature import is_signed, parse_reading
 from protocol.reconcile import Head, HeadIndex, cut, reply
 from protocol.version import parse_version
 from sim.machines.disk import MemoryStorage
-from sim.vectors import make_vectors
-from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
 from tests.support.vector_cases import cases, reason_for
+from tests.vectors import make_vectors
+from tests.vectors.fixtures.vector_cast import NETWORK, OFFICER, ROOTS, T0, founded
 
 Case = dict[str, Any]
 ERRORS = {"format": FormatError, "admission": AdmissionError, "network": NetworkMismatchError}

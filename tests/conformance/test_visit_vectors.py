@@ -28,9 +28,9 @@ from protocol.charter import decode_charter_file
 from protocol.invitation import decode_invitation
 from protocol.spoken_words import from_words
 from protocol.visit import Answer, GuestQuestion, open_answer, open_question, seal_question
-from sim.vectors.fixtures.vector_cast import CARDS, ROOTS, T0, filler
 from tests.conformance.bundles import Case, entries_in
 from tests.support.vector_cases import cases, reason_for
+from tests.vectors.fixtures.vector_cast import CARDS, ROOTS, T0, filler
 
 pytestmark = pytest.mark.usefixtures("_in_2026")
 unhex = bytes.fromhex

@@ -17,9 +17,9 @@ from protocol.frame import Run, sign_run
 from protocol.limits import DEPTH_MAX
 from protocol.message import Fork, encode_message
 from sim.machines.founding import key_of
-from sim.vectors import make_vectors
 from tests.fuzz.targets import ID, KEY, PASSPHRASE
 from tests.fuzz.typed import EXAMPLES
+from tests.vectors import make_vectors
 
 _SEED_BYTES_MAX: Final = 8 * 1024  # a longer one slows the fuzzer down more than it tells
 _SAME_NAME: Final = ("act", "body", "card", "charter", "codec", "entry", "frame", "message")

@@ -78,8 +78,8 @@ from protocol.text_form import TEXT_KINDS, from_text, is_over, to_text
 from protocol.version import encode_version, parse_version
 from sim.machines.disk import MemoryStorage
 from sim.machines.founding import found, key_of, sign_run
-from sim.vectors.fixtures.vector_cast import NETWORK, NODE
 from tests.fuzz.typed import check_typed
+from tests.vectors.fixtures.vector_cast import NETWORK, NODE
 
 KEY: Final = key_of("fuzz", "officer").public
 ID: Final = EntryId(bytes(range(32)))

@@ -13,7 +13,6 @@ import pytest
 import trio
 
 from keys.errors import HamkorError
-from sim.vectors import make_vectors
 from tests.conformance import test_bound_vectors as bounds
 from tests.conformance import test_document_vectors, test_link_vectors, test_references, test_vectors
 from tests.conformance import test_duty_vectors as duties
@@ -28,6 +27,7 @@ from tests.conformance import test_upgrade_vectors as upgrades
 from tests.conformance import test_visit_vectors as visits
 from tests.protocol import test_text_form
 from tests.support.planting import plant
+from tests.vectors import make_vectors
 
 HERE = Path(__file__).parent
 FOLDER = make_vectors.FOLDER

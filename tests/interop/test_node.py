@@ -34,7 +34,6 @@ from protocol.frame import Run, encode_frame
 from protocol.message import Fork, Frame
 from protocol.verify_proof import check as check_proof
 from sim.machines.disk import MemoryStorage
-from sim.vectors import make_vectors
 from tests.conformance import bundles as vectors
 from tests.conformance.bundles import imported, valid
 from tests.proofs import cases as made_proofs
@@ -83,6 +82,7 @@ from tests.support.tampering import (
     uncertified,
 )
 from tests.support.vector_erasures import without_texts
+from tests.vectors import make_vectors
 
 pytestmark = [pytest.mark.interop, pytest.mark.usefixtures("nodejs")]
 

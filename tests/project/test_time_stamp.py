@@ -11,9 +11,9 @@ import pytest
 
 from protocol.checkpoint import parse_checkpoint, render_note
 from protocol.proof import BEGIN, END, write_proof
-from sim.vectors.fixtures.proof_cast import Town
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.paths import ROOT
+from tests.vectors.fixtures.proof_cast import Town
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 pytestmark = [
     pytest.mark.live,

@@ -8,8 +8,8 @@ from keys.errors import FormatError, NetworkMismatchError
 from protocol.bundle import read_bundle
 from protocol.frame import encode_frame
 from protocol.message import Fork, Frame
-from sim.vectors.fixtures.vector_cast import NETWORK, OFFICER
-from sim.vectors.make_vectors import bundle_bytes, fork_of, officer_run
+from tests.vectors.fixtures.vector_cast import NETWORK, OFFICER
+from tests.vectors.make_vectors import bundle_bytes, fork_of, officer_run
 
 FRAME = Frame(0, encode_frame((officer_run(),), compress=False))
 FORK = Fork(*fork_of(OFFICER))

@@ -11,7 +11,7 @@ from protocol.body import encode_record, encode_step
 from protocol.codec import pack
 from protocol.entry import EntryId, NetworkId, Place, open_row, read_row, sign_row, verify_entry
 from protocol.limits import BODY_BYTES_MAX, HEADER_BYTES_MAX, REFS_MAX, SEQ_MAX
-from sim.vectors.fixtures.vector_cast import FIELDS, NETWORK, NODE, OFFICER, filler, officer_log
+from tests.vectors.fixtures.vector_cast import FIELDS, NETWORK, NODE, OFFICER, filler, officer_log
 
 START = Place(OFFICER.public, 0, None)
 IDS = st.binary(min_size=32, max_size=32).map(EntryId)

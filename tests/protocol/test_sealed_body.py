@@ -23,7 +23,7 @@ from protocol.sealed_body import (
     padded_size,
     seal_content,
 )
-from sim.vectors.fixtures.vector_cast import NETWORK, seeded
+from tests.vectors.fixtures.vector_cast import NETWORK, seeded
 
 AUTHOR, READER = seeded("author"), seeded("reader")
 SPACE = Space(bytes(range(32)))

@@ -17,9 +17,9 @@ from protocol.card import encode_card_file
 from protocol.limits import CARD_BYTES_MAX
 from protocol.spoken_words import WORDS_BYTES, from_words, to_words
 from protocol.text_form import from_text, to_text
-from sim.vectors import make_vectors
-from sim.vectors.fixtures.vector_cast import CARDS, ROOTS
 from tests.support.vector_cases import reason_for
+from tests.vectors import make_vectors
+from tests.vectors.fixtures.vector_cast import CARDS, ROOTS
 
 VECTORS = json.loads((make_vectors.FOLDER / "text.json").read_text())
 FILE = encode_card_file(CARDS[0], ROOTS[CARDS[0].agency])

@@ -20,8 +20,8 @@ from sim.actors.sealed_writers import Heard
 from sim.machines.founding import AGENCIES, key_of
 from sim.machines.stage import Weather
 from sim.scenario import draw, play, run_case, with_set
-from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.support.compartment_world import World, person
+from tests.vectors.fixtures.vector_cast import ROOTS
 
 pytestmark = pytest.mark.sim
 

@@ -12,8 +12,8 @@ from ledger.compartments.ring import seal_to
 from protocol.compartment import Grantee, definition
 from protocol.sealed_body import contents, context_of
 from protocol.sealed_keys import Keys, encode_keys, epoch_name, proof_of
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_world import World, person
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS
 
 MIA, SCC, NCDC = (ROOTS[name].public for name in ("mia", "scc", "ncdc"))
 STAFF = (

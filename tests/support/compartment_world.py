@@ -27,7 +27,7 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 from protocol.sealed_body import Content, contents
 from protocol.sealed_keys import Keys, KnownPosition, encode_keys, epoch_name, proof_of
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 CHARTER = founded().charter
 

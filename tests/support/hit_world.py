@@ -14,8 +14,8 @@ from protocol.compartment import Grantee
 from protocol.desk import DeskBody
 from protocol.entry import EntryId
 from protocol.hit import ONCE, HitBody, OrderBody, TargetBody, encode_hit, hit_kind_of
-from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.support.compartment_world import World, person
+from tests.vectors.fixtures.vector_cast import ROOTS
 
 DAY_MS = 86_400_000
 AGENCIES = tuple(sorted(ROOTS))

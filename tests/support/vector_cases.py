@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from sim.vectors import make_vectors
 from tests.support.paths import ROOT
+from tests.vectors import make_vectors
 
 FOLDER = make_vectors.FOLDER
 

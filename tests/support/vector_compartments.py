@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from sim.vectors import make_vectors
+from tests.vectors import make_vectors
 
 Case = dict[str, Any]
 FILE = json.loads((make_vectors.FOLDER / "compartment.json").read_text())

@@ -3,8 +3,8 @@
 from ledger.entries.eraser import without_body
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
-from sim.vectors.make_vectors import bundle_bytes
 from tests.conformance.bundles import Case, entries_in
+from tests.vectors.make_vectors import bundle_bytes
 
 
 def without_texts(case: Case) -> bytes:

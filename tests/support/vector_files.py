@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from sim.vectors import make_vectors
+from tests.vectors import make_vectors
 
 Case = dict[str, Any]
 FOLDER = make_vectors.FOLDER

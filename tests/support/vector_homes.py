@@ -12,8 +12,8 @@ from node.files.store import FileStore
 from node.home import Home
 from node.home.layout import create_home
 from node.home.settings import Settings
-from sim.vectors.fixtures.vector_cast import NODE
 from tests.conformance.bundles import CHARTER_FILE, Case
+from tests.vectors.fixtures.vector_cast import NODE
 
 
 def new_home(folder: Path, key: SigningKey = NODE) -> Home:

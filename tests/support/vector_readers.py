@@ -4,7 +4,7 @@ from ledger.compartments.catalogue import Catalogue
 from ledger.entries.ledger import Ledger
 from ledger.search.sqlite.projection import Projection
 from node.requests.sealed.reader import SealedReader
-from sim.vectors.fixtures.ledger import signer
+from tests.vectors.fixtures.ledger import signer
 
 
 def at_node(ledger: Ledger, index: Projection) -> Catalogue:

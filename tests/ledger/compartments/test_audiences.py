@@ -4,8 +4,8 @@ import pytest
 
 from ledger.compartments.audiences import find_audiences
 from protocol.compartment import Grantee, definition
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import AUDIENCE, HOME, KARIMOV, MIA, SAIDOVA, SCC, UMAROV, hire, share
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 FURTHER = definition([Grantee(MIA, name="Umarov")])
 ANY_KEY = bytes(32)

@@ -6,7 +6,6 @@ from ledger.compartments.catalogue import empty_catalogue
 from ledger.compartments.key_repair import state
 from protocol.compartment import Grantee
 from protocol.sealed_keys import Keys, KnownPosition, encode_keys
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import (
     ADMIN,
     GUEST,
@@ -24,6 +23,7 @@ from tests.support.compartment_staff import (
     use_keys,
     write_key,
 )
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 
 def list_ids(entries_by_key):

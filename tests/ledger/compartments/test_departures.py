@@ -5,8 +5,8 @@ import pytest
 from ledger.compartments.people import members, people
 from protocol.acts import Approve, Propose, Rekey
 from protocol.sealed_keys import FORKED, KnownPosition
-from sim.vectors.fixtures.vector_cast import ROOTS
 from tests.support.compartment_staff import ADMIN, KARIMOV, MIA, NCDC, SCC, STRANGER, UMAROV, hire, people_with_forks
+from tests.vectors.fixtures.vector_cast import ROOTS
 
 
 def replace_root_of_mia(world):

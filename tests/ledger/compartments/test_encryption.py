@@ -4,8 +4,8 @@ from ledger.compartments.encryption import Unread, peek, prepare_for_any_writer,
 from ledger.compartments.scope import circle
 from protocol.compartment import Grantee, definition
 from protocol.sealed_body import contents
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import GUEST, HOME, KARIMOV, MIA, SAIDOVA, UMAROV, share
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 UNUSABLE_KEY = bytes([3]) + bytes(31)  # outside the main group, so nothing can be sealed to it
 

@@ -8,8 +8,8 @@ from ledger.compartments.catalogue import empty_catalogue
 from ledger.compartments.scope import compartment, readers_of
 from ledger.compartments.usable_keys import find_good_keys
 from protocol.compartment import Addition, Definition, Grantee, Removal, definition, parse_readers
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_world import World, counts, person
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
 CAST = [  # agency, rank, name, unit

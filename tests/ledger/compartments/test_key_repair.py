@@ -19,7 +19,6 @@ from ledger.compartments.ring import Ring
 from ledger.compartments.scope import circle, compartment
 from protocol.compartment import Grantee, definition, encode_readers
 from protocol.sealed_keys import Keys, KnownPosition, encode_keys, parse_keys
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import (
     ADMIN,
     GUEST,
@@ -40,6 +39,7 @@ from tests.support.compartment_staff import (
     write_key,
 )
 from tests.support.compartment_world import person
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 TEAM = Grantee(MIA, "imt-4")
 FOR_TEAM = definition([TEAM])

@@ -3,8 +3,8 @@
 from ledger.compartments.key_repair import state
 from ledger.compartments.lists import change_list, find_list_conflicts, find_named_lists, members_of
 from protocol.compartment import Addition, Grantee, Removal, list_definition, parse_readers
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import GUEST, KARIMOV, MIA, OWNED, SAIDOVA, SCC, UMAROV, hire
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 LIST = list_definition(MIA, "north")
 TEAM, CUSTOMS = Grantee(MIA, "imt-4"), Grantee(SCC)

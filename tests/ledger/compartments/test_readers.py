@@ -30,9 +30,9 @@ from protocol.frame import Run
 from protocol.grant import parse_grant
 from protocol.sealed_body import contents, epoch_of
 from protocol.sealed_keys import Keys, KnownPosition, circle_pair, encode_keys, parse_keys, proof_of
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_world import CHARTER, Note, World, person
 from tests.support.ledgers import World as Ledgers
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS
 
 MIA, SCC = ROOTS["mia"].public, ROOTS["scc"].public
 TEAM = definition([Grantee(MIA, "imt-4"), Grantee(SCC)])

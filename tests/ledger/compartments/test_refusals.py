@@ -18,7 +18,6 @@ from protocol.acts import Approve, Propose, Rekey
 from protocol.compartment import Addition, Grantee, Removal, definition, encode_readers
 from protocol.sealed_body import contents, context_of
 from protocol.sealed_keys import Keys, KnownPosition
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS
 from tests.support.compartment_staff import (
     ADMIN,
     GUEST,
@@ -37,6 +36,7 @@ from tests.support.compartment_staff import (
     share,
 )
 from tests.support.compartment_world import person
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS
 
 
 def test_stranger_is_nobody(world):

@@ -3,8 +3,8 @@
 from ledger.compartments.scope import compartment, list_all_time_readers, may_remove_reader, readers_of
 from protocol.compartment import Addition, Grantee, definition, encode_readers
 from protocol.sealed_keys import KnownPosition
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import GUEST, KARIMOV, MIA, OWNED, SAIDOVA, SCC, SCC_NODE, UMAROV, hire
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 
 def test_addition_that_saw_the_removal_holds_beside_a_later_one_that_did_not(world):

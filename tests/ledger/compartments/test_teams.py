@@ -13,8 +13,8 @@ from protocol.acts import Certify, Revoke, encode_act
 from protocol.entry import Entry, EntryId, Place, open_row, sign_row
 from protocol.frame import sign_run
 from protocol.team import encode_team, team
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 from tests.support.ledgers import World as Ledgers
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 MIA, SCC, NCDC = (ROOTS[name].public for name in ("mia", "scc", "ncdc"))
 ADMIN, OTHER, OFFICER = (seeded(name) for name in ("admin one", "admin two", "an officer"))

@@ -7,7 +7,6 @@ from ledger.compartments.scope import compartment
 from ledger.compartments.usable_keys import find_good_keys, known_by, recipients
 from protocol.compartment import Grantee, definition
 from protocol.sealed_keys import FORKED, Keys, KnownPosition
-from sim.vectors.fixtures.vector_cast import NETWORK
 from tests.support.compartment_staff import (
     ADMIN,
     KARIMOV,
@@ -22,6 +21,7 @@ from tests.support.compartment_staff import (
     name_of,
     write_key,
 )
+from tests.vectors.fixtures.vector_cast import NETWORK
 
 
 def good_keys_of(catalogue):

@@ -19,9 +19,9 @@ from protocol.entry import open_row, sign_row
 from protocol.frame import Run, encode_frame
 from protocol.message import Frame
 from sim.machines.disk import MemoryStorage
-from sim.vectors.fixtures.ledger import Script, signer
-from sim.vectors.fixtures.vector_cast import NETWORK, founded
 from tests.support.stripped_rows import stripped
+from tests.vectors.fixtures.ledger import Script, signer
+from tests.vectors.fixtures.vector_cast import NETWORK, founded
 
 SPACE = sha256(b"a compartment").digest()
 

@@ -12,8 +12,8 @@ from node.app.sealing.parse_readers import readers_named
 from protocol.acts import Certify, Remove, Revoke, Unit, encode_act
 from protocol.compartment import Grantee
 from protocol.entry import Place, open_row, sign_row
-from sim.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 from tests.support.sealing_officers import staff
+from tests.vectors.fixtures.vector_cast import NETWORK, ROOTS, founded, seeded
 
 __all__ = ["staff"]
 
