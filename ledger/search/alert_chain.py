@@ -17,8 +17,8 @@ from ledger.records.document import Document
 from ledger.records.state import AlertEnd
 from ledger.search.alert_ends import list_ends
 from ledger.search.alert_outline import AlertOutline
-from ledger.search.index import Index
 from ledger.search.remains import load_gone_alert
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 # An export reads the whole ledger, so what was read is forgotten from time to time.
 _REMEMBERED_MEMBERS_MAX: Final = 20_000
@@ -50,7 +50,9 @@ class AlertChains:
     `changed` has alerts that are taken to be different from what the index says, or with None to be absent.
     """
 
-    def __init__(self, ledger: Ledger, index: Index, changed: Mapping[bytes, Document | None] | None = None) -> None:
+    def __init__(
+        self, ledger: Ledger, index: SearchIndex, changed: Mapping[bytes, Document | None] | None = None
+    ) -> None:
         self._ledger = ledger
         self._index = index
         self._changed = changed or {}

@@ -9,15 +9,15 @@ from ledger.entries.ledger import Ledger
 from ledger.records.case_handover import PASSING_CAUSES, CaseHandover, compute_case_handover, find_continued_case
 from ledger.records.case_words import CASE_HANDOVER_STEPS, CONTINUES, HANDED_OVER
 from ledger.records.document import Document
-from ledger.search.index import Index
 from ledger.search.operations import entry_at, find_cause_of_absence, list_uncounted, step_operations
 from ledger.search.query import Query
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _AFFECTED_STATUSES: Final = frozenset({"open", "suspended", HANDED_OVER})
 
 
-def load_case_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandover:
+def load_case_handover(ledger: Ledger, index: SearchIndex, case: Document) -> CaseHandover:
     """Return where the handover of a case stands. One that was never transferred costs one query."""
     step_ids = index.steps_named(case.record, CASE_HANDOVER_STEPS)
     if not step_ids:
@@ -32,7 +32,7 @@ def load_case_handover(ledger: Ledger, index: Index, case: Document) -> CaseHand
     return compute_case_handover(case, steps, index.voices(ledger), find_cause, uncounted, find_successors)
 
 
-def _find_successors(ledger: Ledger, index: Index, first_id: EntryId, middle_id: EntryId) -> list[EntryId]:
+def _find_successors(ledger: Ledger, index: SearchIndex, first_id: EntryId, middle_id: EntryId) -> list[EntryId]:
     """Return the first standing cases after one in the middle of a chain that does not stand."""
     standing, seen_ids, passed_ids = [], {first_id, middle_id}, [middle_id]
     for passed_id in passed_ids:  # the list grows
@@ -45,7 +45,7 @@ def _find_successors(ledger: Ledger, index: Index, first_id: EntryId, middle_id:
     return standing
 
 
-def _list_next_cases(ledger: Ledger, index: Index, case_id: EntryId) -> list[tuple[EntryId, str]]:
+def _list_next_cases(ledger: Ledger, index: SearchIndex, case_id: EntryId) -> list[tuple[EntryId, str]]:
     """Return the cases that continue a case, each with the reason why it does not stand, or ""."""
     find_cause = partial(_find_cause, ledger, index)
     cases = [case for _type, _entry, case in index.documents(ledger, [case_id])]
@@ -78,7 +78,7 @@ def find_absence(ledger: Ledger, record: EntryId) -> str:
     return "" if cause in ("withheld", "unreviewed") else cause
 
 
-def with_handed_over(ledger: Ledger, index: Index, query: Query) -> Query:
+def with_handed_over(ledger: Ledger, index: SearchIndex, query: Query) -> Query:
     """Return a query that knows which cases are handed over, if it asks for a status that depends on that.
 
     The index cannot keep that status, because it changes with another record.
@@ -92,7 +92,7 @@ def with_handed_over(ledger: Ledger, index: Index, query: Query) -> Query:
     return replace(query, handed_over=frozenset(handed_over))
 
 
-def _find_cause(ledger: Ledger, index: Index, case_id: EntryId, agency: str) -> str:
+def _find_cause(ledger: Ledger, index: SearchIndex, case_id: EntryId, agency: str) -> str:
     """Return why a continuing case does not stand. One that cannot be read here is taken at the takeover's word."""
     if cause := find_absence(ledger, case_id):
         return cause

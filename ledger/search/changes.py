@@ -26,11 +26,12 @@ from ledger.records.causes import ENDING_RELATIONS
 from ledger.records.document import FIELD, LINK, Document, changes
 from ledger.records.handling import document_mark
 from ledger.records.view import author_view
-from ledger.search.index import SHORT_BACKLOG, Index, IndexProgress, Touched
+from ledger.search.index import SHORT_BACKLOG, IndexProgress, Touched
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.operations import created, step_operations
 from protocol.entry import Entry, EntryId
 from protocol.release import RELEASE
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 # For each type of record, the links along which one record decides about the state of another.
 _DECIDING_RELATIONS: Final = {"alert": ENDING_RELATIONS, "seizure": (SAME_EVENT,)}
@@ -75,7 +76,7 @@ class ChangePage(NamedTuple):
 class ChangeFinder:
     """Finds the changed records of one ledger."""
 
-    def __init__(self, ledger: Ledger, index: Index, selection: Selection) -> None:
+    def __init__(self, ledger: Ledger, index: SearchIndex, selection: Selection) -> None:
         self._ledger = ledger
         self._index = index
         self._selection = selection
@@ -203,7 +204,7 @@ def _must_wait(position: Position, progress: IndexProgress) -> bool:
 
 
 def find_dependents(
-    records: Iterable[bytes], ledgers: Sequence[tuple[Ledger, Index]], *, marked: bool
+    records: Iterable[bytes], ledgers: Sequence[tuple[Ledger, SearchIndex]], *, marked: bool
 ) -> list[EntryId]:
     """Return these records and all whose state may depend on one of them. Links may lead from one ledger to another."""
     dependents = dict.fromkeys(map(EntryId, records))
@@ -232,7 +233,7 @@ def _keeps_links_secret(seizure: Document, *, has_changed: bool) -> bool:
     return bool(document_mark(seizure)) and not was_marked_later
 
 
-def _list_all_links_ever(ledger: Ledger, index: Index, creation: Entry) -> list[tuple[EntryId, str]]:
+def _list_all_links_ever(ledger: Ledger, index: SearchIndex, creation: Entry) -> list[tuple[EntryId, str]]:
     """Return a record's links, also the removed ones: that removal may be what has changed the other record."""
     operations = step_operations(ledger, index.steps_of(creation.id))
     return _list_links([*created(ledger, creation).slots, *(slot for op in operations for slot, _ in changes(op))])

@@ -18,12 +18,12 @@ from ledger.records.field_values import expiry_ms
 from ledger.records.handling import document_mark
 from ledger.records.state import RecordState
 from ledger.search.alert_chain import AlertChains
-from ledger.search.index import Index
+from ledger.search.counted_reports import find_counted_reports
 from ledger.search.likeness import SAME_EVENT
 from ledger.search.operations import find_cause_of_absence
 from ledger.search.reviews import Terms, review_ms
-from ledger.search.same_event import find_counted_reports
 from protocol.entry import Entry, EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _BATCH_RECORDS: Final = 200  # that are read from the store and the index at once
 
@@ -42,7 +42,7 @@ class CurrentStates:
     def __init__(
         self,
         ledger: Ledger,
-        index: Index,
+        index: SearchIndex,
         now_ms: int,
         *,
         marked: bool = True,

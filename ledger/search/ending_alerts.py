@@ -9,7 +9,7 @@ from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.search.alert_outline import AlertOutline, list_all_targets
 from ledger.search.current import CurrentStates
-from ledger.search.index import Index
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class EndingAlert(NamedTuple):
@@ -22,7 +22,11 @@ class EndingAlert(NamedTuple):
 
 
 def find_ending_alerts(
-    ledger: Ledger, index: Index, members: Iterable[AlertOutline], changed: Mapping[bytes, Document | None], now_ms: int
+    ledger: Ledger,
+    index: SearchIndex,
+    members: Iterable[AlertOutline],
+    changed: Mapping[bytes, Document | None],
+    now_ms: int,
 ) -> Iterator[EndingAlert]:
     """Compare the `members` of some chains as they are now, and with the `changed` alerts. None stands for void."""
     states, states_after = CurrentStates(ledger, index, now_ms), CurrentStates(ledger, index, now_ms, changed=changed)

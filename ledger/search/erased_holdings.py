@@ -12,11 +12,11 @@ from ledger.records.custody_tags import Custody, TagReader, describe_sight, read
 from ledger.records.document import Document, Operation, fold
 from ledger.records.exhibits import ANSWER_STEPS, RECALL, REJECT, Receivers, list_custodies
 from ledger.search.exhibit_state import trace_custody
-from ledger.search.index import Index
 from ledger.search.operations import operation_of, step_operations
 from ledger.search.remains import StoredOrder, list_orders, list_secrets, read_closed_record
 from protocol.entry import Entry, EntryId
 from protocol.limits import REFS_MAX
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _CUSTODIES_MAX: Final = REFS_MAX // 2  # the other refs of an order are for acts, its sight and its nonce
 
@@ -33,7 +33,7 @@ class Holding:
 class ErasedHoldings:
     """Reads one ledger. Make a new one for each answer."""
 
-    def __init__(self, ledger: Ledger, index: Index, receivers: Receivers) -> None:
+    def __init__(self, ledger: Ledger, index: SearchIndex, receivers: Receivers) -> None:
         self._ledger, self._index, self._receivers = ledger, index, receivers
         self._is_sealed = isinstance(ledger, InMemory)
         self._owners_by_author: dict[bytes, frozenset[str]] = {}

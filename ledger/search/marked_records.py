@@ -9,8 +9,8 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.rows import StoredEntry
 from ledger.records.document import FIELD, Operation, changes
 from ledger.records.handling import document_mark, handling_level
-from ledger.search.index import Index
 from protocol.body import parse_record, parse_step
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 UNKNOWN: Final = "?"  # the mark of a record whose marking cannot be determined now
 _LATE_MAX: Final = 50_000  # entries that are scanned when the indexer has not skimmed them yet: 0.1 s
@@ -19,7 +19,7 @@ _BATCH_ENTRIES: Final = 1000
 
 
 def record_marks(
-    ledger: Ledger, search: Index, records: Iterable[bytes], first: Mapping[bytes, str] = MappingProxyType({})
+    ledger: Ledger, search: SearchIndex, records: Iterable[bytes], first: Mapping[bytes, str] = MappingProxyType({})
 ) -> dict[bytes, str]:
     """Return the handling marks of records, by id. An unmarked, missing or unreadable record gets "".
 
@@ -35,7 +35,7 @@ def record_marks(
     return marks | late_marks(ledger, search, [record for record, mark in marks.items() if not mark])
 
 
-def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dict[bytes, str]:
+def late_marks(ledger: Ledger, search: SearchIndex, records: Collection[bytes]) -> dict[bytes, str]:
     """Return the marks that these records get from steps that are not indexed yet.
 
     A step by any author counts here, so for a moment too much may be hidden, but never too little. If too many entries
@@ -49,12 +49,12 @@ def late_marks(ledger: Ledger, search: Index, records: Collection[bytes]) -> dic
     return {bytes(record): marks[record] for record in records if record in marks}
 
 
-def has_late_marks(ledger: Ledger, search: Index) -> bool:
+def has_late_marks(ledger: Ledger, search: SearchIndex) -> bool:
     """Return whether any record may have a mark that the index does not know yet."""
     return _read_late_marks(ledger, search, None) != {}
 
 
-def _read_late_marks(ledger: Ledger, search: Index, records: Collection[bytes] | None) -> dict[bytes, str] | None:
+def _read_late_marks(ledger: Ledger, search: SearchIndex, records: Collection[bytes] | None) -> dict[bytes, str] | None:
     """Return the marks that steps beyond the index set, at least on these records; None if it is too far behind."""
     progress, due = search.progress(ledger), ledger.arrival()
     if due - progress.skimmed > _LATE_MAX:

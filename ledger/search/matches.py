@@ -9,7 +9,7 @@ from typing import Final, Literal, NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import Document
-from ledger.search.index import Hit, Index
+from ledger.search.index import Hit
 from ledger.search.language.person_comparison import PersonVerdict, Sameness
 from ledger.search.one_name import NameCheck
 from ledger.search.operations import step_operations
@@ -19,6 +19,7 @@ from protocol.body import CORRECTING_STEPS
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 type DocumentReader = Callable[[Iterable[bytes]], Iterable[Document]]
 
@@ -44,7 +45,7 @@ MIXED: Final = NameVerdict("mixed")
 
 
 def without_mixed_names(
-    ledger: Ledger, index: Index, query: Query, now_ms: int, authors: frozenset[bytes] | None
+    ledger: Ledger, index: SearchIndex, query: Query, now_ms: int, authors: frozenset[bytes] | None
 ) -> Query:
     """Return a query for statistics that excludes the seizures which match only by a mix of two names."""
     if not query.name_words:
@@ -57,7 +58,7 @@ def without_mixed_names(
 
 def judge_names(
     ledger: Ledger,
-    index: Index,
+    index: SearchIndex,
     query: Query,
     records: Iterable[bytes],
     read: DocumentReader | None = None,
@@ -81,7 +82,7 @@ def judge_names(
 
 def judge_matches(
     ledger: Ledger,
-    index: Index,
+    index: SearchIndex,
     query: Query,
     records: Sequence[bytes],
     read: DocumentReader | None = None,
@@ -112,14 +113,14 @@ def _is_listed(verdict: PersonVerdict, type_name: str, *, with_doubtful: bool) -
     return verdict.sameness == Sameness.SAME and verdict.is_dated
 
 
-def _load_remarks(ledger: Ledger, index: Index, record: EntryId) -> tuple[list[dict[str, Value]], bool]:
+def _load_remarks(ledger: Ledger, index: SearchIndex, record: EntryId) -> tuple[list[dict[str, Value]], bool]:
     """Return the fields of a record's comments and replies, and whether it has any steps."""
     steps = step_operations(ledger, index.steps_of(record))
     return [dict(step.fields) for step in steps if step.step not in CORRECTING_STEPS], bool(steps)
 
 
 def _find_mixed_now(
-    ledger: Ledger, index: Index, check: NameCheck, records: Iterable[bytes], read: DocumentReader | None
+    ledger: Ledger, index: SearchIndex, check: NameCheck, records: Iterable[bytes], read: DocumentReader | None
 ) -> Iterator[tuple[bytes, bool]]:
     """Yield the records whose present fields and remarks mix names, each with whether it has steps."""
     if not check.is_name:
@@ -140,7 +141,9 @@ def _find_mixed_now(
                 yield document.record, has_steps
 
 
-def _judge_versions(ledger: Ledger, index: Index, check: NameCheck, record: bytes, *, mixes_now: bool) -> NameVerdict:
+def _judge_versions(
+    ledger: Ledger, index: SearchIndex, check: NameCheck, record: bytes, *, mixes_now: bool
+) -> NameVerdict:
     """Judge a record that lacks the name now by the fields that each of its entries has set or proposed."""
     versions: dict[EntryId, Mapping[str, Value]] = {}
     for operation in step_operations(ledger, [EntryId(record), *index.steps_of(EntryId(record))]):

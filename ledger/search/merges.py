@@ -4,20 +4,20 @@ from functools import cache, partial
 
 from ledger.entries.ledger import Ledger
 from ledger.records.document import FIELD, Document, Operation, OperationReader, changes, fold
-from ledger.search.index import Index
 from ledger.search.operations import step_operations
 from protocol.codec import Value
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
-def pack_proposal_merges(ledger: Ledger, index: Index, document: Document, proposal: EntryId) -> dict[str, Value]:
+def pack_proposal_merges(ledger: Ledger, index: SearchIndex, document: Document, proposal: EntryId) -> dict[str, Value]:
     """Return `Document.merge_proposal` with each merge packed. Cost: each of its lists' history is replayed."""
     read_operation = _operation_reader(ledger, index, document)
     merges = document.merge_proposal(proposal, read_operation, partial(index.steps_of, document.record))
     return {name: None if merged is None else merged.pack() for name, merged in merges.items()}
 
 
-def replaced_by_proposals(ledger: Ledger, index: Index, document: Document) -> dict[EntryId, dict[str, Value]]:
+def replaced_by_proposals(ledger: Ledger, index: SearchIndex, document: Document) -> dict[EntryId, dict[str, Value]]:
     """Return, for each open proposal, the values from which its own change starts.
 
     A list or map is given as the proposal's writer saw it, because accepting applies only the difference. Any other
@@ -54,7 +54,7 @@ def _named_steps(refs: tuple[EntryId, ...], read_operation: OperationReader) -> 
     return [*steps_by_id.values()]
 
 
-def _operation_reader(ledger: Ledger, index: Index, document: Document) -> OperationReader:
+def _operation_reader(ledger: Ledger, index: SearchIndex, document: Document) -> OperationReader:
     """Return a function that reads each operation on this record once, and gives None for any other id."""
     own_ids = {document.record, *index.steps_of(document.record)}
 

@@ -10,11 +10,11 @@ from ledger.records.exhibits import Receivers, custody
 from ledger.records.field_values import time_ms
 from ledger.records.workflow import compute_request_progress
 from ledger.search.case_state import load_case_handover
-from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from ledger.search.query import Query
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class OverdueRecord(NamedTuple):
@@ -24,7 +24,7 @@ class OverdueRecord(NamedTuple):
     owed_by: tuple[str, ...] = ()  # the units, officers or agencies that must act
 
 
-def list_overdue(ledger: Ledger, index: Index, now_ms: int) -> list[OverdueRecord]:
+def list_overdue(ledger: Ledger, index: SearchIndex, now_ms: int) -> list[OverdueRecord]:
     """Return each overdue record once: the work first and then the reviews, each the longest overdue first.
 
     A record that is closed to searches is not among them. Cost: O(requests, exhibits, open cases and due reviews).
@@ -39,14 +39,14 @@ def list_overdue(ledger: Ledger, index: Index, now_ms: int) -> list[OverdueRecor
     return [*first.values()]
 
 
-def with_overdue(ledger: Ledger, index: Index, query: Query, now_ms: int) -> Query:
+def with_overdue(ledger: Ledger, index: SearchIndex, query: Query, now_ms: int) -> Query:
     """Return a query that knows which records are overdue, if it asks for that status."""
     if not any("overdue" in alternatives.split(",") for alternatives in query.statuses):
         return query
     return replace(query, overdue=frozenset(overdue.record for overdue in list_overdue(ledger, index, now_ms)))
 
 
-def _list_requests(ledger: Ledger, index: Index, now_ms: int) -> Iterator[OverdueRecord]:
+def _list_requests(ledger: Ledger, index: SearchIndex, now_ms: int) -> Iterator[OverdueRecord]:
     deadlines_ms = {row.record: row.due_ms for row in index.listed("rfi") if row.due_ms and row.due_ms < now_ms}
     for _type, _entry, request in [*index.documents(ledger, deadlines_ms)]:
         steps = step_operations(ledger, index.workflow_steps_of(request.record))
@@ -55,7 +55,7 @@ def _list_requests(ledger: Ledger, index: Index, now_ms: int) -> Iterator[Overdu
         yield OverdueRecord(request.record, "unanswered", deadlines_ms[request.record], late_units)
 
 
-def _list_cases(ledger: Ledger, index: Index, now_ms: int) -> Iterator[OverdueRecord]:
+def _list_cases(ledger: Ledger, index: SearchIndex, now_ms: int) -> Iterator[OverdueRecord]:
     transferred_ids, listed = {*index.transferred_cases()}, index.listed("case")
     ids = [row.record for row in listed if "closed" not in row.status or row.record in transferred_ids]
     for _type, _entry, case in [*index.documents(ledger, ids)]:
@@ -69,7 +69,7 @@ def _list_cases(ledger: Ledger, index: Index, now_ms: int) -> Iterator[OverdueRe
             yield OverdueRecord(case.record, "deadline", deadline_ms, (str(fields.get("lead_unit") or case.agency),))
 
 
-def _list_exhibits(ledger: Ledger, index: Index) -> Iterator[OverdueRecord]:
+def _list_exhibits(ledger: Ledger, index: SearchIndex) -> Iterator[OverdueRecord]:
     for exhibit in (row.record for row in index.listed("evidence") if "pending" in row.status):
         steps = step_operations(ledger, index.workflow_steps_of(exhibit))
         for handover in custody(steps, Receivers(ledger, index.voices(ledger), fold)):

@@ -16,11 +16,11 @@ from ledger.records.workflow import compute_request_progress
 from ledger.search.alert_chain import AlertChains
 from ledger.search.alert_outline import AlertOutline
 from ledger.search.ending_alerts import EndingAlert, find_ending_alerts
-from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from protocol.body import parse_step
 from protocol.codec import Value, encode
 from protocol.entry import Entry, EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class ReturningValues(NamedTuple):
@@ -49,7 +49,7 @@ class Returns:
     detached: list[bytes] = field(default_factory=list)  # updates of an update that goes, which splits their chain
 
 
-def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry], now_ms: int) -> Returns:
+def find_returns(ledger: Ledger, index: SearchIndex, going: Iterable[Entry], now_ms: int) -> Returns:
     """Return what comes back without these entries. Cost: O(the steps on their records, and those alerts' chains)."""
     gone_ids, records = set[EntryId](), dict[EntryId, None]()
     for entry in going:
@@ -90,14 +90,14 @@ def find_returns(ledger: Ledger, index: Index, going: Iterable[Entry], now_ms: i
     return returns
 
 
-def fold_without(ledger: Ledger, index: Index, creation: Entry, gone_ids: Collection[EntryId]) -> Document:
+def fold_without(ledger: Ledger, index: SearchIndex, creation: Entry, gone_ids: Collection[EntryId]) -> Document:
     """Return the document that a record would have without the steps in `gone_ids`."""
     step_ids = [step_id for step_id in index.steps_of(creation.id) if step_id not in gone_ids]
     return fold(operation(ledger, creation), step_operations(ledger, step_ids))
 
 
 def _find_returning_answers(
-    ledger: Ledger, index: Index, request: Document, gone_ids: Collection[EntryId]
+    ledger: Ledger, index: SearchIndex, request: Document, gone_ids: Collection[EntryId]
 ) -> list[EntryId]:
     """Return the answers that only the steps in `gone_ids` replace."""
     steps, voices = step_operations(ledger, index.workflow_steps_of(request.record)), index.voices(ledger)
@@ -144,7 +144,7 @@ def _list_members(chains: AlertChains, alerts: Iterable[Document]) -> dict[bytes
 
 
 def _find_returning_alerts(
-    ledger: Ledger, index: Index, chain: Mapping[bytes, AlertOutline], changed: Mapping[bytes, Document | None]
+    ledger: Ledger, index: SearchIndex, chain: Mapping[bytes, AlertOutline], changed: Mapping[bytes, Document | None]
 ) -> list[ReturningAlert]:
     chains, chains_after = AlertChains(ledger, index), AlertChains(ledger, index, changed)
     members_after = {record: None if alert is None else AlertOutline.of(alert) for record, alert in changed.items()}

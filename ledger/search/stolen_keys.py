@@ -8,11 +8,11 @@ from keys.errors import FormatError
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import LogChange
 from ledger.records.document import Document
-from ledger.search.index import Index
 from ledger.search.returning import fold_without
 from protocol.body import parse_record, parse_step
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _PAGE_ENTRIES: Final = 1000
 
@@ -42,7 +42,7 @@ def entries_of(ledger: Ledger, moved: LogChange) -> Iterator[Entry]:
         seq += len(page)
 
 
-def changed_records(ledger: Ledger, search: Index, lost: Iterable[Entry]) -> list[Change]:
+def changed_records(ledger: Ledger, search: SearchIndex, lost: Iterable[Entry]) -> list[Change]:
     """Return the records that would change if the entries `lost` did not count.
 
     Cost: O(steps) of each record that the entries touch.

@@ -14,9 +14,9 @@ from weakref import finalize
 from keys.errors import IndexDamagedError, LocalError, StorageError
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
-from ledger.search.index import IndexWriter
 from ledger.search.sqlite.index_check import copy_live_index, is_current_index
-from ledger.search.sqlite.sqlite_index import Search
+from ledger.search.sqlite.projection import Projection
+from ledger.search.sqlite.sqlite_index import SearchIndex
 from ledger.storage.lmdb_store import has_owner, measure_index
 from node.home import Home
 from node.home.layout import is_alive
@@ -31,20 +31,20 @@ _STALLED_NS: Final = 3 * 10**9  # without progress, after which a command no lon
 _POLL_S: Final = 0.02
 
 
-def up_to_date(home: Home, ledger: Ledger) -> Search:
+def up_to_date(home: Home, ledger: Ledger) -> SearchIndex:
     """Return a search index that has all of `ledger`, whether or not the home's node runs. Raises StorageError."""
     if not _is_in_use(home):
         index = BoundedIndex(home)
         list(update_index(index, ledger))
         return index
     if is_current_index(home.search_path) and _wait_for_indexer(home, ledger):
-        return Search(home.search_path)
+        return SearchIndex(home.search_path)
     return _build_scratch_index(home, ledger)
 
 
-def open_node_index(home: Home, ledger: Ledger) -> Search:
+def open_node_index(home: Home, ledger: Ledger) -> SearchIndex:
     """Return a running node's index as far as it has got, or a scratch index if this program cannot read that."""
-    return Search(home.search_path) if is_current_index(home.search_path) else _build_scratch_index(home, ledger)
+    return SearchIndex(home.search_path) if is_current_index(home.search_path) else _build_scratch_index(home, ledger)
 
 
 def is_indexer_stalled(home: Home, ledger: Ledger) -> bool:
@@ -52,7 +52,7 @@ def is_indexer_stalled(home: Home, ledger: Ledger) -> bool:
     return _is_in_use(home) and is_current_index(home.search_path) and not _wait_for_indexer(home, ledger)
 
 
-def update_index(index: IndexWriter, ledger: Ledger) -> Iterator[tuple[int, int]]:
+def update_index(index: Projection, ledger: Ledger) -> Iterator[tuple[int, int]]:
     """Bring an index up to date with the ledger. A damaged index is rebuilt, but only once.
 
     After each batch but the last, yield how many entries are indexed, and how many there are.
@@ -78,7 +78,7 @@ def _is_in_use(home: Home) -> bool:
 def _wait_for_indexer(home: Home, ledger: Ledger) -> bool:
     """Wait while the node's index advances, and return whether it has all that the ledger has now."""
     due, previous, deadline_ns = ledger.arrival(), None, 0
-    with closing(Search(home.search_path)) as index:
+    with closing(SearchIndex(home.search_path)) as index:
         while True:
             try:
                 progress = index.progress(ledger)
@@ -94,7 +94,7 @@ def _wait_for_indexer(home: Home, ledger: Ledger) -> bool:
             sleep(_POLL_S)
 
 
-def _build_scratch_index(home: Home, ledger: Ledger) -> Search:
+def _build_scratch_index(home: Home, ledger: Ledger) -> SearchIndex:
     """Index the ledger in the account's cache, from a copy of the node's index if this program can read that."""
     is_current = is_current_index(home.search_path)
     if not is_current:

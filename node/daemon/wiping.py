@@ -12,11 +12,11 @@ import trio
 
 from keys.errors import StorageError
 from ledger.entries.ledger import Ledger
-from ledger.search.index import Index
 from node.daemon.support.signal import RepeatingEvent
 from node.daemon.support.supervisor import report_failure
 from node.home.scrub import describe_unwiped
 from node.system.clock import retry_wait_s
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 log = logging.getLogger("hamkor")
 _AGAIN_S: Final = 1.0  # before the next attempt, if a reader of the store or a new erasure has foiled the last
@@ -37,7 +37,7 @@ class Wiper:
     def __init__(
         self,
         ledger: Ledger,
-        index: Index,
+        index: SearchIndex,
         scrub: Callable[[], bool],
         wait_for_index: Callable[[], Awaitable[None]],
         note_erased: Callable[[], None],

@@ -6,11 +6,11 @@ from typing import Final, TypedDict
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.search.changes import ChangeFinder, Selection, find_dependents
-from ledger.search.index import Index
 from node.api.arguments import LIMIT_MAX, RowLimit
 from node.api.feed_cursor import Cursor, format_cursor, parse_cursor
 from node.api.request import NodeRequest
 from node.requests.core.sources import Handlers, Sources
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class ChangedIds(TypedDict):
@@ -37,7 +37,7 @@ class ChangedIdsRequest(NodeRequest[ChangedIds | None]):
 
 
 def list_changed_ids(
-    sources: Sources, request: ChangedIdsRequest, beside: Sequence[tuple[Ledger, Index]] = ()
+    sources: Sources, request: ChangedIdsRequest, beside: Sequence[tuple[Ledger, SearchIndex]] = ()
 ) -> ChangedIds | None:
     """Return the next page. For decrypted entries, `beside` has the plain ledger, so that links are followed there."""
     ledger, index, cursor = sources.ledger, sources.index, parse_cursor(request.since)

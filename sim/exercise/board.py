@@ -15,7 +15,7 @@ from ledger.records.field_values import names
 from ledger.records.view import author_view, summary, writer_view
 from ledger.search.operations import step_operations
 from ledger.search.query import parse_query, wanted_authors
-from ledger.search.sqlite.sqlite_index import Search
+from ledger.search.sqlite.sqlite_index import SearchIndex
 from node.app.core.store import open_reader
 from node.client.local_index import up_to_date
 from node.home import Home
@@ -49,7 +49,7 @@ class Deed:
 class Board:
     """Finds the unsealed records, steps and acts of one ledger for scoring."""
 
-    def __init__(self, ledger: Ledger, search: Search, now_ms: int) -> None:
+    def __init__(self, ledger: Ledger, search: SearchIndex, now_ms: int) -> None:
         self._ledger, self._search, self._now_ms = ledger, search, now_ms
         self._search_cache: dict[str, Sequence[Deed]] = {}
 

@@ -14,7 +14,7 @@ from ledger.search.current import CurrentStates
 from ledger.search.query import Query
 from ledger.search.reviews import review_ms
 from ledger.search.sqlite.projection import MemoryIndex
-from ledger.search.sqlite.sqlite_index import Search
+from ledger.search.sqlite.sqlite_index import SearchIndex
 from node.requests.alerts.board import AlertBoard
 from node.requests.core.sources import Sources
 from node.requests.questions.board import QuestionBoard
@@ -48,7 +48,7 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
     if what == "marked":
         return bool(document_mark(document))
     if what == "handovers":
-        with patch.object(MemoryIndex, "voices", Search.voices):  # as for plain records
+        with patch.object(MemoryIndex, "voices", SearchIndex.voices):  # as for plain records
             handover = load_case_handover(ledger, index, document)
         return [[transfer.state for transfer in handover.transfers], [*map(bytes.hex, handover.continued_by)]]
     if what == "causes":
@@ -58,7 +58,7 @@ def answer(what: str, known: bytes, ledger: Ledger, index: MemoryIndex) -> objec
         return [due_ms, index.terms().closes_ms(due_ms, document.agency, type_name)]
     sources = Sources(ledger, index)
     build_rows = QuestionBoard(sources).request_rows if what == "requests" else AlertBoard(sources).alert_rows
-    with patch.object(index, "voices", partial(Search.voices, index)):  # as for plain records
+    with patch.object(index, "voices", partial(SearchIndex.voices, index)):  # as for plain records
         row: Any = next(build_rows([document], 0))
     if what == "ended":
         return sorted(one["id"] for one in row.get("followed_by", ()) if one["binding"])

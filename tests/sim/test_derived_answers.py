@@ -9,7 +9,7 @@ from ledger.entries.closed_texts import find_wrongly_closed
 from ledger.entries.ledger import create
 from ledger.entries.readmission import readmit
 from ledger.search.sqlite.index_check import find_damage, find_differences
-from ledger.search.sqlite.state_digest import compute_digest
+from ledger.search.state_digest import compute_digest
 from node.home.derived import build_index
 from sim.machines.disk import MemoryStorage
 from sim.scenario import draw, run_case

@@ -1,4 +1,4 @@
-"""What every `ledger.search.index.IndexWriter` must do. Subclass `SearchSuite` in a test file and give `index`.
+"""What the search index must do. Subclass `SearchSuite` in a test file and give `index`.
 
 The index on disk and the one in memory, which holds what was sealed, pass the same tests.
 """
@@ -9,9 +9,10 @@ from decimal import Decimal
 import pytest
 
 from keys.signing import SigningKey
-from ledger.search.index import IndexWriter, MatchOrder
+from ledger.search.index import MatchOrder
 from ledger.search.query import Query, parse_query, wanted_authors
 from ledger.search.reviews import DAY_MS, MONTH_MS, Term
+from ledger.search.sqlite.projection import Projection
 from protocol.body import Consultation, encode_consultation, encode_record, encode_step
 from protocol.entry import EntryId
 from protocol.erasure import Erasure, encode_erasure
@@ -50,7 +51,7 @@ class Office(World):
     def link(self, by: SigningKey, one: EntryId, other: EntryId) -> EntryId:
         return self.step(by, one, "link", to=other.hex(), relation="same_event")
 
-    def follow(self, index: IndexWriter, most: int = 5000) -> IndexWriter:
+    def follow(self, index: Projection, most: int = 5000) -> Projection:
         while index.catch_up(self.ledger, most):
             continue
         while index.compare(self.ledger, self.now_ms):
@@ -58,7 +59,7 @@ class Office(World):
         return index
 
 
-def found(index: IndexWriter, words: str, office: Office, **more: int) -> list[EntryId]:
+def found(index: Projection, words: str, office: Office, **more: int) -> list[EntryId]:
     query = parse_query(words, START_WALL_MS)
     authors = wanted_authors(query, office.ledger.authority)
     return [hit.id for hit in index.find(query, more.pop("limit", 9), now_ms=START_WALL_MS, authors=authors, **more)]
@@ -71,7 +72,7 @@ class SearchSuite:
     def office(self) -> Office:
         return Office()
 
-    def test_empty_index_answers_everything_with_nothing(self, index: IndexWriter, office: Office) -> None:
+    def test_empty_index_answers_everything_with_nothing(self, index: Projection, office: Office) -> None:
         assert (index.cursor(), index.counts(), index.marked(), index.sealed(0, 9)) == (0, {"": 0}, 0, [])
         assert found(index, "sariosiyo", office) == []
         assert index.document(office.ledger, office.first) is None
@@ -81,7 +82,7 @@ class SearchSuite:
         assert index.cursor() == 0, "it opens again"
         assert index.last_checkpoint(office.node.public) is None
 
-    def test_answers_do_not_depend_on_how_it_followed(self, index: IndexWriter, office: Office) -> None:
+    def test_answers_do_not_depend_on_how_it_followed(self, index: Projection, office: Office) -> None:
         def answers() -> list[object]:
             every = index.listed(retracted=True)
             assert index.newest_ids(len(every) + 1) == [listed.record for listed in every]
@@ -100,7 +101,7 @@ class SearchSuite:
         office.follow(index, 1)
         assert answers() == at_once
 
-    def test_indexes_alerts_and_named_records_out_of_turn(self, index: IndexWriter, office: Office) -> None:
+    def test_indexes_alerts_and_named_records_out_of_turn(self, index: Projection, office: Office) -> None:
         office.write(office.mia, [("record", encode_record("case", {"title": "filler"}), ())] * 260)
         alert = office.add(office.mia, "alert", instruction="Denov")
         office.step(office.mia, office.first, "amend", set={"handling": {"tlp": "AMBER"}})
@@ -116,7 +117,7 @@ class SearchSuite:
         office.follow(index)
         assert (found(index, "denov", office), index.steps_that_may_mark(None)) == ([alert, office.case], [])
 
-    def test_finds_words_of_records_and_of_steps_on_them(self, index: IndexWriter, office: Office) -> None:
+    def test_finds_words_of_records_and_of_steps_on_them(self, index: Projection, office: Office) -> None:
         office.follow(index)
         assert found(index, "Сариосиё", office) == [office.same, office.first]
         assert found(index, "sariosiyo", office, limit=1) == [office.same]
@@ -139,12 +140,12 @@ class SearchSuite:
         with index.connection() as db:
             assert db.execute("SELECT count(*) FROM imports").fetchone()[0] == 1
 
-    def test_knows_when_a_record_arrived(self, index: IndexWriter, office: Office) -> None:
+    def test_knows_when_a_record_arrived(self, index: Projection, office: Office) -> None:
         assert index.arrival_of(office.ledger, office.case) is None
         office.follow(index)
         assert index.arrival_of(office.ledger, office.case) == office.ledger.find_arrivals([office.case])[office.case]
 
-    def test_holds_records_as_steps_left_them(self, index: IndexWriter, office: Office) -> None:
+    def test_holds_records_as_steps_left_them(self, index: Projection, office: Office) -> None:
         office.follow(index)
         entry, document = index.document(office.ledger, office.case) or pytest.fail("it is here")
         assert (entry.id, document.fields()) == (office.case, {"title": "Denov"})
@@ -164,7 +165,7 @@ class SearchSuite:
         assert [one.record for one in index.listed("case", retracted=True)] == [office.case]
 
     def test_selects_open_work_and_shared_names_without_reading_records(
-        self, index: IndexWriter, office: Office
+        self, index: Projection, office: Office
     ) -> None:
         past, place = "2001-01-01T00:00:00Z", {"point": {"latitude": "38", "longitude": "67"}, "radius_m": 9}
         in_force = office.add(office.mia, "alert", to=["post"], targets=["Olim", "Botir"])
@@ -190,7 +191,7 @@ class SearchSuite:
             office.follow(index)
             assert (index.possibly_crossed_alerts("mia"), index.possibly_crossed_alerts("scc")) == (expected, [])
 
-    def test_counts_an_event_once_when_both_agencies_say_so(self, index: IndexWriter, office: Office) -> None:
+    def test_counts_an_event_once_when_both_agencies_say_so(self, index: Projection, office: Office) -> None:
         office.follow(index)
         pair = tuple(sorted((office.first, office.same)))
         doubles = index.doubles(Query(), now_ms=0)
@@ -229,7 +230,7 @@ class SearchSuite:
         assert index.totals_by(["region"], Query(), now_ms=0, hidden=[office.first])["region"][0].count == 1
         assert set(index.counted(Query(), now_ms=0, marked_only=False)) == {office.first, office.same}
 
-    def test_tells_which_records_are_marked_and_who_read_them(self, index: IndexWriter, office: Office) -> None:
+    def test_tells_which_records_are_marked_and_who_read_them(self, index: Projection, office: Office) -> None:
         step = office.step(office.mia, office.first, "amend", set={"handling": {"tlp": "AMBER"}})
         read = Consultation((office.first,), "show", office.mia.public, "anvar", "a check")
         said = office.write(office.node, [("consultation", encode_consultation(read), ())])
@@ -248,7 +249,7 @@ class SearchSuite:
         assert index.consultations(None, frozenset(), "anvar", 0, until, 9) == said
         assert index.consultations(None, frozenset([office.scc.public]), "", 0, until, 9) == []
 
-    def test_tells_which_records_are_to_be_looked_at_again(self, index: IndexWriter, office: Office) -> None:
+    def test_tells_which_records_are_to_be_looked_at_again(self, index: Projection, office: Office) -> None:
         office.follow(index)
         assert index.due(START_WALL_MS) == index.marked_alerts(START_WALL_MS) == []
         assert index.count_due(LATER_MS, "mia") == 1
@@ -266,7 +267,7 @@ class SearchSuite:
         assert [one.record for one in index.due(office.now_ms + 32 * DAY_MS)] == [office.first]
 
     def test_tells_which_alerts_are_closed_unless_somebody_reviews_them(
-        self, index: IndexWriter, office: Office
+        self, index: Projection, office: Office
     ) -> None:
         office.add(office.mia, "retention", record_type="alert", review_months=1, closed_days=9)
         alert, _foreign = (office.add(officer, "alert") for officer in (office.mia, office.scc))
@@ -276,13 +277,13 @@ class SearchSuite:
         assert index.closing_alerts("mia", office.now_ms, before) == []
         assert [due.closed for due in index.closing_alerts("mia", after, LATER_MS)] == [True]
 
-    def test_a_closed_text_is_no_longer_found(self, index: IndexWriter, office: Office) -> None:
+    def test_a_closed_text_is_no_longer_found(self, index: Projection, office: Office) -> None:
         assert found(office.follow(index), "posti", office) == [office.same]
         office.write(office.key("scc"), [("erasure", encode_erasure(Erasure((office.same,), "court", "order 7")), ())])
         index.follow_erasures(office.ledger)
         assert found(index, "posti", office) == []
 
-    def test_is_not_wiped_until_it_has_followed_an_erasure(self, index: IndexWriter, office: Office) -> None:
+    def test_is_not_wiped_until_it_has_followed_an_erasure(self, index: Projection, office: Office) -> None:
         office.follow(index)
         assert index.is_wiped(office.ledger)
         office.write(office.key("scc"), [("erasure", encode_erasure(Erasure((office.same,), "court", "order 7")), ())])
@@ -291,7 +292,7 @@ class SearchSuite:
         index.follow_erasures(office.ledger)
         assert index.is_wiped(office.ledger)
 
-    def test_steps_that_cannot_be_read_yet_are_listed(self, index: IndexWriter, office: Office) -> None:
+    def test_steps_that_cannot_be_read_yet_are_listed(self, index: Projection, office: Office) -> None:
         late = office.write(office.scc, [("step", encode_step(office.first, "tag", {"add": ["x"]}), [office.first])])
         office.write(office.scc, [("record", b"\xc1", ())])
         office.follow(index)
@@ -300,7 +301,7 @@ class SearchSuite:
         assert index.sealed(0, 9) == []
         assert index.voices(office.ledger).agencies == office.ledger.authority.agencies
 
-    def test_lists_the_cases_of_a_handover(self, index: IndexWriter, office: Office) -> None:
+    def test_lists_the_cases_of_a_handover(self, index: Projection, office: Office) -> None:
         assert office.follow(index).transferred_cases() == []
         transfer = office.step(office.scc, office.case, "transfer", to="mia", reason="for investigation")
         link = {"to": office.case.hex(), "relation": "continues_case"}
@@ -310,7 +311,7 @@ class SearchSuite:
         assert index.steps_named(office.case, ["transfer", "recall"]) == [transfer]
         assert index.steps_named(second, ["transfer"]) == []
 
-    def test_lists_what_has_changed(self, index: IndexWriter, office: Office) -> None:
+    def test_lists_what_has_changed(self, index: Projection, office: Office) -> None:
         ledger, end_ms = office.ledger, START_WALL_MS + DAY_MS
         alert = office.add(office.mia, "alert", valid_until=local(end_ms).isoformat())
         office.follow(index)
@@ -332,7 +333,7 @@ class SearchSuite:
         index.start_again()
         assert index.progress(ledger).file != progress.file
 
-    def test_judges_what_nodes_attest(self, index: IndexWriter, office: Office) -> None:
+    def test_judges_what_nodes_attest(self, index: Projection, office: Office) -> None:
         node, log = office.other.public, office.mia.public
         right = office.checkpoint(office.other)
         size = office.ledger.heads.get(log).size

@@ -84,7 +84,12 @@ _IS_QUIET_LIST_ROW: Final = (
 
 
 class BoardTables(SignalTables):
-    """The queries of the boards. `OpenWorkIndex` specifies them."""
+    """The queries of the boards. Like those of the cards and the news, they select, and count the rest unread.
+
+    `most` limits a selection, but records of which the index cannot tell whether they belong in it are always added.
+    `has_purpose` says that the reader may see marked records. Retracted records are in no selection, except the
+    exhibits that `ledger.records.exhibits.is_listed` keeps.
+    """
 
     def terms(self) -> Terms:
         """Return the agencies' review terms. If an agency set one twice, the latest applies."""
@@ -106,6 +111,7 @@ class BoardTables(SignalTables):
         return {"now": now_ms, "lapsed": db.execute(sql + is_closed, values).fetchone()[0]}
 
     def count_listed(self, type_name: str) -> int:
+        """Count the records of a type that are not retracted. Cost: O(1), and O(1) for each retracted exhibit."""
         with self.connection() as db:
             row = db.execute("SELECT count, retracted FROM type_counts WHERE type = ?", (type_name,)).fetchone()
             count, unlisted = row or (0, 0)
@@ -114,12 +120,21 @@ class BoardTables(SignalTables):
         return int(count - unlisted)
 
     def open_records(self, type_name: str, now_ms: int) -> list[EntryId]:
+        """Return the ids of the exhibits, or of the alerts or operations that have not ended, newest first.
+
+        Marked alerts are always among them.
+        """
         with self.connection() as db:
             return [record.id for record in _Selector(db, {"now": now_ms}).rows(_UNENDED[type_name], _NEWEST_FIRST)]
 
     def board(
         self, type_name: str, now_ms: int, most: int, settled_max: int, *, has_purpose: bool = False
     ) -> tuple[Shortlist, list[EntryId]]:
+        """Select the most urgent alerts, requests or exhibits, and return the ids of the newest settled ones too.
+
+        Urgent are alerts in force apart from `lists_in_force`, unanswered requests, and exhibits whose handover is
+        pending or went wrong. Of the others, those that are marked, have not expired or have steps come first.
+        """
         unended = _UNENDED[type_name]
         with self.connection() as db:
             selector = _Selector(db, {**self._bind_time(db, now_ms), "purpose": has_purpose})
@@ -148,6 +163,10 @@ class BoardTables(SignalTables):
     def owed(
         self, type_name: str, unit: str, now_ms: int, most: int, *, has_purpose: bool = False, with_lists: bool = True
     ) -> Shortlist:
+        """Select the newest alerts that a unit must acknowledge, or the most urgent requests that it must answer.
+
+        Without `with_lists`, the rows of `owed_lists` are left out.
+        """
         waits = f"{_OF_UNIT} AND u.waits = 1"
         with self.connection() as db:
             selector = _Selector(
@@ -161,6 +180,7 @@ class BoardTables(SignalTables):
             return selector.select_of_unit(waits, most)
 
     def owed_lists(self, unit: str, now_ms: int) -> list[tuple[str, list[EntryId]]]:
+        """Return the name of each imported wanted list, and its rows that a unit must acknowledge, the oldest first."""
         sql = (
             f"SELECT w.author, w.list_name, w.record FROM {_WITH_UNITS} WHERE {_OF_UNIT} AND u.waits = 1"  # noqa: S608
             f" AND u.until_ms > :now AND {_IS_LIST_ROW} AND NOT {_HAS_LAPSED} ORDER BY w.doc"
@@ -172,6 +192,10 @@ class BoardTables(SignalTables):
         return [(name, records) for (_author, name), records in lists.items()]
 
     def lists_in_force(self, now_ms: int) -> list[tuple[str, list[OpenRecord]]]:
+        """Return the name of each imported wanted list, and its rows in force, the unacknowledged ones first.
+
+        A row that is marked or has a sighting is not among them, but in `board`.
+        """
         sql = (
             f"SELECT w.author, w.list_name, w.due_ms, -w.doc, w.record FROM {_UNENDED['alert']}"  # noqa: S608
             f" AND w.stage <= {NOTABLE} AND {_IS_QUIET_LIST_ROW} AND NOT {_HAS_LAPSED} ORDER BY w.stage, w.doc"
@@ -183,6 +207,7 @@ class BoardTables(SignalTables):
         return [(name, records) for (_author, name), records in lists.items()]
 
     def followed_elsewhere(self) -> list[EntryId]:
+        """Return the records that are not in this index, and that one in it cancels or updates."""
         sql = (
             f"SELECT DISTINCT target FROM links WHERE relation IN {ENDING_RELATIONS}"  # noqa: S608
             " AND NOT EXISTS (SELECT 1 FROM work WHERE type = 'alert' AND record = target)"
@@ -193,6 +218,7 @@ class BoardTables(SignalTables):
     def owed_by_name(
         self, unit: str, is_own_name: Callable[[str], bool], most: int, *, has_purpose: bool = False
     ) -> list[EntryId]:
+        """Select the most urgent requests that a unit must answer, and whose folded `officer` passes the test."""
         source = (
             f"{_WITH_UNITS} WHERE u.unit = :name AND u.type = '{OFFICER}' AND (:purpose OR NOT w.is_marked)"
             f" AND {_CONCERNS_UNIT.format('AND u.waits')}"
@@ -215,6 +241,7 @@ class BoardTables(SignalTables):
         *,
         has_purpose: bool = False,
     ) -> Shortlist:
+        """Select the alerts or requests, by `authors` or written in `unit`, that wait for other units only."""
         with self.connection() as db:
             keys, rows = {*authors}, db.execute("SELECT number, key, unit FROM authors")
             units = {unit} - {""}  # authors without a unit are no colleagues
@@ -237,6 +264,7 @@ class BoardTables(SignalTables):
             return Shortlist(records, max(0, selector.count(sent) - owed_count - len(records)))
 
     def standing(self, unit: str, now_ms: int, most: int) -> Shortlist:
+        """Select the newest alerts in force that a unit has acknowledged, or that it sent and all have; marked last."""
         is_from_unit = "w.author IN (SELECT number FROM authors WHERE unit = :unit)"
         has_acknowledged = _CONCERNS_UNIT.format("AND NOT u.waits")
         source = (
@@ -249,6 +277,7 @@ class BoardTables(SignalTables):
         return Shortlist(sorted(records), unlisted)
 
     def recent_alerts(self, unit: str, now_ms: int, most: int) -> list[tuple[EntryId, bool]]:
+        """Return the latest alerts and cancellations to or from a unit that have not ended, each with "was amended"."""
         sql = (
             "SELECT w.record, EXISTS (SELECT 1 FROM steps WHERE record = w.record AND type IN ('amend', 'accept'))"  # noqa: S608
             f" FROM {_UNENDED['alert']} AND NOT {IS_SUPERSEDED} AND w.list_name = ''"
@@ -260,6 +289,10 @@ class BoardTables(SignalTables):
             return [(EntryId(record), bool(is_amended)) for record, is_amended in rows]
 
     def held(self, unit: str, most: int, *, with_marked: bool = False) -> Shortlist:
+        """Select the newest exhibits that a unit holds, and all of them that it has given to somebody.
+
+        A marked exhibit counts as held by the unit that registered it. `with_marked` adds all marked exhibits.
+        """
         with self.connection() as db:
             selector = _Selector(db, {"type": "evidence", "unit": unit})
             settled_rows = selector.select_of_unit(f"{_OF_UNIT} AND u.waits = 0", most)
@@ -276,21 +309,26 @@ class BoardTables(SignalTables):
             )
 
     def named_by_erasures(self) -> list[tuple[EntryId, EntryId]]:
+        """Return (erasure, id) for each id in the `refs` of an erasure, the latest erasure first."""
         with self.connection() as db:
             return db.execute("SELECT erasure, ref FROM erasure_refs ORDER BY arrival DESC, ref").fetchall()
 
     def list_receivers(self) -> list[str]:
+        """Return the folded names to which exhibits were given and not taken yet. Cost: O(names in open work)."""
         with self.connection() as db:
             return [name for (name,) in db.execute(_RECEIVERS, {"type": GIVE})]
 
     def list_examined(self) -> list[EntryId]:
+        """Return the ids of the exhibits that have a laboratory's result, even if retracted, newest first."""
         with self.connection() as db:
             return [record.id for record in _Selector(db, {}).rows(_EXAMINED, _NEWEST_FIRST)]
 
     def given_to(self, folded_names: Collection[str]) -> list[EntryId]:
+        """Return the ids of the exhibits that were given to one of these names and not taken yet, newest first."""
         return self._list_concerning(GIVE, folded_names, 0)
 
     def stood_in_for(self, names: Collection[str], now_ms: int) -> list[EntryId]:
+        """Return the exhibits and unexpired alerts on which somebody claims to act for these agencies or units."""
         return self._list_concerning(STAND_IN, names, now_ms)
 
     def _list_concerning(self, type_name: str, names: Collection[str], now_ms: int) -> list[EntryId]:

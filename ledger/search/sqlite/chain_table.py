@@ -78,7 +78,7 @@ def write_members(db: sqlite3.Connection, members: Iterable[AlertOutline]) -> No
 
 
 def read_chain(db: sqlite3.Connection, record: bytes) -> dict[bytes, AlertOutline | None]:
-    """Answer `Index.chain_around`."""
+    """Answer `SearchIndex.chain_around`."""
     chain: dict[bytes, AlertOutline | None] = {}
     for linked, agency, author, time_ms, relation, earlier, *facts, replacers, has_other_ends in db.execute(
         _CHAIN_SQL, (record,)
@@ -91,7 +91,7 @@ def read_chain(db: sqlite3.Connection, record: bytes) -> dict[bytes, AlertOutlin
 
 
 def read_passing_updates(db: sqlite3.Connection, records: Sequence[bytes]) -> dict[EntryId, PassingUpdate]:
-    """Answer `Index.passing_updates`."""
+    """Answer `SearchIndex.passing_updates`."""
     passing: dict[EntryId, PassingUpdate] = {}
     for start in range(0, len(records), _BATCH_RECORDS):
         batch = records[start : start + _BATCH_RECORDS]
@@ -103,7 +103,7 @@ def read_passing_updates(db: sqlite3.Connection, records: Sequence[bytes]) -> di
 
 
 def read_possibly_crossed_alerts(db: sqlite3.Connection, agency: str) -> list[EntryId]:
-    """Answer `Index.possibly_crossed_alerts`."""
+    """Answer `SearchIndex.possibly_crossed_alerts`."""
     return [record for (record,) in db.execute(_POSSIBLY_CROSSED_SQL, {"agency": agency})]
 
 

@@ -16,7 +16,7 @@ _FIRST_ARRIVAL: Final = "SELECT arrival FROM {table} WHERE author = a.number AND
 
 
 class ChangeTables(CheckpointTables):
-    """The queries of the change feed. `Index` specifies them."""
+    """The queries of the change feed."""
 
     def schema_version(self) -> int:
         """Return a number that changes whenever a program derives something else from the same entries."""
@@ -50,7 +50,11 @@ class ChangeTables(CheckpointTables):
     def older_records(
         self, first: int, stop: int, types: Collection[str], most: int, *, unexpired_at: tuple[int, bool] | None = None
     ) -> list[Touched]:
-        """Return the records that count and have an arrival from `first` to before `stop`, in that order."""
+        """Return the records that count and have an arrival from `first` to before `stop`, in that order.
+
+        Empty `types` mean all. `unexpired_at` is a time, and whether marked records may be left out too if they have
+        expired by then. With it, the alerts that their agency has updated or cancelled are left out as well.
+        """
         sql = "SELECT arrival, record, type FROM docs d WHERE counts AND arrival >= ? AND arrival < ?"
         sql += _require_types(types)
         values: list[object] = [first, stop, *types]
@@ -75,7 +79,10 @@ class ChangeTables(CheckpointTables):
             return _read_touched(db.execute(sql, (first, stop, *types, first, stop, *types, most)))
 
     def timed(self, terms: Terms, span_ms: tuple[int, int], first: int, *, marked: bool) -> Iterator[Touched]:
-        """Yield the records from arrival `first` on that expire or are closed within a span, in order of arrival."""
+        """Yield the records from arrival `first` on that expire or are closed after one time and up to another.
+
+        `marked` says whether the expiry of marked records counts. Cost: O(records yielded).
+        """
         after_ms, until_ms = span_ms
         ranges = terms.closing_ranges(after_ms, until_ms)
         expiring = "SELECT doc FROM expiries WHERE end_ms > ? AND end_ms <= ?"

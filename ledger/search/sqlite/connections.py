@@ -49,7 +49,7 @@ class IndexFile:
         self._closer = finalize(self, _close_all, self._idle)
 
     def close(self) -> None:
-        """Close the idle connections."""
+        """Close the connections; the next call reopens them."""
         _close_all(self._idle)
 
     @contextmanager

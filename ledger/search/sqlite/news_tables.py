@@ -84,9 +84,13 @@ _CONCERNING_SQL: Final = (
 
 
 class NewsTables(ChangeTables):
-    """The queries of the news. `OpenWorkIndex` specifies them."""
+    """The queries of the news. What `BoardTables` says of a selection holds for these too."""
 
     def count_came(self, after: int, except_author: bytes) -> int:
+        """Count the records that arrived or got a step after `after`, ignoring receipts and one author's entries.
+
+        Cost: O(such steps). The new records are not looked at.
+        """
         sql = (
             f"SELECT (SELECT count(*) FROM docs d NOT INDEXED WHERE {_NEW_DOCS})"  # noqa: S608
             f" + (SELECT coalesce(sum(others), 0) FROM ({_SPANS_SQL}))"
@@ -98,6 +102,7 @@ class NewsTables(ChangeTables):
             return int(db.execute(sql, values).fetchone()[0])
 
     def new_records(self, after: int, reader: bytes, unit: str, now_ms: int, most: int) -> list[NewRecord]:
+        """Return the latest records that arrived after `after`, except the reader's own. `unit` is the reader's."""
         records: list[NewRecord] = []
         with self.connection() as db:
             values = {"after": after, "own": reader, "unit": unit, "now": now_ms, "remarked": "[]"}
@@ -113,6 +118,10 @@ class NewsTables(ChangeTables):
         return records
 
     def new_steps(self, after: int, reader: bytes, standing_of: Collection[str] = ()) -> list[NewStep]:
+        """Return the last step of each type and author on each record after `after`, except the reader's own.
+
+        If `standing_of` names types, only their records that are not retracted are looked at.
+        """
         of_types = f"AND d.retracted = 0 AND +d.type IN ({', '.join(map(repr, standing_of))})" if standing_of else ""
         sql = (
             "SELECT max(s.arrival), d.record, d.arrival, s.type, (SELECT key FROM authors WHERE number = s.author)"  # noqa: S608
@@ -122,6 +131,11 @@ class NewsTables(ChangeTables):
             return [*map(NewStep._make, db.execute(sql, _new_since(after, reader)))]
 
     def new_to_read(self, after: int, reader: bytes, wanted: Collection[bytes]) -> dict[EntryId, int]:
+        """Return, with their arrivals, the records whose kind does not tell where their news belongs.
+
+        Those are the new alerts in a chain, alerts that new steps may have changed, the unmarked exhibits on their
+        way, and the new records that are `wanted`.
+        """
         with self.connection() as db:
             values = _new_since(after, reader)
             arrivals = dict(db.execute(_NEW_TO_READ_SQL, values))
@@ -133,6 +147,10 @@ class NewsTables(ChangeTables):
     def count_news(
         self, after: int, reader: bytes, unit: str, now_ms: int, *, stepped: Mapping[int, bool], listed: Collection[int]
     ) -> Counter[NewsKind]:
+        """Count by kind all of `new_records` and the records in `stepped`, except the `listed` ones.
+
+        Both name records by their arrivals. `stepped` says whether a record's news is more than a retraction.
+        """
         remarked = [doc for doc, has_remarks in stepped.items() if has_remarks]
         lists = {"stepped": json.dumps([*stepped]), "remarked": json.dumps(remarked), "listed": json.dumps([*listed])}
         counts = Counter[NewsKind]()
@@ -155,6 +173,11 @@ class NewsTables(ChangeTables):
         return Counter(dict(sorted(rows, key=lambda row: (not row[0].is_new, -row[1], row[0]))))
 
     def concerning(self, after: int, reader: bytes, unit: str, now_ms: int) -> dict[EntryId, int]:
+        """Return the records whose news after `after` concerns a reader, the latest first, with their own arrivals.
+
+        That is others' steps on the reader's records and on the unit's alerts and requests, new alerts to the unit that
+        are in force, and new alerts that end one of its alerts. A record that waits for the unit needs a step for that.
+        """
         with self.connection() as db:
             # A unit without a name concerns nobody, and NULL is equal to nothing.
             values = {**_new_since(after, reader), "unit": unit or None, "now": now_ms}
@@ -162,6 +185,7 @@ class NewsTables(ChangeTables):
         return {record: record_arrival for _arrival, record, record_arrival in sorted(rows, reverse=True)}
 
     def came_on(self, records: Iterable[bytes], after: int, except_author: bytes) -> list[tuple[int, EntryId, EntryId]]:
+        """Return (arrival, id, record) of the steps on these records that arrived after `after`."""
         sql = (
             "SELECT arrival, id, record FROM steps INDEXED BY steps_record"  # noqa: S608
             f" WHERE record = :record AND arrival > :after AND author NOT IN {_OWN}"

@@ -91,41 +91,59 @@ _NEW_SEIZURES_SQL: Final = (
 
 
 class SignalTables(NewsTables):
-    """The queries for cards. `OpenWorkIndex` specifies them."""
+    """The queries for cards. What `BoardTables` says of a selection holds for these too."""
 
     def sent_alerts(self, reader: AlarmCardReader) -> list[EntryId]:
+        """Return the alerts by a reader or their unit that may be in force, and those that these have replaced."""
         return self._select_ids(_SENT_ALERTS_SQL, _bind(reader))
 
     def alert_signals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
+        """Return each author's latest sightings, stops and urgent comments on each such alert from or to the unit.
+
+        An alert that has ended counts too if its update or cancellation is not in this index.
+        Of a marked alert without a purpose, they are the latest sightings and comments, whatever they say.
+        """
         return self._select_ids(_ALERT_STEPS_SQL, {**_bind(reader), "most": most})
 
     def urgent_requests(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
+        """Return the newest requests that the unit must answer, and that are or were urgent."""
         return self._select_ids(_OWED_REQUESTS_SQL, {**_bind(reader), "most": most})
 
     def urgent_answers(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
+        """Return the latest answers to the requests by a reader or their unit that are or were urgent."""
         return self._select_ids(_ANSWERS_SQL, {**_bind(reader), "most": most})
 
     def urgent_retractions(self, most: int) -> list[EntryId]:
+        """Return the latest steps `retract` on the requests that are or were urgent, whomever they are for."""
         return self._select_ids(_RETRACTIONS_SQL, {"most": most})
 
     def latest_withdrawals(self, reader: AlarmCardReader, most: int) -> list[EntryId]:
+        """Return the latest steps `withdraw` on a reader's alerts and requests, and on records that are not here."""
         return self._select_ids(_WITHDRAWALS_SQL, {**_bind(reader), "most": most})
 
     def stops_on(self, records: Collection[bytes]) -> list[EntryId]:
+        """Return the sightings on these alerts that may report a stop, and are not withdrawn."""
         with self.connection() as db:
             return [EntryId(step) for record in records for (step,) in db.execute(_STOPS_SQL, {"record": record})]
 
     def lone_signals(self, most: int) -> list[EntryId]:
+        """Return the latest sightings, comments and answers whose records are not in this index."""
         return self._select_ids(_LONE_STEPS_SQL, {"most": most})
 
     def new_seizures(self, after: int, since_ms: int, most: int) -> list[EntryId]:
+        """Return the newest seizures that arrived or got a step after `after`.
+
+        Unless they are marked, those that were retracted, or imported and made before `since_ms`, are left out.
+        """
         return self._select_ids(_NEW_SEIZURES_SQL, {"after": after, "since": since_ms, "most": most})
 
     def sightings_on(self, records: Collection[bytes]) -> list[EntryId]:
+        """Return the steps `sighting` on these records."""
         sql = "SELECT id FROM steps WHERE record = :record AND type = 'sighting'"
         return [step for record in records for step in self._select_ids(sql, {"record": record})]
 
     def latest_sightings(self, most: int) -> list[EntryId]:
+        """Return the steps `sighting` that arrived last."""
         sql = "SELECT id FROM steps WHERE type = 'sighting' ORDER BY arrival DESC LIMIT :most"
         return self._select_ids(sql, {"most": most})
 

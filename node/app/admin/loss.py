@@ -18,7 +18,6 @@ from ledger.authority.evaluate import Authority, Standing
 from ledger.entries.ledger import Ledger
 from ledger.entries.what_if import if_root_ended, moved, why_not_revoke, with_acts
 from ledger.records.view import plain, short_id
-from ledger.search.index import Index
 from ledger.search.marked_records import record_marks
 from ledger.search.stolen_keys import Change, changed_records, entries_of
 from node.api.calls.members import KeyStanding
@@ -51,6 +50,7 @@ from protocol.acts import Revoke
 from protocol.body import time_of
 from protocol.codec import Value
 from protocol.entry import Entry, EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _CREW_MAX: Final = 8  # officers who share one laptop; a larger unit is an office, whose server has no officer's key
 
@@ -252,7 +252,7 @@ def _find_lost_key(ledger: Ledger, name: str) -> Standing:
         return machine
 
 
-def _count_plain(ledger: Ledger, search: Index) -> dict[str, int]:
+def _count_plain(ledger: Ledger, search: SearchIndex) -> dict[str, int]:
     """Count the unencrypted records and the files here, all of which a thief could read."""
     return {
         "records": sum(count for type_name, count in search.counts().items() if type_name),

@@ -15,7 +15,6 @@ from ledger.records.exhibits import Receivers, custody
 from ledger.records.field_values import names
 from ledger.records.view import short_id
 from ledger.records.workflow import in_name_of
-from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from node.app.admin.acts import NoEffectError, sign_acts, sign_as_certifier, with_next_acts
@@ -34,6 +33,7 @@ from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
 from protocol.team import encode_team
 from protocol.team import team as make_team
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class UndoneAnswer(TypedDict):
@@ -149,7 +149,7 @@ def sign_team(session: Session, key: Path, plan: TeamPlan) -> list[EntryId]:
 
 
 def _find_undone(
-    ledger: Ledger, index: Index, asker: str, unit: str, agencies: Sequence[str]
+    ledger: Ledger, index: SearchIndex, asker: str, unit: str, agencies: Sequence[str]
 ) -> Iterator[UndoneAnswer]:
     """Yield the answers, acknowledgements and takes that stop counting if `asker` means only `agencies` by `unit`."""
     before = index.voices(ledger)

@@ -19,7 +19,7 @@ from ledger.entries.closed_texts import find_wrongly_closed
 from ledger.entries.ledger import Ledger, create, load
 from ledger.search.operations import entry_at
 from ledger.search.sqlite.index_check import copy_live_index, find_damage, find_differences, is_current_index
-from ledger.search.sqlite.state_digest import compute_digest
+from ledger.search.state_digest import compute_digest
 from ledger.storage import Reader, Storage
 from node.home import Home
 from node.home.bundle_import import commit_bundle

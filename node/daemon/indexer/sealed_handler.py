@@ -14,7 +14,7 @@ from keys.signing import PublicKey, SigningKey
 from ledger.compartments.key_repair import Draft
 from ledger.entries.eraser import ErasedText
 from ledger.entries.follower import Follower
-from ledger.search.index import IndexWriter
+from ledger.search.sqlite.projection import Projection
 from node.api.arguments import ids_in
 from node.api.errors import error_value, not_understood
 from node.api.framing import framed, read_message
@@ -33,7 +33,7 @@ _FOLLOW_NS: Final = 500_000_000  # the longest time spent on catching up before 
 class SealedQuestionHandler:
     """The indexer's end of the channel. `more` is True while work is left."""
 
-    def __init__(self, descriptor: int, search: IndexWriter, follower: Follower) -> None:
+    def __init__(self, descriptor: int, search: Projection, follower: Follower) -> None:
         self._stream = socket.socket(fileno=descriptor)
         self._follower = follower
         self._search = search

@@ -14,12 +14,12 @@ from keys.errors import StorageError
 from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
-from ledger.search.index import Index
 from node.engine.routes import RouteTable
 from node.requests.core.checkpoints import CheckpointRequests
 from node.requests.status.checkpoint_lines import late_from_ms
 from node.system.clock import mono_ns, wall_ms
 from protocol.body import time_of
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _REFRESH_S: Final = 2.0  # between two readings of the logs, plus the same again for every 20 nodes without a link
 
@@ -35,7 +35,7 @@ class RelayedNodes:
     """Combines the routes of the node `me` with the logs of the nodes that are not in `linked`."""
 
     def __init__(
-        self, me: PublicKey, ledger: Ledger, index: Index, routes: RouteTable, linked: Container[PublicKey]
+        self, me: PublicKey, ledger: Ledger, index: SearchIndex, routes: RouteTable, linked: Container[PublicKey]
     ) -> None:
         self._own_key = me
         self._ledger = ledger

@@ -8,17 +8,18 @@ from collections.abc import Callable, Collection
 from typing import Final
 
 from ledger.entries.ledger import Ledger
-from ledger.search.index import Hit, Index
+from ledger.search.index import Hit
 from ledger.search.operations import step_operations
 from node.api.calls.search import FindRequest
 from protocol import list_limits
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _BATCH_GROWTH: Final = 16
 
 
 def find_without_passing_updates(
-    index: Index, search: Callable[[int], list[Hit]], request: FindRequest
+    index: SearchIndex, search: Callable[[int], list[Hit]], request: FindRequest
 ) -> tuple[list[Hit], dict[str, list[str]]]:
     """Return the first hits of a search, and by the id of a hit the passing updates for which it stands."""
     hits = search(request.limit)
@@ -47,7 +48,7 @@ def find_without_passing_updates(
     return kept_hits, replaced_updates
 
 
-def _find_successors(index: Index, hits: Collection[Hit], *, has_purpose: bool) -> dict[EntryId, EntryId]:
+def _find_successors(index: SearchIndex, hits: Collection[Hit], *, has_purpose: bool) -> dict[EntryId, EntryId]:
     """Return the hits for which their successor can stand, since it matches alike and wants the same targets."""
     kinds = {hit.id: (hit.alike, hit.is_earlier) for hit in hits}
     return {
@@ -60,7 +61,7 @@ def _find_successors(index: Index, hits: Collection[Hit], *, has_purpose: bool) 
     }
 
 
-def find_passing_news(ledger: Ledger, index: Index, records: Collection[EntryId]) -> list[EntryId]:
+def find_passing_news(ledger: Ledger, index: SearchIndex, records: Collection[EntryId]) -> list[EntryId]:
     """Return those of these new records that were replaced before the reader saw them, and have no other news."""
     passing = [
         record
@@ -72,5 +73,5 @@ def find_passing_news(ledger: Ledger, index: Index, records: Collection[EntryId]
     return passing if len(passing) > list_limits.LATER_UPDATES else []
 
 
-def _has_remark(ledger: Ledger, index: Index, alert: EntryId) -> bool:
+def _has_remark(ledger: Ledger, index: SearchIndex, alert: EntryId) -> bool:
     return any(ack.fields.get("text") for ack in step_operations(ledger, index.steps_named(alert, ["ack"])))

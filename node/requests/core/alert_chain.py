@@ -22,13 +22,13 @@ from ledger.search.alert_ends import is_unattended, list_ends
 from ledger.search.alert_outline import relation_of
 from ledger.search.crossed_ends import find_crossed_change
 from ledger.search.current import CurrentStates
-from ledger.search.index import Index
 from node.api.calls.rows import RelatedAlert, Validity
 from node.api.row_state import is_lapsed
 from node.requests.core.case_handovers import describe_case_handover
 from node.requests.core.rows import writer_row
 from protocol import list_limits
 from protocol.ids import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 if TYPE_CHECKING:
     from node.api.calls.records import ChainMember
@@ -99,7 +99,7 @@ def _describe_chain(states: CurrentStates, state: RecordState, alert: Document) 
     return keys
 
 
-def list_rival_updates(ledger: Ledger, index: Index, now_ms: int) -> dict[EntryId, list[str]]:
+def list_rival_updates(ledger: Ledger, index: SearchIndex, now_ms: int) -> dict[EntryId, list[str]]:
     """Return the "rivals" of every update in force that has any."""
     # Whatever its limit, a board selects the alerts that follow others, because it cannot judge them.
     chained = [record.id for record in index.board("alert", now_ms, 0, 0)[0].records]

@@ -8,13 +8,13 @@ from ledger.entries.ledger import Ledger
 from ledger.records.case_handover import CaseTransfer, TransferAnswer, find_continued_case, list_takers
 from ledger.records.document import Document
 from ledger.search.case_state import find_absence, load_case_handover
-from ledger.search.index import Index
 from node.api.calls.rows import CaseHandoverRow, TransferAnswerRow, TransferRow
 from node.requests.core.addressees import find_obstacle
 from node.requests.core.rows import writer_row
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
-def describe_case_handover(ledger: Ledger, index: Index, case: Document) -> CaseHandoverRow | None:
+def describe_case_handover(ledger: Ledger, index: SearchIndex, case: Document) -> CaseHandoverRow | None:
     """Return a case's "handover", or None if it was never transferred and continues no other."""
     handover, earlier_id = load_case_handover(ledger, index, case), find_continued_case(case)
     if not handover.transfers and earlier_id is None:

@@ -11,10 +11,10 @@ from keys.signing import PublicKey, SigningKey
 from ledger.entries import checkpoint_store
 from ledger.entries.ledger import Ledger
 from ledger.entries.rows import log_of, read_row_content, seqs_of
-from ledger.search.index import Index
 from protocol.body import Alarm, encode_alarm, parse_alarm
 from protocol.entry import EntryId
 from protocol.frame import Draft
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 ALARM: Final = "alarm"
 ALARMS_MAX: Final = 100  # that are written together
@@ -50,7 +50,7 @@ def draft_checkpoint(ledger: Ledger, signer: SigningKey) -> list[Draft]:
         return [(checkpoint_store.KIND, body, ()) for body in bodies]
 
 
-def draft_alarms(ledger: Ledger, search: Index, me: PublicKey) -> list[Draft]:
+def draft_alarms(ledger: Ledger, search: SearchIndex, me: PublicKey) -> list[Draft]:
     """Return an alarm for each checkpoint of another node that differs, unless this node has raised one already.
 
     A node that needs an upgrade raises none, because it may be the one that is wrong.

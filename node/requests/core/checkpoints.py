@@ -19,7 +19,7 @@ from ledger.entries.rows import held_id, log_of, read_row_content, seqs_back, st
 from ledger.entries.versions import versions
 from ledger.entries.what_counts import may_count
 from ledger.records.view import short_id
-from ledger.search.index import Index, JudgedCheckpoint, LogAttested
+from ledger.search.index import JudgedCheckpoint, LogAttested
 from ledger.storage import Reader
 from ledger.storage.layout import PLACE, LogState, decode_log
 from node.api.calls.checkpoints import (
@@ -46,6 +46,7 @@ from protocol.checkpoint import State, note_key, parse_checkpoint, render_note
 from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.version import UNKNOWN
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 type Held = Callable[[PublicKey], Mapping[PublicKey, int] | None]
 type _Logs = Mapping[PublicKey, LogState]
@@ -59,7 +60,9 @@ class CheckpointRequests:
     entries as this one.
     """
 
-    def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None, held: Held = lambda _: None) -> None:
+    def __init__(
+        self, ledger: Ledger, projection: SearchIndex, me: PublicKey | None, held: Held = lambda _: None
+    ) -> None:
         self._held = held
         self._ledger = ledger
         self._projection = projection

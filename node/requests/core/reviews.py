@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from ledger.entries.ledger import Ledger
     from ledger.records.document import Document
     from ledger.records.state import RecordState
-    from ledger.search.index import Index
     from ledger.search.query import Query
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.records import ReviewState
     from node.api.calls.reviews import ReviewAnswer, ReviewRequest, ReviewRow
 
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 class Reviews:
     """Reads one ledger. `me` is the node's key: its agency's records are meant if no agency is named."""
 
-    def __init__(self, ledger: Ledger, search: Index, me: PublicKey | None, clock: Callable[[], int]) -> None:
+    def __init__(self, ledger: Ledger, search: SearchIndex, me: PublicKey | None, clock: Callable[[], int]) -> None:
         self._ledger = ledger
         self._search = search
         self._me = me

@@ -9,7 +9,6 @@ from ledger.entries.ledger import Ledger
 from ledger.entries.versions import versions
 from ledger.records.document import Document
 from ledger.search.current import CurrentStates
-from ledger.search.index import Index
 from node.api.request import Handler
 from node.requests.core.reviews import Reviews
 from node.requests.readings.disclosure import Disclosure, Readings
@@ -17,6 +16,7 @@ from node.requests.readings.marked_search import Searched
 from node.system.clock import wall_ms
 from protocol.codec import Value
 from protocol.version import Version
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 lazy from node.requests.core.checkpoints import CheckpointRequests
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ class Sources:
     def __init__(
         self,
         ledger: Ledger,
-        projection: Index,
+        projection: SearchIndex,
         me: PublicKey | None = None,
         absent: Absent = list,
         whole: Callable[[], bool] = lambda: False,

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from ledger.entries.ledger import Ledger
-    from ledger.search.index import Index
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.erasures import (
         ErasureAnswer,
         LinkingRecord,
@@ -52,7 +52,9 @@ class _TextState(NamedTuple):
     orders: list[tuple[PublicKey, int, EntryId]]  # the log, seq and id of each erasure that names it
 
 
-def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | None, key: bytes | None) -> ErasureAnswer:
+def erasure_view(
+    ledger: Ledger, search: SearchIndex, entry: Entry, me: PublicKey | None, key: bytes | None
+) -> ErasureAnswer:
     """Return the facts to review before erasing a text, and the progress afterwards. They never include the text.
 
     `key` is the caller's: "may" says whether it may order the erasure.
@@ -82,7 +84,7 @@ def erasure_view(ledger: Ledger, search: Index, entry: Entry, me: PublicKey | No
     }
 
 
-def _list_unmarked_links(ledger: Ledger, search: Index, record: EntryId) -> list[LinkingRecord]:
+def _list_unmarked_links(ledger: Ledger, search: SearchIndex, record: EntryId) -> list[LinkingRecord]:
     """Return the links to a record. Those of marked records are their content, and this answer is not logged."""
     links = search.links_to(record)
     marks = record_marks(ledger, search, [source for source, _relation in links])
@@ -93,7 +95,7 @@ def _list_unmarked_links(ledger: Ledger, search: Index, record: EntryId) -> list
     ]
 
 
-def _count_steps_by_others(ledger: Ledger, search: Index, entry: Entry) -> dict[str, int]:
+def _count_steps_by_others(ledger: Ledger, search: SearchIndex, entry: Entry) -> dict[str, int]:
     """Count, for each other agency, the steps that are erased together with a plain record. Nodes' steps stay."""
     authority, counts = ledger.authority, Counter[str]()
     owner = authority.first_root(entry.key)
@@ -235,7 +237,7 @@ def _order_rows(ledger: Ledger, text: _TextState) -> list[ErasureOrderRow]:
     return rows
 
 
-def _past_readings(ledger: Ledger, search: Index, entry: Entry) -> Iterator[PastReading]:
+def _past_readings(ledger: Ledger, search: SearchIndex, entry: Entry) -> Iterator[PastReading]:
     """Yield the logged readings of a marked record, newest first, with the exports that may have held it."""
     ids = search.consultations(entry.id, None, "", 0, SEQ_MAX, SEQ_MAX, record_ms=entry.time_ms)
     for consultation in ledger.entries_of(series.latest for series in group_entries(ledger, search, ids)):
@@ -254,7 +256,9 @@ def _parse_orders(ledger: Ledger, text: _TextState) -> list[ErasureOrder]:
     ]
 
 
-def _node_states(ledger: Ledger, search: Index, text: _TextState, me: PublicKey | None) -> Iterator[NodeErasureState]:
+def _node_states(
+    ledger: Ledger, search: SearchIndex, text: _TextState, me: PublicKey | None
+) -> Iterator[NodeErasureState]:
     """Yield each node's progress. It is "gone" once the node has attested the orders and its program obeys them."""
     orders = _parse_orders(ledger, text)
     wiped_node = me if text.state == "erased" and search.is_wiped(ledger) else None
@@ -274,7 +278,7 @@ def _node_states(ledger: Ledger, search: Index, text: _TextState, me: PublicKey 
         }
 
 
-def _lost_nodes(ledger: Ledger, search: Index, text: _TextState, entry: Entry) -> Iterator[LostNode]:
+def _lost_nodes(ledger: Ledger, search: SearchIndex, text: _TextState, entry: Entry) -> Iterator[LostNode]:
     """Yield the revoked and removed nodes that may have the text. No node links to them, so no erasure reaches them."""
     orders = _parse_orders(ledger, text)
     for key, standing in sorted(ledger.authority.standings.items()):
@@ -288,7 +292,7 @@ def _lost_nodes(ledger: Ledger, search: Index, text: _TextState, entry: Entry) -
 
 
 def _has_attested(
-    ledger: Ledger, search: Index, node: PublicKey, agencies: frozenset[str], orders: list[ErasureOrder]
+    ledger: Ledger, search: SearchIndex, node: PublicKey, agencies: frozenset[str], orders: list[ErasureOrder]
 ) -> bool:
     """Return whether one checkpoint of a node attests enough orders. A text stays erased even if they become void."""
     attestations = [search.first_attesting(node, order.key, order.seq) for order in orders]

@@ -7,15 +7,15 @@ from ledger.records.custody_tags import NONCE_BYTES, PLAIN_SECRET, Custody, make
 from ledger.records.exhibits import Receivers
 from ledger.search.alert_outline import earlier_alerts, relation_of
 from ledger.search.erased_holdings import ErasedHoldings
-from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.operations import step_operations
 from protocol.entry import EntryId
 from protocol.limits import REFS_MAX
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 def make_custody_tags(
-    ledger: Ledger, search: Index, record: EntryId, key: bytes | None, secret: bytes | None
+    ledger: Ledger, search: SearchIndex, record: EntryId, key: bytes | None, secret: bytes | None
 ) -> list[str]:
     """Return the refs for an order by `key` to erase an exhibit (SPEC.md 11.4); none for another record.
 
@@ -25,7 +25,7 @@ def make_custody_tags(
     return _encode(earlier_secret or secret, record, statements)
 
 
-def find_pending_way(ledger: Ledger, search: Index, record: EntryId, key: bytes | None) -> list[list[str]]:
+def find_pending_way(ledger: Ledger, search: SearchIndex, record: EntryId, key: bytes | None) -> list[list[str]]:
     """Return [the places that hold it, those that await it] for an exhibit that is on its way, and otherwise []."""
     statements, _secret = _list_statements(ledger, search, record, key)
     custodies = [statement for statement in statements if isinstance(statement, Custody)]
@@ -35,7 +35,7 @@ def find_pending_way(ledger: Ledger, search: Index, record: EntryId, key: bytes 
 
 
 def _list_statements(
-    ledger: Ledger, search: Index, record: EntryId, key: bytes | None
+    ledger: Ledger, search: SearchIndex, record: EntryId, key: bytes | None
 ) -> tuple[list[Custody | bytes], bytes | None]:
     """Return what an order by `key` states about an exhibit, and the secret of an earlier order's tags."""
     holdings = ErasedHoldings(ledger, search, Receivers(ledger, search.voices(ledger), fold))
@@ -49,7 +49,7 @@ def _list_statements(
     return [], None
 
 
-def make_chain_tags(ledger: Ledger, search: Index, record: EntryId, secret: bytes | None) -> list[str]:
+def make_chain_tags(ledger: Ledger, search: SearchIndex, record: EntryId, secret: bytes | None) -> list[str]:
     """Return the refs for an order to erase an update of an alert (SPEC.md 11.2); none for another record."""
     for type_name, _entry, alert in list(search.documents(ledger, [record])):
         if type_name == "alert" and relation_of(alert) == "updates":

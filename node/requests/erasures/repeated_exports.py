@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 from ledger.entries.ledger import Ledger
 from ledger.records.logged_exports import read_export, series_of
-from ledger.search.index import Index
 from node.requests.readings.journal_lines import JournalLine
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 class ReadingSeries[Reading](NamedTuple):
@@ -18,7 +18,7 @@ class ReadingSeries[Reading](NamedTuple):
     size: int = 1
 
 
-def group_entries(ledger: Ledger, index: Index, ids: list[EntryId]) -> list[ReadingSeries[EntryId]]:
+def group_entries(ledger: Ledger, index: SearchIndex, ids: list[EntryId]) -> list[ReadingSeries[EntryId]]:
     """Group the ids of logged readings, which come newest first. Void ones are not mixed with those that count."""
     series_by_id = index.export_series()
 

@@ -8,7 +8,6 @@ from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Ledger
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, slot_name
-from ledger.search.index import Index
 from ledger.search.returning import find_returns
 from node.api.calls.erasures import ReturningAnswer, ReturningRequest
 from node.requests.core.rows import writer_row
@@ -16,11 +15,12 @@ from node.requests.core.sources import Handlers
 from protocol import list_limits
 from protocol.body import is_alert_end, rebuild_alert_end
 from protocol.entry import Entry
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _PAGE_ENTRIES = 256  # read at once
 
 
-def list_returning(ledger: Ledger, index: Index, request: ReturningRequest, now_ms: int) -> ReturningAnswer:
+def list_returning(ledger: Ledger, index: SearchIndex, request: ReturningRequest, now_ms: int) -> ReturningAnswer:
     """Return the values and alerts that return, and how many of the entries are sealed and so were not examined."""
     sealed_count, end_ids = 0, list[str]()
 

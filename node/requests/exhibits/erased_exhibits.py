@@ -19,11 +19,11 @@ from protocol.entry import Entry, EntryId
 from protocol.peeking import may_have_word
 
 if TYPE_CHECKING:
-    from ledger.search.index import Index
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.exhibits import ExhibitRow
 
 
-def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:
+def list_erased_exhibits(ledger: Ledger, index: "SearchIndex") -> list["ExhibitRow"]:
     """Return a row without text for each closed or erased exhibit whose holder can still be told."""
     stored = find_stored(ledger)
     if stored is None:
@@ -43,7 +43,7 @@ def list_erased_exhibits(ledger: Ledger, index: "Index") -> list["ExhibitRow"]:
     return rows
 
 
-def _list_tagged_texts(stored: Ledger, index: "Index") -> set[EntryId]:
+def _list_tagged_texts(stored: Ledger, index: "SearchIndex") -> set[EntryId]:
     """Return the ids that the orders with tags name."""
     ids = set[EntryId]()
     for order_id, rows in groupby(index.named_by_erasures(), key=lambda row: row[0]):
@@ -54,7 +54,7 @@ def _list_tagged_texts(stored: Ledger, index: "Index") -> set[EntryId]:
 
 
 def _read_remaining_steps(
-    ledger: InMemory, index: "Index", receivers: Receivers
+    ledger: InMemory, index: "SearchIndex", receivers: Receivers
 ) -> Iterator[tuple[EntryId, list[Custody]]]:
     """Yield what each unit's last handover step says about each record that is not decrypted.
 

@@ -15,13 +15,13 @@ from ledger.records.missing_steps import may_be_custody
 from ledger.records.view import plain, short_id
 from ledger.records.withdrawals import find_withdrawn
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
-from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.operations import entry_at, find_cause_of_absence, step_operations
 from ledger.search.remains import list_removers
 from node.api.calls.rows import Author, ResultSummary
 from node.requests.core.rows import writer_row
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 if TYPE_CHECKING:
     from node.api.calls.exhibits import AccountRow, MissingStep, ResultRow, StatementRow
@@ -40,7 +40,7 @@ def list_accounts(ledger: Ledger, state: ExhibitState) -> list[AccountRow]:
     return cast("list[AccountRow]", [*_list_rows(ledger, state, ACCOUNT)])
 
 
-def summarize_results(ledger: Ledger, index: Index, exhibit: Document) -> list[ResultSummary]:
+def summarize_results(ledger: Ledger, index: SearchIndex, exhibit: Document) -> list[ResultSummary]:
     steps = step_operations(ledger, index.workflow_steps_of(exhibit.record))
     if not any(step.step == RESULT for step in steps):
         return []
@@ -107,7 +107,7 @@ def list_earlier_writers(ledger: Ledger, comparison: ConditionComparison | None)
 
 
 def list_holder_comments(
-    ledger: Ledger, index: Index, exhibit: Document, state: ExhibitState, receivers: Receivers
+    ledger: Ledger, index: SearchIndex, exhibit: Document, state: ExhibitState, receivers: Receivers
 ) -> list[Operation]:
     """Return the standing comments by the units that have held an exhibit."""
     comments = [step for step in step_operations(ledger, index.steps_of(exhibit.record)) if step.step == "comment"]
@@ -117,7 +117,7 @@ def list_holder_comments(
 
 
 def list_missing_steps(
-    ledger: Ledger, index: Index, record: EntryId, state: ExhibitState, uncounted: Sequence[tuple[Operation, str]]
+    ledger: Ledger, index: SearchIndex, record: EntryId, state: ExhibitState, uncounted: Sequence[tuple[Operation, str]]
 ) -> list[MissingStep]:
     """Return the steps that may be ones of custody, and that do not count, have no text here, or are only named."""
     names = {step.id: step.step for step, _status in uncounted}

@@ -10,7 +10,6 @@ from keys.signing import PublicKey
 from ledger.entries.ledger import Ledger
 from ledger.records.causes import cause_of_end
 from ledger.records.view import describe_author
-from ledger.search.index import Index
 from ledger.search.marked_records import has_late_marks
 from ledger.search.open_work import NewRecord, NewsKind, NewStep
 from node.api.calls.news import IMPORTED_ROWS_MIN, NewsGroup, NewsRequest
@@ -19,6 +18,7 @@ from node.requests.alerts.passing_updates import find_passing_news
 from node.requests.core.rows import clamp_rows
 from protocol import list_limits
 from protocol.entry import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class BriefNews:
 
 def select_news(
     ledger: Ledger,
-    index: Index,
+    index: SearchIndex,
     request: NewsRequest,
     *,
     start: int,
@@ -95,7 +95,9 @@ def _list_older_records_to_read(steps: list[NewStep], start: int, request: NewsR
     return [step.record for step in steps_on_older if step.type == "ack" or request.author]
 
 
-def _build_groups(ledger: Ledger, index: Index, counts: Counter[NewsKind], request: NewsRequest) -> list[NewsGroup]:
+def _build_groups(
+    ledger: Ledger, index: SearchIndex, counts: Counter[NewsKind], request: NewsRequest
+) -> list[NewsGroup]:
     """Return a group for each kind that was counted; only those of one author, if the request names one."""
     if has_late_marks(ledger, index):
         counts = Counter(_without_content(kind) for kind in counts.elements())

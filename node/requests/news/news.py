@@ -20,7 +20,6 @@ from ledger.records.field_values import extract_message, named_officer, names, r
 from ledger.records.handling import document_mark
 from ledger.records.view import plain, short_id, summary
 from ledger.search.current import CurrentStates
-from ledger.search.index import Index
 from ledger.search.language.moments import span
 from ledger.search.query import OutsideStep
 from node.api.calls.news import LostStepsRow, NewsAnswer, NewsGroup, NewsPage, NewsRequest, NewsRow, NewsStep
@@ -35,6 +34,7 @@ from protocol import list_limits
 from protocol.entry import Entry, EntryId
 from protocol.limits import SEQ_MAX
 from protocol.schema import happened
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _BATCH_SIZE: Final = 64  # documents that are in memory at once
 
@@ -42,7 +42,7 @@ _BATCH_SIZE: Final = 64  # documents that are in memory at once
 class News:
     """Reads one ledger. `me` is the node's own key. `is_past` says that its records may have been marked since."""
 
-    def __init__(self, ledger: Ledger, projection: Index, me: PublicKey | None, *, is_past: bool = False) -> None:
+    def __init__(self, ledger: Ledger, projection: SearchIndex, me: PublicKey | None, *, is_past: bool = False) -> None:
         self._is_past = is_past
         self._ledger = ledger
         self._projection = projection

@@ -5,13 +5,13 @@ from ledger.records.case_words import CASE_HANDOVER_STEPS
 from ledger.records.document import Document
 from ledger.records.handling import document_mark
 from ledger.records.view import short_id, summary
-from ledger.search.index import Index
 from ledger.search.operations import step_operations
 from node.api.calls.cases import TransferredCaseRow, TransfersAnswer, TransfersRequest
 from node.api.calls.rows import CaseHandoverRow
 from node.requests.core.case_handovers import describe_case_handover
 from node.requests.core.rows import writer_row
 from node.requests.core.sources import Handlers, Sources
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
 def list_transferred(sources: Sources, request: TransfersRequest) -> TransfersAnswer:
@@ -33,7 +33,7 @@ def _concerns(agency: str, case: Document, handover: CaseHandoverRow) -> bool:
     return has_lost_source or bool(handover["transfers"])
 
 
-def _case_row(ledger: Ledger, index: Index, case: Document, handover: CaseHandoverRow) -> TransferredCaseRow:
+def _case_row(ledger: Ledger, index: SearchIndex, case: Document, handover: CaseHandoverRow) -> TransferredCaseRow:
     steps, fields = step_operations(ledger, index.steps_named(case.record, CASE_HANDOVER_STEPS)), case.fields()
     reasons = {step.id.hex(): reason for step in steps if isinstance(reason := step.fields.get("reason"), str)}
     return {

@@ -15,7 +15,6 @@ from keys.errors import FormatError, LocalError, UsageError
 from keys.signing import PublicKey, Signature
 from keys.translatable import translatable
 from ledger.entries.ledger import Ledger
-from ledger.search.index import Index
 from ledger.search.marked_records import late_marks
 from node.api.arguments import Request, ids_in
 from node.api.masking import content_rows, drop_links, hide_or_collect, pop_counted_records, record_id_of
@@ -30,6 +29,7 @@ from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import CONSULTED_MAX
 lazy from ledger.search.language.ids_in_text import find_ids
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _READING_CHARS_MAX: Final = 64
 _MAY_HAVE_ID: Final = re.compile("[0-9a-fA-F]{7}")
@@ -73,7 +73,7 @@ class Readings(Protocol):
 class Disclosure:
     """Decides what an answer may show. Without a journal it shows no content of marked records."""
 
-    def __init__(self, ledger: Ledger, index: Index, me: PublicKey | None, journal: Readings | None) -> None:
+    def __init__(self, ledger: Ledger, index: SearchIndex, me: PublicKey | None, journal: Readings | None) -> None:
         self._ledger = ledger
         self._index = index
         self._me = me

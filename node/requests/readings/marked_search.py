@@ -20,7 +20,7 @@ from ledger.records.seized_items import sum_by_drug, without_calculated_mass
 from ledger.records.view import short_id
 from ledger.search.analysed_values import SeizedItem, SubjectMention
 from ledger.search.case_state import with_handed_over
-from ledger.search.index import Hit, Index, MatchKind, PlacedMatch, Total
+from ledger.search.index import Hit, MatchKind, PlacedMatch, Total
 from ledger.search.likeness import OTHER_EVENT, SAME_EVENT, SeizureFacts, find_alike_pairs
 from ledger.search.marked_records import record_marks
 from ledger.search.matches import MIXED, PRESENT, DocumentReader, NameVerdict, judge_matches, without_mixed_names
@@ -31,6 +31,7 @@ from protocol.body import parse_step
 from protocol.codec import Value
 from protocol.entry import EntryId
 from protocol.limits import SEQ_MAX
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _BATCH_RECORDS: Final = 50_000  # that makes a request of 2 MB
 type Marks = Callable[[Collection[EntryId]], Mapping[EntryId, str]]
@@ -44,7 +45,7 @@ class Searched:
     `now_ms` is the clock for queries. In a view of the past, `marks` looks up the marks that records have today.
     """
 
-    def __init__(self, ledger: Ledger, search: Index, now_ms: Callable[[], int], marks: Marks | None) -> None:
+    def __init__(self, ledger: Ledger, search: SearchIndex, now_ms: Callable[[], int], marks: Marks | None) -> None:
         self._ledger = ledger
         self._search = search
         self._now_ms = now_ms
@@ -62,7 +63,7 @@ class Searched:
     def find(
         self, query: Query, limit: int, authors: Authors, after: int, read: DocumentReader | None = None
     ) -> list[Hit]:
-        """Return the matches of `Index.find`, without those that must stay hidden or that only mix two names."""
+        """Return the matches of `SearchIndex.find`, without those that must stay hidden or that only mix two names."""
         query, fetch_limit, verdicts = self._complete(query), limit, dict[bytes, NameVerdict]()
         while True:
             hits = self._search.find(query.widened(), fetch_limit, now_ms=self._now_ms(), authors=authors, after=after)
@@ -79,7 +80,7 @@ class Searched:
             fetch_limit *= 2
 
     def match_kinds(self, query: Query, authors: Authors, after: int = -1) -> dict[int, MatchKind]:
-        """Return all matches of `find` as `Index.match_kinds` does, for counting them."""
+        """Return all matches of `find` as `SearchIndex.match_kinds` does, for counting them."""
         search, query = self._search, self._complete(query)
         kinds = search.match_kinds(query.widened(), SEQ_MAX, now_ms=self._now_ms(), authors=authors, after=after)
         unchecked = iter([*kinds] if query.name_words or self._may_hide(query) else ())

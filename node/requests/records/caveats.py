@@ -19,15 +19,17 @@ from ledger.records.withdrawals import find_withdrawn
 from ledger.records.workflow import compute_request_progress
 from ledger.search.alert_ends import list_ends
 from ledger.search.exhibit_state import ExhibitState, compute_exhibit_state
-from ledger.search.index import Index
 from ledger.search.language.folding import fold
 from ledger.search.merges import replaced_by_proposals
 from ledger.search.operations import step_operations
 from node.api.calls.rows import Fields, ProposedChange, StepCaveat
 from protocol.ids import EntryId
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 
-def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document, rows: Iterable[StepCaveat]) -> None:
+def add_caveats(
+    ledger: Ledger, index: SearchIndex, type_name: str, document: Document, rows: Iterable[StepCaveat]
+) -> None:
     """Set "caveat" in those of the rows of a record's steps that have one, and "replaces" in open proposals.
 
     A step that gives an exhibit with another seal or mass than its unit had recorded gets "last_recorded", and
@@ -66,7 +68,7 @@ def add_caveats(ledger: Ledger, index: Index, type_name: str, document: Document
 
 
 def order_steps[Row: StepCaveat](
-    ledger: Ledger, index: Index, type_name: str, document: Document, rows: list[Row]
+    ledger: Ledger, index: SearchIndex, type_name: str, document: Document, rows: list[Row]
 ) -> list[Row]:
     """Return the rows of a record's steps, with the handovers of an exhibit in the order that its list has."""
     if type_name != "evidence" or not rows:
@@ -108,14 +110,18 @@ def _is_attachment(row: Mapping[str, object]) -> bool:
     return "attach" in (row.get("type"), row.get("step"))
 
 
-def _replaced_fields(ledger: Ledger, index: Index, document: Document) -> dict[str, Fields]:
+def _replaced_fields(ledger: Ledger, index: SearchIndex, document: Document) -> dict[str, Fields]:
     """Return the value of "replaces" for the open proposals, by their ids."""
     replaced = replaced_by_proposals(ledger, index, document)
     return {proposal.hex(): cast("Fields", plain_map(fields)) for proposal, fields in replaced.items()}
 
 
 def add_replaced(
-    ledger: Ledger, index: Index, document: Document, proposals: list[ProposedChange], steps: Iterable[StepCaveat] = ()
+    ledger: Ledger,
+    index: SearchIndex,
+    document: Document,
+    proposals: list[ProposedChange],
+    steps: Iterable[StepCaveat] = (),
 ) -> None:
     """Set "replaces" in the rows of a record's open proposals. It is copied from `steps` if those have it already."""
     replaced = {step["id"]: step["replaces"] for step in steps if "replaces" in step}

@@ -6,16 +6,16 @@ from ledger.entries.ledger import Ledger
 from ledger.records.document import Document, fold_steps
 from ledger.records.view import plain_map
 from ledger.records.withdrawals import find_withdrawn
-from ledger.search.index import Index
 from ledger.search.operations import operation, step_operations
 from protocol.body import parse_step
 from protocol.entry import Entry
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 if TYPE_CHECKING:
     from node.api.calls.records import NamedStep
 
 
-def describe_named_step(ledger: Ledger, index: Index, entry: Entry, document: Document | None) -> "NamedStep":
+def describe_named_step(ledger: Ledger, index: SearchIndex, entry: Entry, document: Document | None) -> "NamedStep":
     """Describe a readable step. `document` is that of its record, or None for a sealed step on a plain record."""
     step = operation(ledger, entry)
     if document is None:

@@ -39,7 +39,6 @@ from ledger.entries.eraser import ErasedText, file_of
 from ledger.entries.in_memory import InMemory
 from ledger.entries.ledger import Arrived, Ledger
 from ledger.entries.rows import StoredEntry, stretches
-from ledger.search.index import Index
 from ledger.search.sqlite.index_rows import SEALING
 from node.api.calls.sealed import UnreadForAnswer
 from node.api.request import as_value
@@ -62,6 +61,7 @@ from protocol.compartment import definition as definition_of
 from protocol.entry import EntryId
 from protocol.sealed_body import EPOCH_IN_BODY, contents
 from protocol.sealed_keys import KnownPosition
+lazy from ledger.search.sqlite.sqlite_index import SearchIndex
 
 _PAGE_ENTRIES: Final = 1000  # read from the index at a time
 _DECRYPT_BATCH: Final = 500  # entries, which take 50 ms
@@ -85,7 +85,7 @@ class ReaderSnapshot(NamedTuple):
 class SealedReader:
     """Follows a ledger, and decrypts every entry that `key` can read."""
 
-    def __init__(self, key: SigningKey, search: Index) -> None:
+    def __init__(self, key: SigningKey, search: SearchIndex) -> None:
         self._me = key.public
         self._ring = Ring(key)
         self._search = search

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from keys.signing import PublicKey
     from ledger.entries.ledger import Arrived, Ledger
     from ledger.entries.rows import StoredEntry
-    from ledger.search.index import Index
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.rows import SignedRow
     from node.api.calls.sealed import ActsAnswer, SealedAnswer
     from protocol.entry import Entry
@@ -62,7 +62,7 @@ def first_forks(ledger: Ledger) -> dict[PublicKey, int]:
     return forks
 
 
-def list_sealed(ledger: Ledger, search: Index, request: SealedRequest) -> SealedAnswer:
+def list_sealed(ledger: Ledger, search: SearchIndex, request: SealedRequest) -> SealedAnswer:
     """Return a page of the entries of kinds `readers`, `keys` and `sealed`.
 
     The index says where they are, and newer entries are scanned. Cost: 20 us an entry.
@@ -72,7 +72,7 @@ def list_sealed(ledger: Ledger, search: Index, request: SealedRequest) -> Sealed
     return {**page, "terms": terms} if terms else page
 
 
-def _list_rows(ledger: Ledger, search: Index, request: SealedRequest) -> SealedAnswer:
+def _list_rows(ledger: Ledger, search: SearchIndex, request: SealedRequest) -> SealedAnswer:
     indexed = search.progress(ledger).skimmed
     arrivals = search.sealed(request.cursor, PAGE_MAX)
     if len(arrivals) < PAGE_MAX:

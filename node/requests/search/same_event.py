@@ -16,7 +16,7 @@ from node.api.errors import not_understood
 
 if TYPE_CHECKING:
     from ledger.entries.ledger import Ledger
-    from ledger.search.index import Index
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from node.api.calls.seizures import SameAnswer, SameRequest
 
 type Said = dict[tuple[bytes, bytes], set[str]]
@@ -36,7 +36,7 @@ class InPlain:
 type Events = Callable[[Collection[bytes], bool], InPlain]  # takes records, and whether to include marked ones
 
 
-def indexed(search: Index, ledger: Ledger | None = None) -> Events:
+def indexed(search: SearchIndex, ledger: Ledger | None = None) -> Events:
     """Return a function that looks up the plain reports in this index. With its ledger, it reads no others."""
 
     def events(records: Collection[bytes], marked: bool) -> InPlain:  # noqa: FBT001  # `Events` fixes the signature
@@ -56,7 +56,7 @@ def indexed(search: Index, ledger: Ledger | None = None) -> Events:
     return events
 
 
-def list_same_seizures(ledger: Ledger, search: Index, request: SameRequest) -> SameAnswer:
+def list_same_seizures(ledger: Ledger, search: SearchIndex, request: SameRequest) -> SameAnswer:
     """Return the plain seizures that are among the request's records, or that are linked to a sealed report."""
     requested = set(request.records)
     reports = indexed(search, ledger)(requested, bool(request.why))

@@ -293,7 +293,7 @@ class _Preloader:
         self._kept: dict[bytes, _Preloaded] = {}
 
     def read_documents(self, records: Iterable[bytes]) -> Iterator[Document]:
-        """Yield the documents that `Index.documents` would, and keep the first ones for `with_records`."""
+        """Yield the documents that `SearchIndex.documents` would, and keep the first ones for `with_records`."""
         ids = [*records]
         self._kept |= self._read(ids[: max(0, _BATCH_RECORDS - len(self._kept))])
         for record in ids:

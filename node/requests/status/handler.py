@@ -58,7 +58,7 @@ def ledger_status(
 ) -> LedgerStatus:
     """Return the facts that follow from a ledger and its index alone.
 
-    `counts` and `index_facts` are the results of `Index.counts` and `read_index_facts`, if the caller has them.
+    `counts` and `index_facts` are the results of `SearchIndex.counts` and `read_index_facts`, if the caller has them.
     `indexed` says whether the index can be read.
     """
     ledger, me = sources.ledger, sources.me

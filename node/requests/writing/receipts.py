@@ -10,7 +10,7 @@ from ledger.search.operations import step_operations
 if TYPE_CHECKING:
     from keys.signing import PublicKey
     from ledger.entries.ledger import Ledger
-    from ledger.search.index import Index
+    from ledger.search.sqlite.sqlite_index import SearchIndex
     from protocol.entry import EntryId
 
 
@@ -20,7 +20,7 @@ RECEIPTED: Final = ("alert", "rfi", "sop")  # the types for which a unit's node 
 URGENT_AGE_MS: Final = 7 * 86_400_000  # logs with such a record of at most this age go first, by link or USB drive
 
 
-def receipts_due(ledger: Ledger, projection: Index, me: PublicKey, after: int) -> tuple[list[EntryId], int]:
+def receipts_due(ledger: Ledger, projection: SearchIndex, me: PublicKey, after: int) -> tuple[list[EntryId], int]:
     """Return the records for this node's unit that arrived or changed after `after`, and lack this node's receipt.
 
     They come oldest first, with the arrival to pass as `after` the next time. Cost: O(such records, and steps since).

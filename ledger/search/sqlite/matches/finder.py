@@ -80,7 +80,7 @@ class MatchFinder:
         self._outside_steps: dict[int, list[OutsideStep]] = {}  # those that another index holds
 
     def kinds(self, limit: int) -> dict[int, MatchKind]:
-        """Return how each of the first `limit` records matches, by arrival number, in the order of `Index.find`."""
+        """Return how each of the first `limit` records matches, by arrival number, as `SearchIndex.find` orders."""
         query = self._query
         expressions = dict.fromkeys(filter(None, [query.exact, query.coarse]))
         if not expressions:

@@ -37,7 +37,7 @@ _HAS_STEPS: Final = (  # that a marked record has remarks is hidden like its con
 def tally_matches(
     db: sqlite3.Connection, kinds: Mapping[int, MatchKind], query: Query, order: MatchOrder
 ) -> MatchTally:
-    """Do what `Index.tally` describes."""
+    """Do what `SearchIndex.tally` describes."""
     lone_count = sum(map({MatchKind.LONE_STEP, MatchKind.LONE_STEP_ALIKE}.__contains__, filter(None, kinds.values())))
     first = select_first(db, kinds, query, order)
     stepped = db.execute(_HAS_STEPS, _build_values(first, query)).fetchone()

@@ -1,4 +1,4 @@
-"""Reads statistics from the tables that `rows.py` keeps. `Index` specifies the results.
+"""Reads statistics from the tables that `rows.py` keeps. `SearchIndex` specifies the results.
 
 Totals by period, region, drug and author come from the months' sums. Only the days that do not fill a month are added
 up from single items, or subtracted from their month if that is less work. A query with words costs what it matches.

@@ -14,7 +14,7 @@ from ledger.records.document import ENDED, FILE, LINK, REVIEWED, TAG, WITHDRAWN
 from ledger.records.state import RecordState
 from ledger.search.current import CurrentStates
 from ledger.search.operations import step_operations
-from ledger.search.sqlite.sqlite_index import Search
+from ledger.search.sqlite.sqlite_index import SearchIndex
 from ledger.search.sqlite.work_rows import GIVE, STAND_IN, WORK_TYPES
 from protocol.codec import encode, pack
 from protocol.release import RECORD_RULES_VERSION
@@ -38,7 +38,7 @@ class StateDigest(NamedTuple):
     records: int  # how many it covers
 
 
-def compute_digest(ledger: Ledger, index: Search) -> StateDigest:
+def compute_digest(ledger: Ledger, index: SearchIndex) -> StateDigest:
     """Return the digest of an index that is up to date with its ledger. Memory does not grow with the ledger."""
     digest, count = sha256(f"hamkor answers {RECORD_RULES_VERSION}\n".encode()), 0
     with index.snapshot() as db:
@@ -48,7 +48,7 @@ def compute_digest(ledger: Ledger, index: Search) -> StateDigest:
     return StateDigest(digest.digest(), count)
 
 
-def _list_facts(db: sqlite3.Connection, ledger: Ledger, index: Search) -> Iterator[list[object]]:
+def _list_facts(db: sqlite3.Connection, ledger: Ledger, index: SearchIndex) -> Iterator[list[object]]:
     """Yield the facts of each record that counts, in order of id."""
     cursor = db.execute(_RECORDS_SQL)
     while rows := cursor.fetchmany(_BATCH_RECORDS):
